@@ -12,12 +12,12 @@ namespace HyperToken.Clustering;
 /// <param name="role">The role that members must have; null for all members.</param>
 public sealed class ClusterMembers(ActorSystem system, string? role = null) : IMemberSource
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// A node that restarts immediately often joins only at its second attempt, which Akka.Cluster makes after 10 seconds.
     /// </summary>
-    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(15);
 
     /// <inheritdoc />
     public async Task<IReadOnlyList<string>> FindAsync(CancellationToken stop)
@@ -28,14 +28,14 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
             throw new SeedException($"{system.Name} has not joined its cluster: akka.cluster.seed-nodes must begin with {protocol}://, as its own address does.");
 
         // A joining node learns the members one by one and the leader last, so wait for the leader.
-        for (var waited = TimeSpan.Zero; waited < JoinLimit && cluster.State.Leader is null; waited += LookEvery)
-            await Task.Delay(LookEvery, stop).ConfigureAwait(false);
+        for (var waited = TimeSpan.Zero; waited < JoinTimeout && cluster.State.Leader is null; waited += PollInterval)
+            await Task.Delay(PollInterval, stop).ConfigureAwait(false);
 
         var state = cluster.State;
         if (state.Members.IsEmpty)
         {
-            var question = seeds.IsEmpty ? "" : " Do its seed nodes run (akka.cluster.seed-nodes)?";
-            throw new SeedException($"{system.Name} has not joined its cluster, which would name the other peers.{question}");
+            var hint = seeds.IsEmpty ? "" : " Do its seed nodes run (akka.cluster.seed-nodes)?";
+            throw new SeedException($"{system.Name} has not joined its cluster, which would name the other peers.{hint}");
         }
 
         var members = state.Members.Except(state.Unreachable)

@@ -43,7 +43,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(system);
         if (Find(system) is { } peer)
             return peer;
-        if (RunningOn(system).Starting is { IsFaulted: false } starting)
+        if (HolderOf(system).Starting is { IsFaulted: false } starting)
             return starting.GetAwaiter().GetResult();
 
         return HostedPeer.OptionsOf(system) is { } options
@@ -53,7 +53,7 @@ public sealed class ClusterPeer : IAsyncDisposable
     }
 
     /// <summary>Returns the peer of a node, or null if none was started yet.</summary>
-    internal static ClusterPeer? Find(ActorSystem system) => RunningOn(system).Peer;
+    internal static ClusterPeer? Find(ActorSystem system) => HolderOf(system).Peer;
 
     /// <summary>Starts the peer of a node. With default options, it takes over a peer that the mediator has started.</summary>
     /// <param name="system">The node. Its provider has to be <c>cluster</c>.</param>
@@ -71,14 +71,14 @@ public sealed class ClusterPeer : IAsyncDisposable
     /// <param name="options">The options to use unless the host provides its own.</param>
     internal static Task<ClusterPeer> FindOrStartAsync(ActorSystem system, ClusterPeerOptions options)
     {
-        var running = RunningOn(system);
-        lock (running.Lock)
+        var holder = HolderOf(system);
+        lock (holder.Lock)
         {
-            if (running.Starting is { IsFaulted: false } starting)
+            if (holder.Starting is { IsFaulted: false } starting)
                 return starting;
 
-            (running.Options, running.HasOwner) = (HostedPeer.OptionsOf(system) ?? options, false);
-            return running.Starting = StartPartsAsync(system, running.Options, running);
+            (holder.Options, holder.HasOwner) = (HostedPeer.OptionsOf(system) ?? options, false);
+            return holder.Starting = StartPartsAsync(system, holder.Options, holder);
         }
     }
 
@@ -88,7 +88,7 @@ public sealed class ClusterPeer : IAsyncDisposable
     {
         var options = HostedPeer.OptionsOf(system)!;
         var peer = await FindOrStartAsync(system, options).ConfigureAwait(false);
-        return RunningOn(system).Options == options ? peer : throw RunsAlready(system);
+        return HolderOf(system).Options == options ? peer : throw AlreadyRunningException(system);
     }
 
     /// <exception cref="InvalidOperationException">The actor system is not a cluster node.</exception>
@@ -136,31 +136,31 @@ public sealed class ClusterPeer : IAsyncDisposable
             await Peer.LeaveAsync().ConfigureAwait(false);
     }
 
-    private static Running RunningOn(ActorSystem system) => system.WithExtension<Running, RunningProvider>();
+    private static PeerHolder HolderOf(ActorSystem system) => system.WithExtension<PeerHolder, PeerHolderProvider>();
 
-    private static InvalidOperationException RunsAlready(ActorSystem system) =>
+    private static InvalidOperationException AlreadyRunningException(ActorSystem system) =>
         new($"A HyperToken peer runs on {system.Name} already: ClusterPeer.Of returns it.");
 
     private static Task<ClusterPeer> TakeOverOrStart(ActorSystem system, ClusterPeerOptions options)
     {
-        var running = RunningOn(system);
-        lock (running.Lock)
+        var holder = HolderOf(system);
+        lock (holder.Lock)
         {
-            if (running is not ({ Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false }))
-                (running.Options, running.Starting) = (options, StartPartsAsync(system, options, running));
-            else if (running.HasOwner || HostedPeer.OptionsOf(system) is not null)
-                throw RunsAlready(system);
-            else if (options != new ClusterPeerOptions() && options != running.Options)
+            if (holder is not ({ Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false }))
+                (holder.Options, holder.Starting) = (options, StartPartsAsync(system, options, holder));
+            else if (holder.HasOwner || HostedPeer.OptionsOf(system) is not null)
+                throw AlreadyRunningException(system);
+            else if (options != new ClusterPeerOptions() && options != holder.Options)
                 throw new InvalidOperationException(
                     $"A HyperToken peer runs on {system.Name} already, with other options: HyperTokenPubSub has started it. " +
                     "Call ClusterPeer.StartAsync before HyperTokenPubSub.Get, and leave the mediator out of akka.extensions.");
 
-            running.HasOwner = true;
-            return running.Starting!;
+            holder.HasOwner = true;
+            return holder.Starting!;
         }
     }
 
-    private static async Task<ClusterPeer> StartPartsAsync(ActorSystem system, ClusterPeerOptions options, Running running)
+    private static async Task<ClusterPeer> StartPartsAsync(ActorSystem system, ClusterPeerOptions options, PeerHolder holder)
     {
         var peer = await StartPeerAsync(system, new PeerOptions { Keys = options.Keys, Settings = options.Settings, Address = options.Address }).ConfigureAwait(false);
         try
@@ -174,7 +174,7 @@ public sealed class ClusterPeer : IAsyncDisposable
 
             // A message published before the join would reach other nodes only by repair and out of order, and new nodes would skip it.
             _ = peer.HoldBroadcastsAsync(keeper.Tried);
-            return running.Peer = new ClusterPeer(peer, topics, status, keeper);
+            return holder.Peer = new ClusterPeer(peer, topics, status, keeper);
         }
         catch
         {
@@ -184,7 +184,7 @@ public sealed class ClusterPeer : IAsyncDisposable
     }
 
     /// <summary>Remembers the peer of an actor system.</summary>
-    private sealed class Running : IExtension
+    private sealed class PeerHolder : IExtension
     {
         public Lock Lock { get; } = new();
 
@@ -199,8 +199,8 @@ public sealed class ClusterPeer : IAsyncDisposable
         public Task<ClusterPeer>? Starting { get; set; }
     }
 
-    private sealed class RunningProvider : ExtensionIdProvider<Running>
+    private sealed class PeerHolderProvider : ExtensionIdProvider<PeerHolder>
     {
-        public override Running CreateExtension(ExtendedActorSystem system) => new();
+        public override PeerHolder CreateExtension(ExtendedActorSystem system) => new();
     }
 }

@@ -9,7 +9,7 @@ namespace HyperToken.Clustering;
 /// <param name="system">This node.</param>
 public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
 {
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc />
     public string Name => "cluster";
@@ -36,7 +36,7 @@ public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
 
     private async Task<MemberView> DescribeAsync(Member member, bool isReachable, CancellationToken stop) => new(
         member.Address.ToString(),
-        Words.Of(member.Status),
+        ViewFormat.Of(member.Status),
         isReachable,
         isReachable ? await HasPeerAsync(member.Address, stop).ConfigureAwait(false) : null,
         [.. member.Roles.Order(StringComparer.Ordinal)]);
@@ -46,7 +46,7 @@ public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
     {
         try
         {
-            return await RemoteListener.FindAsync(system, node, AnswerLimit, stop).ConfigureAwait(false) is not null;
+            return await RemoteListener.FindAsync(system, node, ResponseTimeout, stop).ConfigureAwait(false) is not null;
         }
         catch (AskTimeoutException)
         {

@@ -20,7 +20,7 @@ internal static class HostedShutdown
     {
         var config = akka.Configuration.GetOrElse(Config.Empty);
         akka.AddHocon(LeavePhase.TimeoutConfigFor(config), HoconAddMode.Append);
-        return config.HasPath(Hook) ? akka : akka.AddHocon($"{Hook} = off", HoconAddMode.Append).AddStartup((system, _) => HandleOtherEnds(system));
+        return config.HasPath(Hook) ? akka : akka.AddHocon($"{Hook} = off", HoconAddMode.Append).AddStartup((system, _) => HandleHangUpAndExit(system));
     }
 
     /// <summary>Returns the lifetime of the host that has started an actor system; null if there is no host.</summary>
@@ -30,7 +30,7 @@ internal static class HostedShutdown
     /// <summary>
     /// The disabled Akka.NET hook also shuts down gracefully on SIGHUP and <see cref="Environment.Exit"/>. The host handles neither.
     /// </summary>
-    private static void HandleOtherEnds(ActorSystem system)
+    private static void HandleHangUpAndExit(ActorSystem system)
     {
         var (host, shutdown) = (HostOf(system), CoordinatedShutdown.Get(system));
         var hangUp = host is null ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>

@@ -20,7 +20,7 @@ public static class HyperTokenHosting
     public static AkkaConfigurationBuilder WithHyperToken(this AkkaConfigurationBuilder akka, ClusterPeerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(akka);
-        return akka.AddSetup(new HostedPeer.Given(options ?? new ClusterPeerOptions())).WithPeer();
+        return akka.AddSetup(new HostedPeer.ExplicitSetup(options ?? new ClusterPeerOptions())).WithPeer();
     }
 
     /// <summary>
@@ -45,6 +45,6 @@ public static class HyperTokenHosting
         if (Cluster.Get(system).State.Members.IsEmpty)
             return HealthCheckResult.Unhealthy("This node has not joined its cluster.");
 
-        return peer.Obstacle is { } obstacle ? HealthCheckResult.Unhealthy($"The HyperToken peer is alone. {obstacle}") : HealthCheckResult.Healthy();
+        return peer.NotReadyReason is { } obstacle ? HealthCheckResult.Unhealthy($"The HyperToken peer is alone. {obstacle}") : HealthCheckResult.Healthy();
     }
 }

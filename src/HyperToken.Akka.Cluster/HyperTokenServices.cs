@@ -45,8 +45,8 @@ public static class HyperTokenServices
     {
         var options = provider.GetRequiredService<IOptions<HyperTokenOptions>>().Value;
         var settings = new HostSettings(provider.GetService<IConfiguration>(), options);
-        akka.AddHocon(settings.ToHocon(below: akka.Configuration.GetOrElse(Config.Empty)), HoconAddMode.Prepend)
-            .AddSetup(new HostedPeer.Configured(settings.Role, settings.Address))
+        akka.AddHocon(settings.ToHocon(fallback: akka.Configuration.GetOrElse(Config.Empty)), HoconAddMode.Prepend)
+            .AddSetup(new HostedPeer.ConfiguredSetup(settings.Role, settings.Address))
             .WithPeer();
     }
 

@@ -17,11 +17,11 @@ namespace HyperToken.Clustering;
 /// <param name="grace">The longest time for which a member counts after its removal.</param>
 internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace) : UntypedActor, IWithTimers
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly Dictionary<UniqueAddress, Member> _members = [];
-    private string[]? _told;
+    private string[]? _lastReported;
     private bool _hasLeader;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -48,7 +48,7 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
                 RemoveWhenUnlinked(exited);
                 break;
             case ClusterEvent.IMemberEvent changed:
-                EndEarlierLife(changed.Member.UniqueAddress);
+                RemovePreviousIncarnation(changed.Member.UniqueAddress);
                 _members[changed.Member.UniqueAddress] = changed.Member;
                 break;
             case ClusterEvent.LeaderChanged changed:
@@ -62,26 +62,26 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
                 return;
         }
 
-        TellPeer();
+        NotifyPeer();
     }
 
     /// <summary>
     /// The peer must see the address removed before it is added again, or it would mistake the new process for the old one.
     /// </summary>
-    private void EndEarlierLife(UniqueAddress next)
+    private void RemovePreviousIncarnation(UniqueAddress next)
     {
         if (_members.Keys.FirstOrDefault(each => each.Address == next.Address && Timers.IsTimerActive(each)) is not { } earlier)
             return;
 
         Timers.Cancel(earlier);
         _members.Remove(earlier);
-        TellPeer();
+        NotifyPeer();
     }
 
     private void RemoveWhenUnlinked(Exited exited)
     {
         if (Stopwatch.GetElapsedTime(exited.At) < grace && linked().Any(each => MemberAddress.NodeIn(each) == exited.Member.Address))
-            Timers.StartSingleTimer(exited.Member, exited, LookEvery);
+            Timers.StartSingleTimer(exited.Member, exited, PollInterval);
         else
             _members.Remove(exited.Member);
     }
@@ -90,7 +90,7 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
     /// Reports only a reliable view. A new node learns the members one by one and the leader last. A downed node sees all members as
     /// removed, although they still run.
     /// </summary>
-    private void TellPeer()
+    private void NotifyPeer()
     {
         if (!_hasLeader || _members.GetValueOrDefault(_cluster.SelfUniqueAddress) is null or { Status: MemberStatus.Down }
             || _cluster.IsTerminated)
@@ -98,8 +98,8 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
 
         string[] others =
             [.. _members.Keys.Where(member => member.Address != _cluster.SelfAddress).Select(member => member.Address.ToString()).Order()];
-        if (_told?.SequenceEqual(others) != true)
-            peer.Tell(new NodeMessage(new MembersChanged(_told = others)), ActorRefs.NoSender);
+        if (_lastReported?.SequenceEqual(others) != true)
+            peer.Tell(new NodeMessage(new MembersChanged(_lastReported = others)), ActorRefs.NoSender);
     }
 
     private sealed record Exited(UniqueAddress Member, long At) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

@@ -23,10 +23,10 @@ public static class TopicHandlerHosting
         return akka.StartActors((system, registry) =>
         {
             var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
-            var begun = ClusterPeer.Of(system).Topics.HandleAsync<THandler, T>(topic, options, services);
+            var subscribing = ClusterPeer.Of(system).Topics.HandleAsync<THandler, T>(topic, options, services);
 
             // Not awaited: the subscription starts when the node has joined its cluster, which may need the host to finish starting.
-            _ = begun.ContinueWith(
+            _ = subscribing.ContinueWith(
                 failed =>
                     system.Log.Warning("{Handler} has not begun: {Cause}", typeof(THandler), failed.Exception!.InnerException!.Message),
                 CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);

@@ -31,7 +31,7 @@ public sealed class HyperTokenCommands : CommandPaletteHandler
     {
         ArgumentNullException.ThrowIfNull(plugin);
         var config = plugin.Sys.Settings.Config;
-        UnknownSettings.Refuse(config, DefaultConfig, Root);
+        UnknownSettings.ThrowIfAny(config, DefaultConfig, Root);
         var allowsChanges = new SettingsReader(config.WithFallback(DefaultConfig), Root).Flag("allow-changes");
         var overlay = HyperTokenExtension.For(plugin.Sys);
         _handler = Props.Create(() => new PaletteActor(overlay, allowsChanges));

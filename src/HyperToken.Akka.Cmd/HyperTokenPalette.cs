@@ -13,7 +13,7 @@ internal static class HyperTokenPalette
     private const string IdSwitch = "-i";
     private const string TextSwitch = "-t";
     private const string NameSwitch = "-n";
-    private static readonly TimeSpan ReachLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly Dictionary<string, RoutingStrategy> Strategies =
         Enum.GetValues<RoutingStrategy>().ToDictionary(strategy => strategy.ToString().ToLowerInvariant());
@@ -25,7 +25,7 @@ internal static class HyperTokenPalette
 
     public static IReadOnlyList<PaletteCommand> Commands { get; } =
     [
-        new("peers", "Lists the HyperToken peers of this process.", [], typed => PeerList.OfAsync(typed.Running)),
+        new("peers", "Lists the HyperToken peers of this process.", [], invocation => PeerList.OfAsync(invocation.Running)),
         Query("status", "peer", "Shows the peer's identity and its state in the network."),
         new("network", "Shows the whole network: every peer, its role and its load.", [Peer], NetworkAsync),
         Query("table", "table", "Shows the peer's routing table, with the state of each contact."),
@@ -35,53 +35,53 @@ internal static class HyperTokenPalette
         Query("log", "log", "Shows the backlog of the peer's named subscriptions, and the state of its log file."),
         new(
             "topics", "Shows the subscribers of one topic or of all topics, on all nodes.", [new(NameSwitch, "name", "The topic. Without it, all are shown.", IsMandatory: false), Peer],
-            typed => AskAsync(typed, "topics", typed.TextAfter(NameSwitch))),
+            invocation => AskAsync(invocation, "topics", invocation.ValueOf(NameSwitch))),
         .. SubscriptionCommands.All(Peer),
         new(
             "lookup", "Looks up an id, and shows the peers closest to it.", [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
-            typed => AskAsync(typed, "lookup", typed.TextAfter(IdSwitch))),
+            invocation => AskAsync(invocation, "lookup", invocation.ValueOf(IdSwitch))),
         new("broadcast", "Sends a text to all peers of the network.", [new(TextSwitch, "text", "The text."), Peer], BroadcastAsync) { IsChange = true },
         new("strategy", "Switches the peer to another strategy.", [new(NameSwitch, "name", $"One of {StrategyNames}."), Peer], SwitchStrategyAsync) { IsChange = true },
         new("leave", "Makes the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsChange = true },
     ];
 
-    private static PaletteCommand Query(string name, string query, string does) => new(name, does, [Peer], typed => AskAsync(typed, query));
+    private static PaletteCommand Query(string name, string query, string help) => new(name, help, [Peer], invocation => AskAsync(invocation, query));
 
     /// <summary>Runs the same query as the admin endpoint does for <c>hypertoken inspect</c>.</summary>
-    private static Task<object> AskAsync(TypedCommand typed, string query, string argument = "") =>
-        PeerQueries.Of(typed.Peer).Single(known => known.Name == query).AnswerAsync(argument, CancellationToken.None);
+    private static Task<object> AskAsync(CommandInvocation invocation, string query, string argument = "") =>
+        PeerQueries.Of(invocation.Peer).Single(known => known.Name == query).AnswerAsync(argument, CancellationToken.None);
 
-    private static async Task<object> NetworkAsync(TypedCommand typed)
+    private static async Task<object> NetworkAsync(CommandInvocation invocation)
     {
-        var status = await NetworkStatus.StartAsync(typed.Peer).ConfigureAwait(false);
+        var status = await NetworkStatus.StartAsync(invocation.Peer).ConfigureAwait(false);
         return await status.AskAsync().ConfigureAwait(false);
     }
 
-    private static async Task<object> BroadcastAsync(TypedCommand typed)
+    private static async Task<object> BroadcastAsync(CommandInvocation invocation)
     {
-        var text = typed.TextAfter(TextSwitch);
+        var text = invocation.ValueOf(TextSwitch);
         if (text.Length == 0)
             throw new InspectionException($"There is no text. Write it after {TextSwitch}.");
 
-        var peer = typed.Peer;
-        var reach = await peer.BroadcastAcknowledgedAsync("line", Encoding.UTF8.GetBytes(text), peer.ReachLimit(ReachLimit)).ConfigureAwait(false);
+        var peer = invocation.Peer;
+        var reach = await peer.BroadcastAcknowledgedAsync("line", Encoding.UTF8.GetBytes(text), peer.CapReachTimeout(ReachTimeout)).ConfigureAwait(false);
         return new Reach(reach.Reached, reach.IsComplete);
     }
 
-    private static async Task<object> SwitchStrategyAsync(TypedCommand typed)
+    private static async Task<object> SwitchStrategyAsync(CommandInvocation invocation)
     {
-        var name = typed.TextAfter(NameSwitch);
+        var name = invocation.ValueOf(NameSwitch);
         if (!Strategies.TryGetValue(name.ToLowerInvariant(), out var strategy))
             throw new InspectionException($"The strategy is '{name}'; allowed: {StrategyNames}.");
 
-        var peer = typed.Peer;
+        var peer = invocation.Peer;
         await peer.SwitchStrategyAsync(strategy).ConfigureAwait(false);
         return await new PeerInspector(peer).PeerAsync().ConfigureAwait(false);
     }
 
-    private static async Task<object> LeaveAsync(TypedCommand typed)
+    private static async Task<object> LeaveAsync(CommandInvocation invocation)
     {
-        var peer = typed.Peer;
+        var peer = invocation.Peer;
         await peer.LeaveAsync().ConfigureAwait(false);
         return new Departed(peer.Id.ToString());
     }

@@ -11,7 +11,7 @@ internal sealed class PaletteActor : CommandHandlerActor
         : base(Definition)
     {
         foreach (var command in HyperTokenPalette.Commands)
-            Process(command.Name, typed => command.AnswerAsync(new TypedCommand(typed.Arguments, overlay), allowsChanges).PipeTo(Sender, success: ToResponse));
+            Process(command.Name, invocation => command.AnswerAsync(new CommandInvocation(invocation.Arguments, overlay), allowsChanges).PipeTo(Sender, success: ToResponse));
     }
 
     /// <summary>The names, arguments and help texts of all commands, for pbm.</summary>

@@ -10,20 +10,20 @@ namespace HyperToken.Commands;
 /// <param name="Help">The description in pbm's help.</param>
 /// <param name="Arguments">The arguments that it takes.</param>
 /// <param name="Run">Runs the command, and returns a record to display.</param>
-internal sealed record PaletteCommand(string Name, string Help, IReadOnlyList<PaletteArgument> Arguments, Func<TypedCommand, Task<object>> Run)
+internal sealed record PaletteCommand(string Name, string Help, IReadOnlyList<PaletteArgument> Arguments, Func<CommandInvocation, Task<object>> Run)
 {
     /// <summary>Whether the command changes state.</summary>
     public bool IsChange { get; init; }
 
     /// <summary>Runs the command, and returns the text that pbm prints.</summary>
-    public async Task<(string Text, bool IsError)> AnswerAsync(TypedCommand typed, bool allowsChanges)
+    public async Task<(string Text, bool IsError)> AnswerAsync(CommandInvocation invocation, bool allowsChanges)
     {
         if (IsChange && !allowsChanges)
             return ($"'{Name}' is switched off. To allow it, set hypertoken.cmd.allow-changes = on.", IsError: true);
 
         try
         {
-            var answer = await Run(typed).ConfigureAwait(false);
+            var answer = await Run(invocation).ConfigureAwait(false);
             return (string.Join('\n', AnswerView.Of(JsonSerializer.SerializeToElement(answer, answer.GetType(), JsonSerializerOptions.Web))), IsError: false);
         }
         catch (AskTimeoutException)

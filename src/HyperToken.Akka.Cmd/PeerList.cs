@@ -9,11 +9,11 @@ namespace HyperToken.Commands;
 /// </param>
 internal sealed record PeerList(int Running, IReadOnlyList<PeerLine> Peers)
 {
-    private const int Longest = 100;
+    private const int MaxListed = 100;
 
     public static async Task<object> OfAsync(IReadOnlyList<HyperTokenPeer> running)
     {
-        var views = await Task.WhenAll(running.Take(Longest).Select(peer => new PeerInspector(peer).PeerAsync())).ConfigureAwait(false);
+        var views = await Task.WhenAll(running.Take(MaxListed).Select(peer => new PeerInspector(peer).PeerAsync())).ConfigureAwait(false);
         return new PeerList(running.Count, [.. views.Select(PeerLine.Of)]);
     }
 }

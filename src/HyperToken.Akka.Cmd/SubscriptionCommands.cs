@@ -18,19 +18,19 @@ internal static class SubscriptionCommands
         from verb in SubscriptionVerb.All
         let arguments = (PaletteArgument[])[.. NeededBy(verb), Topic, Node, peer]
         let name = verb == SubscriptionVerb.List ? SubscriptionsQuery.QueryName : verb.Name
-        select new PaletteCommand(name, verb.Does, arguments, typed => RunAsync(verb, arguments, typed)) { IsChange = verb.IsChange };
+        select new PaletteCommand(name, verb.Description, arguments, invocation => RunAsync(verb, arguments, invocation)) { IsChange = verb.IsChange };
 
-    private static PaletteArgument[] NeededBy(SubscriptionVerb verb) => verb.Takes switch
+    private static PaletteArgument[] NeededBy(SubscriptionVerb verb) => verb.ValueName switch
     {
         SubscriptionVerb.Id => [Name, verb.IsChange ? IdOrAll : Id],
         SubscriptionVerb.Since => [Name, Since],
         _ => verb == SubscriptionVerb.List ? [] : [Name],
     };
 
-    private static Task<object> RunAsync(SubscriptionVerb verb, PaletteArgument[] arguments, TypedCommand typed)
+    private static Task<object> RunAsync(SubscriptionVerb verb, PaletteArgument[] arguments, CommandInvocation invocation)
     {
         var command = SubscriptionCommand.Of(
-            verb, name => Array.Find(arguments, each => each.Name == name) is { } argument ? typed.TextAfter(argument.Switch) : "");
-        return new SubscriptionsQuery(typed.Peer).RunAsync(command, CancellationToken.None);
+            verb, name => Array.Find(arguments, each => each.Name == name) is { } argument ? invocation.ValueOf(argument.Switch) : "");
+        return new SubscriptionsQuery(invocation.Peer).RunAsync(command, CancellationToken.None);
     }
 }

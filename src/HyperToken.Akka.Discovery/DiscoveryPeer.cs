@@ -15,33 +15,33 @@ namespace HyperToken.Discovery;
 internal sealed class DiscoveryPeer
 {
     private readonly ExtendedActorSystem _system;
-    private readonly HyperTokenExtension _peers;
+    private readonly HyperTokenExtension _extension;
     private readonly DiscoverySettings _settings;
-    private readonly Task<(HyperTokenPeer Peer, SeedKeeper Keeper)>? _own;
+    private readonly Task<(HyperTokenPeer Peer, SeedKeeper Keeper)>? _dedicated;
 
     public DiscoveryPeer(ExtendedActorSystem system, DiscoverySettings settings)
     {
-        (_system, _peers, _settings) = (system, HyperTokenExtension.For(system), settings);
-        _own = settings.HasOwnPeer ? Task.Run(StartAsync) : null;
+        (_system, _extension, _settings) = (system, HyperTokenExtension.For(system), settings);
+        _dedicated = settings.HasOwnPeer ? Task.Run(StartAsync) : null;
     }
 
     /// <summary>Completes when the dedicated peer, if any, is running. Fails if that peer cannot start.</summary>
-    public Task Started => _own ?? Task.CompletedTask;
+    public Task Started => _dedicated ?? Task.CompletedTask;
 
     /// <summary>Why the dedicated peer has not joined its network; null if it has.</summary>
-    public string? Obstacle => _own is { IsCompletedSuccessfully: true } ? _own.Result.Peer.Obstacle : null;
+    public string? Obstacle => _dedicated is { IsCompletedSuccessfully: true } ? _dedicated.Result.Peer.NotReadyReason : null;
 
     /// <summary>Returns the peer. For a dedicated peer, waits for its first attempt to join.</summary>
     /// <exception cref="InvalidOperationException">The application has started no peer, or several.</exception>
     public async Task<HyperTokenPeer> GetAsync(CancellationToken stop)
     {
-        if (_own is null)
+        if (_dedicated is null)
         {
-            return _peers.FindPeer()
+            return _extension.FindPeer()
                 ?? throw new InvalidOperationException($"No HyperToken peer runs on {_system.Name} that could find services. Set akka.discovery.hypertoken.peer.seeds, or start one.");
         }
 
-        var (peer, keeper) = await _own.WaitAsync(stop).ConfigureAwait(false);
+        var (peer, keeper) = await _dedicated.WaitAsync(stop).ConfigureAwait(false);
         await keeper.Tried.WaitAsync(stop).ConfigureAwait(false);
         return peer;
     }
@@ -56,7 +56,7 @@ internal sealed class DiscoveryPeer
                 Logging.GetLogger(_system, this).Warning("akka.discovery.hypertoken.peer.address has no effect without peer.listen, because nobody could connect there.");
 
             var address = listener is null ? null : _settings.Address ?? AddressOf(listener);
-            var peer = await _peers.StartPeerAsync(new PeerOptions { Keys = keys, Address = address, Settings = _peers.Settings.WithoutLogFile }).ConfigureAwait(false);
+            var peer = await _extension.StartPeerAsync(new PeerOptions { Keys = keys, Address = address, Settings = _extension.Settings.WithoutLogFile }).ConfigureAwait(false);
             peer.IsPrivate = true;
             listener?.Serve(peer);
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions

@@ -38,9 +38,9 @@ internal sealed record DiscoverySettings
     /// <exception cref="HyperTokenConfigurationException">A value is invalid, or there is no such setting.</exception>
     public static DiscoverySettings Of(ActorSystem system)
     {
-        UnknownSettings.Refuse(system.Settings.Config, DefaultConfig, Root);
+        UnknownSettings.ThrowIfAny(system.Settings.Config, DefaultConfig, Root);
         system.Settings.InjectTopLevelFallback(DefaultConfig);
-        foreach (var time in new BareTimes(DefaultConfig).In(system.Settings.Config))
+        foreach (var time in new UnitlessDurations(DefaultConfig).FindIn(system.Settings.Config))
             system.Log.Warning("{Message}", time.Warning(time.Path));
 
         var reader = new SettingsReader(system.Settings.Config, Root);

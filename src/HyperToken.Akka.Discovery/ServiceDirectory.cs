@@ -16,10 +16,10 @@ public sealed class ServiceDirectory : IExtension
     /// <summary>The maximum number of concurrent requests. A peer allows 64, and the application may make claims too.</summary>
     private const int MaxRequests = 32;
 
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
     private readonly SemaphoreSlim _requests = new(MaxRequests);
     private readonly DiscoveryPeer _peer;
-    private readonly HyperTokenExtension _peers;
+    private readonly HyperTokenExtension _extension;
     private readonly ILoggingAdapter _log;
     private readonly ShutdownTask _leaving;
 
@@ -28,21 +28,21 @@ public sealed class ServiceDirectory : IExtension
         Settings = DiscoverySettings.Of(system);
         Keys = new ServiceKeys(Settings.Secret);
         _log = Logging.GetLogger(system, typeof(ServiceDirectory));
-        _peers = HyperTokenExtension.For(system);
+        _extension = HyperTokenExtension.For(system);
         _peer = new DiscoveryPeer(system, Settings);
 
         // Unregister instances before anything closes, while the peer still runs.
         _leaving = new ShutdownTask(system, CoordinatedShutdown.PhaseBeforeServiceUnbind, "hypertoken-unregister");
 
         // A host closes its web server before it shuts the actor system down.
-        HostedShutdown.HostOf(system)?.ApplicationStopping.Register(() => _ = _leaving.EndAllAsync());
+        HostedShutdown.HostOf(system)?.ApplicationStopping.Register(() => _ = _leaving.StopAllAsync());
     }
 
     internal DiscoverySettings Settings { get; }
 
     internal ServiceKeys Keys { get; }
 
-    internal DateTimeOffset Now => _peers.Clock.Calendar.GetUtcNow();
+    internal DateTimeOffset Now => _extension.Clock.WallClock.GetUtcNow();
 
     /// <summary>Returns the directory of an actor system, and starts its peer on first use.</summary>
     /// <exception cref="HyperTokenConfigurationException">A setting is invalid.</exception>
@@ -74,36 +74,36 @@ public sealed class ServiceDirectory : IExtension
 
     /// <summary>Finds the instances of a service that have not left.</summary>
     /// <param name="service">The service.</param>
-    /// <param name="limit">The time-out. When it expires, the instances found so far are returned.</param>
+    /// <param name="timeout">The time-out. When it expires, the instances found so far are returned.</param>
     /// <exception cref="TimeoutException">No peer has answered in time.</exception>
     /// <exception cref="InvalidOperationException">There is no peer to ask.</exception>
-    internal async Task<IReadOnlyList<ServiceDiscovery.ResolvedTarget>> FindAsync(Lookup service, TimeSpan limit)
+    internal async Task<IReadOnlyList<ServiceDiscovery.ResolvedTarget>> FindAsync(Lookup service, TimeSpan timeout)
     {
-        using var late = new CancellationTokenSource(limit);
+        using var deadline = new CancellationTokenSource(timeout);
         while (true)
         {
-            var slots = (await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Pages).Select(page => FindInPageAsync(service, page, late.Token))).ConfigureAwait(false))
+            var slots = (await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Pages).Select(page => FindInPageAsync(service, page, deadline.Token))).ConfigureAwait(false))
                 .SelectMany(page => page).ToArray();
             var unanswered = slots.Count(found => found is null);
             if (unanswered < slots.Length)
             {
                 if (unanswered > 0)
-                    _log.Info("Some instances of {Service} may be missing: {Unanswered} of {Slots} requests were not answered within {Limit}", service.ServiceName, unanswered, slots.Length, limit);
+                    _log.Info("Some instances of {Service} may be missing: {Unanswered} of {Slots} requests were not answered within {Limit}", service.ServiceName, unanswered, slots.Length, timeout);
 
                 return [.. slots.SelectMany(found => found ?? []).Distinct()];
             }
 
-            if (late.IsCancellationRequested)
-                throw new TimeoutException($"No peer has answered within {limit.TotalSeconds:0.#} s when asked who offers {service.ServiceName}. {_peer.Obstacle}".TrimEnd());
+            if (deadline.IsCancellationRequested)
+                throw new TimeoutException($"No peer has answered within {timeout.TotalSeconds:0.#} s when asked who offers {service.ServiceName}. {_peer.Obstacle}".TrimEnd());
 
             // The peer currently has no contacts, so retry.
-            await Task.Delay(AskAgainAfter, late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryDelay, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>Warns that clocks differ, at most once a minute.</summary>
-    internal void WarnOfClocks(string finding) =>
-        _peers.Limits.WarnOf(nameof(WarnOfClocks), $"Services may not find each other: {finding}. Synchronise the clocks.");
+    internal void WarnOfClockSkew(string finding) =>
+        _extension.Limits.WarnOf(nameof(WarnOfClockSkew), $"Services may not find each other: {finding}. Synchronise the clocks.");
 
     internal Task<ClaimResult> FindAsync(byte[] key, CancellationToken stop) => AskAsync(peer => peer.FindClaimAsync(key), stop);
 
@@ -147,29 +147,29 @@ public sealed class ServiceDirectory : IExtension
         if (await TryFindAsync(slot, stop).ConfigureAwait(false) is not { Answers: > 0 } answer)
             return null;
 
-        CompareClocks(answer);
+        CheckClockSkew(answer);
         var instances = await Task.WhenAll(answer.Claims.Select(async claim =>
             Keys.Open(claim) is { } instance && !await HasLeftAsync(claim, stop).ConfigureAwait(false) ? instance : null)).ConfigureAwait(false);
         return [.. instances.OfType<ServiceDiscovery.ResolvedTarget>()];
     }
 
     /// <summary>Warns of clock skew if a claim should have expired long ago, or expires later than any registration can.</summary>
-    private void CompareClocks(ClaimResult slot)
+    private void CheckClockSkew(ClaimResult slot)
     {
-        WarnIfLarge(slot.Overdue, "ahead of that of another peer");
+        WarnIfLarge(slot.ClockSkew, "ahead of that of another peer");
         foreach (var claim in slot.Claims.Where(claim => Keys.Open(claim) is not null))
             WarnIfLarge(claim.Until - ServiceRegistration.Lifetime - Now, "behind that of an instance");
 
         void WarnIfLarge(TimeSpan difference, string direction)
         {
-            if (difference > ServiceRegistration.ClockDifference)
-                WarnOfClocks($"this machine's clock is at least {difference.TotalSeconds:0} s {direction}");
+            if (difference > ServiceRegistration.MaxClockSkew)
+                WarnOfClockSkew($"this machine's clock is at least {difference.TotalSeconds:0} s {direction}");
         }
     }
 
     /// <summary>A claim cannot be withdrawn, so a leaving instance makes a second claim as a tombstone.</summary>
     private async Task<bool> HasLeftAsync(Claim claim, CancellationToken stop) =>
-        await TryFindAsync(Keys.LeftOf(claim.Author), stop).ConfigureAwait(false) is { } left && left.Claims.Any(said => said.Author == claim.Author);
+        await TryFindAsync(Keys.TombstoneOf(claim.Author), stop).ConfigureAwait(false) is { } left && left.Claims.Any(tombstone => tombstone.Author == claim.Author);
 
     /// <summary>Returns the claims for a key, or null if no peer responds in time.</summary>
     private async Task<ClaimResult?> TryFindAsync(byte[] key, CancellationToken stop)

@@ -35,13 +35,13 @@ internal sealed class ServiceKeys
     /// <summary>Keepers could brute-force the secret against the keys that they store, so key derivation must be slow.</summary>
     private const int Iterations = 100_000;
 
-    private readonly byte[] _forNames;
-    private readonly byte[] _forValues;
+    private readonly byte[] _hmacKey;
+    private readonly byte[] _encryptionKey;
 
     public ServiceKeys(string? secret)
     {
         var both = Rfc2898DeriveBytes.Pbkdf2(secret ?? "", "hypertoken discovery v1"u8, Iterations, HashAlgorithmName.SHA256, 64);
-        (_forNames, _forValues) = (both[..32], both[32..]);
+        (_hmacKey, _encryptionKey) = (both[..32], both[32..]);
     }
 
     /// <summary>Returns the key under which an instance claims a slot.</summary>
@@ -68,14 +68,14 @@ internal sealed class ServiceKeys
     public KeyPair CreateAuthorOf(byte[] mark)
     {
         // Without its highest bit, the number is below the order of the curve.
-        var number = HMACSHA256.HashData(_forNames, mark);
+        var number = HMACSHA256.HashData(_hmacKey, mark);
         number[0] &= 0x7f;
         using var key = ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = number });
         return KeyPair.Import(key.ExportPkcs8PrivateKey());
     }
 
     /// <summary>Returns the key of the tombstone that an instance claims when it leaves.</summary>
-    public byte[] LeftOf(PeerId author) => Hash(writer =>
+    public byte[] TombstoneOf(PeerId author) => Hash(writer =>
     {
         writer.Write("left");
         writer.Write(author.ToByteArray());
@@ -93,8 +93,8 @@ internal sealed class ServiceKeys
 
         var value = new byte[NonceBytes + plain.Length + TagBytes];
         RandomNumberGenerator.Fill(value.AsSpan(0, NonceBytes));
-        using var cipher = new AesGcm(_forValues, TagBytes);
-        cipher.Encrypt(value.AsSpan(0, NonceBytes), plain, value.AsSpan(NonceBytes, plain.Length), value.AsSpan(^TagBytes..), PlaceOf(Claim.KeyOf(key), author));
+        using var cipher = new AesGcm(_encryptionKey, TagBytes);
+        cipher.Encrypt(value.AsSpan(0, NonceBytes), plain, value.AsSpan(NonceBytes, plain.Length), value.AsSpan(^TagBytes..), AssociatedDataOf(Claim.KeyOf(key), author));
         return value;
     }
 
@@ -108,8 +108,8 @@ internal sealed class ServiceKeys
         var plain = new byte[value.Length - NonceBytes - TagBytes];
         try
         {
-            using var cipher = new AesGcm(_forValues, TagBytes);
-            cipher.Decrypt(value[..NonceBytes], value[NonceBytes..^TagBytes], value[^TagBytes..], plain, PlaceOf(claim.Key, claim.Author));
+            using var cipher = new AesGcm(_encryptionKey, TagBytes);
+            cipher.Decrypt(value[..NonceBytes], value[NonceBytes..^TagBytes], value[^TagBytes..], plain, AssociatedDataOf(claim.Key, claim.Author));
         }
         catch (AuthenticationTagMismatchException)
         {
@@ -136,7 +136,7 @@ internal sealed class ServiceKeys
     private static ServiceDiscovery.ResolvedTarget Target(string host, int port) =>
         new(host, port == 0 ? null : port, IPAddress.TryParse(host, out var address) ? address : null);
 
-    private static byte[] PlaceOf(in PeerId key, in PeerId author) => [.. key.ToByteArray(), .. author.ToByteArray()];
+    private static byte[] AssociatedDataOf(in PeerId key, in PeerId author) => [.. key.ToByteArray(), .. author.ToByteArray()];
 
     private byte[] Hash(Action<BinaryWriter> write)
     {
@@ -144,6 +144,6 @@ internal sealed class ServiceKeys
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
         write(writer);
-        return HMACSHA256.HashData(_forNames, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
+        return HMACSHA256.HashData(_hmacKey, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
     }
 }

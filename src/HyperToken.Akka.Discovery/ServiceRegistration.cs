@@ -21,18 +21,18 @@ public sealed class ServiceRegistration : IAsyncDisposable
     /// <summary>The lifetime of a claim, and so the longest time for which lookups return a crashed instance.</summary>
     internal static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(90);
 
-    private static readonly TimeSpan RenewEvery = Lifetime / 3;
+    private static readonly TimeSpan RenewInterval = Lifetime / 3;
 
     /// <summary>The first renewals are early, because the claim's keepers may still be finding each other in a new network.</summary>
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstRenewDelay = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan RetryEvery = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(8);
 
-    private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The tolerated difference between the clocks of two peers.</summary>
-    internal static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(10);
+    internal static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(10);
 
     private readonly ServiceDirectory _directory;
     private readonly Lookup _service;
@@ -42,7 +42,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly CancellationTokenSource _stopped = new();
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Task _keeping;
+    private readonly Task _renewing;
     private readonly Lazy<Task> _leaving;
     private Slot? _slot;
 
@@ -54,13 +54,13 @@ public sealed class ServiceRegistration : IAsyncDisposable
     private bool _mustMove;
 
     private bool _hasClaimed;
-    private string? _trouble = "";
+    private string? _lastProblem = "";
 
     internal ServiceRegistration(ServiceDirectory directory, Lookup service, ServiceDiscovery.ResolvedTarget instance, ILoggingAdapter log)
     {
         (_directory, _service, _instance, _log) = (directory, service, instance, log);
         _leaving = new Lazy<Task>(LeaveAsync);
-        _keeping = Task.Run(KeepAsync);
+        _renewing = Task.Run(RenewLoopAsync);
     }
 
     /// <summary>Completes when lookups can first find the instance. Cancelled if the registration is disposed before that.</summary>
@@ -75,44 +75,44 @@ public sealed class ServiceRegistration : IAsyncDisposable
     /// </summary>
     public async ValueTask DisposeAsync() => await _leaving.Value.ConfigureAwait(false);
 
-    private async Task KeepAsync()
+    private async Task RenewLoopAsync()
     {
-        var pause = FirstPause;
+        var delay = FirstRenewDelay;
         while (!_stop.IsCancellationRequested)
         {
-            var trouble = await RenewAsync().ConfigureAwait(false);
+            var problem = await RenewAsync().ConfigureAwait(false);
             if (_stop.IsCancellationRequested)
                 return;
 
-            Report(trouble);
-            if (trouble is null)
+            Report(problem);
+            if (problem is null)
                 _registered.TrySetResult();
 
-            await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, (trouble is null or Full ? RenewEvery : RetryEvery).Ticks));
+            await Task.Delay(delay, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            delay = TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, (problem is null or Full ? RenewInterval : MaxRetryDelay).Ticks));
         }
     }
 
     /// <summary>Renews the claim on the slot, or claims another slot. Returns the reason if that fails.</summary>
     private async Task<string?> RenewAsync()
     {
-        using var late = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        late.CancelAfter(RequestLimit);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        deadline.CancelAfter(RequestTimeout);
         try
         {
             while (true)
             {
                 // An instance moves to an earlier page when it can: lookups then need fewer requests, and older versions know only the first page.
                 var pages = _slot is null || _mustMove ? ServiceKeys.Pages : _slot.Page;
-                _slot = await FindFreeSlotAsync(pages, late.Token).ConfigureAwait(false) ?? _slot;
+                _slot = await FindFreeSlotAsync(pages, deadline.Token).ConfigureAwait(false) ?? _slot;
                 if (_slot is null)
                     return Full;
 
                 _hasClaimed = true;
-                var result = await ClaimAsync(_slot.Key, _slot.Value, Lifetime, late.Token).ConfigureAwait(false);
+                var result = await ClaimAsync(_slot.Key, _slot.Value, Lifetime, deadline.Token).ConfigureAwait(false);
                 _mustMove = result.Refusal == ClaimOutcome.Conflict || result.Claims.Any(other => other.Author.CompareTo(_author.Id) < 0 && _directory.Keys.Open(other) is not null);
                 if (result is not { Keepers: 0, Refusal: ClaimOutcome.Conflict })
-                    return Judge(result) ?? await MarkAsync(_slot.Page, late.Token).ConfigureAwait(false);
+                    return ProblemOf(result) ?? await MarkAsync(_slot.Page, deadline.Token).ConfigureAwait(false);
 
                 // Two other instances claimed the slot first.
                 _slot = null;
@@ -120,7 +120,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            return $"no peer has answered within {RequestLimit.TotalSeconds} s";
+            return $"no peer has answered within {RequestTimeout.TotalSeconds} s";
         }
         catch (Exception failure)
         {
@@ -130,13 +130,13 @@ public sealed class ServiceRegistration : IAsyncDisposable
     }
 
     /// <summary>Returns the reason if other peers cannot find a claim, and warns if only some of them can.</summary>
-    private string? Judge(ClaimResult result)
+    private string? ProblemOf(ClaimResult result)
     {
         // The local peer shares this clock, so it keeps a claim that all other peers consider expired.
         if (result is { Refusal: ClaimOutcome.Ended, Keepers: <= 1 })
             return $"{ClockIsBehind}. Synchronise the clocks.";
         if (result.Refusal == ClaimOutcome.Ended)
-            _directory.WarnOfClocks(ClockIsBehind);
+            _directory.WarnOfClockSkew(ClockIsBehind);
 
         return result.Keepers > 0 ? null : result.Answers == 0 ? NoAnswer : $"no peer keeps the claim ({result.Refusal})";
     }
@@ -149,7 +149,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
         var mark = _directory.Keys.MarkOf(_service, page);
         using var author = _directory.Keys.CreateAuthorOf(mark);
-        return Judge(await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop).ConfigureAwait(false));
+        return ProblemOf(await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop).ConfigureAwait(false));
     }
 
     /// <summary>
@@ -175,15 +175,15 @@ public sealed class ServiceRegistration : IAsyncDisposable
     private async Task LeaveAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        await _keeping.ConfigureAwait(false);
+        await _renewing.ConfigureAwait(false);
         _registered.TrySetCanceled();
         if (_hasClaimed)
         {
-            using var late = new CancellationTokenSource(LeaveLimit);
+            using var deadline = new CancellationTokenSource(LeaveTimeout);
             try
             {
                 // The tombstone must outlive the claim on the slot.
-                if (await ClaimAsync(_directory.Keys.LeftOf(_author.Id), [], Lifetime + ClockDifference, late.Token).ConfigureAwait(false) is { Keepers: 0 })
+                if (await ClaimAsync(_directory.Keys.TombstoneOf(_author.Id), [], Lifetime + MaxClockSkew, deadline.Token).ConfigureAwait(false) is { Keepers: 0 })
                     throw new TimeoutException(NoAnswer);
             }
             catch (Exception failure)
@@ -199,17 +199,17 @@ public sealed class ServiceRegistration : IAsyncDisposable
         _directory.AskAsync(peer => peer.ClaimAsync(key, value, _directory.Now + lifetime, _author), stop);
 
     /// <summary>Logs only changes in the registration's state, not every attempt.</summary>
-    private void Report(string? trouble)
+    private void Report(string? problem)
     {
-        if (trouble == _trouble)
+        if (problem == _lastProblem)
             return;
 
-        if (trouble is null)
+        if (problem is null)
             _log.Info("{Instance}:{Port} is registered as {Service}", _instance.Host, _instance.Port, _service.ServiceName);
         else
-            _log.Warning("{Instance}:{Port} cannot be registered as {Service}, and tries again: {Cause}", _instance.Host, _instance.Port, _service.ServiceName, trouble);
+            _log.Warning("{Instance}:{Port} cannot be registered as {Service}, and tries again: {Cause}", _instance.Host, _instance.Port, _service.ServiceName, problem);
 
-        _trouble = trouble;
+        _lastProblem = problem;
     }
 
     /// <param name="Page">The page that has the slot.</param>

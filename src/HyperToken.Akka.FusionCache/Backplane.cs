@@ -10,16 +10,16 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
     /// <summary>The maximum number of invalidations that wait for the second-level cache concurrently.</summary>
     private const int MaxApplying = 256;
 
-    private static readonly TimeSpan ApplyLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, Task> _applying = [];
     private readonly WarningLimit _warnings = new(node.Clock);
     private volatile BackplaneSubscriptionOptions? _subscription;
-    private volatile TagTimes? _tags;
+    private volatile TagTimestamps? _tags;
 
     public string? Channel => _subscription?.ChannelName;
 
-    public void Attach(IFusionCache cache) => _tags = new TagTimes(cache, options, memory, Hand, node.Clock, log);
+    public void Attach(IFusionCache cache) => _tags = new TagTimestamps(cache, options, memory, PassToCache, node.Clock, log);
 
     public void Subscribe(BackplaneSubscriptionOptions subscription)
     {
@@ -38,7 +38,7 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
 
     public void Publish(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default)
     {
-        _tags?.NoteClear(message);
+        _tags?.RecordClear(message);
         node.Outbox.Add(Batch.RecordOf(Channel ?? throw new InvalidOperationException("The cache has no backplane any more."), message));
     }
 
@@ -100,7 +100,7 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
     {
         try
         {
-            await (_tags?.ApplyAsync(message) ?? Hand(message)).AsTask().WaitAsync(ApplyLimit, node.Clock).ConfigureAwait(false);
+            await (_tags?.ApplyAsync(message) ?? PassToCache(message)).AsTask().WaitAsync(ApplyTimeout, node.Clock).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -110,5 +110,5 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
         }
     }
 
-    private ValueTask Hand(BackplaneMessage message) => _subscription?.IncomingMessageHandlerAsync?.Invoke(message) ?? default;
+    private ValueTask PassToCache(BackplaneMessage message) => _subscription?.IncomingMessageHandlerAsync?.Invoke(message) ?? default;
 }

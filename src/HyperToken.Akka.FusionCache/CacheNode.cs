@@ -13,7 +13,7 @@ internal sealed class CacheNode : IDisposable
 {
     private const string NotSubscribed = "this node has not subscribed to invalidations";
 
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _log;
     private readonly Isolation _isolation;
@@ -101,7 +101,7 @@ internal sealed class CacheNode : IDisposable
             {
                 stop.ThrowIfCancellationRequested();
                 _log.LogWarning(failure, "This node cannot subscribe to invalidations, and will try again");
-                await Task.Delay(RetryAfter, Clock, stop).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, Clock, stop).ConfigureAwait(false);
             }
         }
     }

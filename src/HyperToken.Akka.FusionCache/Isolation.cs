@@ -3,7 +3,7 @@ namespace HyperToken.Caching;
 /// <summary>Drops the local entries periodically while this node may be missing invalidations, which bounds their staleness.</summary>
 internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisposable
 {
-    public static readonly TimeSpan DropEvery = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan DropInterval = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
     private readonly List<string> _causes = [];
@@ -19,7 +19,7 @@ internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisp
                 return;
 
             _causes.Add(cause);
-            _timer ??= clock.CreateTimer(_ => DropIfIsolated(), state: null, DropEvery, DropEvery);
+            _timer ??= clock.CreateTimer(_ => DropIfIsolated(), state: null, DropInterval, DropInterval);
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
     /// <summary>A longer message would not fit into one pack of the broadcast.</summary>
     private const int BatchBytes = 24 << 10;
 
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly Queue<byte[]> _records = new();
@@ -109,7 +109,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
                 lock (_lock)
                     _hasLoss = !_isClosed;
 
-                await Task.Delay(RetryAfter, clock).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, clock).ConfigureAwait(false);
             }
         }
     }

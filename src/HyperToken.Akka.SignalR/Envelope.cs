@@ -19,7 +19,7 @@ internal enum EnvelopeKind : byte
     LeaveGroup = 4,
 
     /// <summary>The response to a request. It carries the client's result, if any.</summary>
-    Answer = 5,
+    Response = 5,
 
     /// <summary>The caller has cancelled its request.</summary>
     Cancel = 6,

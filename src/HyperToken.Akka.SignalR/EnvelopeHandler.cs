@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace HyperToken.SignalR;
 
 /// <summary>Handles a hub's envelopes from other nodes. It never waits, because one slow client would delay all other clients.</summary>
-internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, OpenCalls calls, IHubProtocol[] protocols, ILogger log)
+internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, PendingCalls calls, IHubProtocol[] protocols, ILogger log)
 {
     public const string Disconnected = "Connection disconnected.";
 
@@ -34,12 +34,12 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
                 _ = clients.WriteAsync(envelope.Target, new SerializedHubMessage(envelope.Serialized), envelope.Excluded);
                 break;
             case EnvelopeKind.Invoke or EnvelopeKind.JoinGroup or EnvelopeKind.LeaveGroup:
-                _ = AnswerAsync(envelope);
+                _ = RespondAsync(envelope);
                 break;
-            case EnvelopeKind.Answer when envelope.Serialized is [var result]:
+            case EnvelopeKind.Response when envelope.Serialized is [var result]:
                 calls.Find(envelope.CallId)?.Complete(result, protocols);
                 break;
-            case EnvelopeKind.Answer:
+            case EnvelopeKind.Response:
                 calls.Find(envelope.CallId)?.Complete(CompletionMessage.Empty(envelope.CallId));
                 break;
             case EnvelopeKind.Cancel:
@@ -52,7 +52,7 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
         }
     }
 
-    private async Task AnswerAsync(Envelope request)
+    private async Task RespondAsync(Envelope request)
     {
         // No response is needed: the caller's next probe detects that the connection is gone.
         if (clients.Find(request.Target) is not { Connection: var connection } client)
@@ -60,13 +60,13 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
 
         try
         {
-            var answer = new Envelope(EnvelopeKind.Answer, request.ReplyTo) { CallId = request.CallId };
+            var response = new Envelope(EnvelopeKind.Response, request.ReplyTo) { CallId = request.CallId };
             if (request.Kind == EnvelopeKind.Invoke)
-                answer = answer with { Serialized = [await InvokeAsync(request, client).ConfigureAwait(false)] };
+                response = response with { Serialized = [await InvokeAsync(request, client).ConfigureAwait(false)] };
             else
                 await clients.ChangeGroupAsync(request.Kind, client, request.Group).ConfigureAwait(false);
 
-            await backplane.SendAsync(answer).ConfigureAwait(false);
+            await backplane.SendAsync(response).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

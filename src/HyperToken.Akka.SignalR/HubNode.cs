@@ -8,23 +8,23 @@ namespace HyperToken.SignalR;
 internal sealed class HubNode : IDisposable
 {
     /// <summary>How often a request checks that its connection still exists. A node that has crashed never answers.</summary>
-    private static readonly TimeSpan ProbeEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
 
     private readonly Backplane _backplane;
     private readonly IHubProtocol[] _protocols;
     private readonly ILogger _log;
     private readonly ClientTable _clients;
     private readonly string _self = Target.NewNode();
-    private readonly Task _hearsAnswers;
+    private readonly Task _replyTargetRegistered;
 
     public HubNode(Backplane backplane, IHubProtocol[] protocols, ILogger log)
     {
         (_backplane, _protocols, _log, _clients) = (backplane, protocols, log, new ClientTable(backplane));
         backplane.Start(new EnvelopeHandler(backplane, _clients, Calls, protocols, log).Handle);
-        _hearsAnswers = backplane.RegisterAsync(_self);
+        _replyTargetRegistered = backplane.RegisterAsync(_self);
     }
 
-    public OpenCalls Calls { get; } = new();
+    public PendingCalls Calls { get; } = new();
 
     public Task ConnectAsync(HubConnectionContext connection) => _clients.AddAsync(new Client(connection, _log));
 
@@ -64,7 +64,7 @@ internal sealed class HubNode : IDisposable
             return;
         }
 
-        using var call = Calls.Open(OpenCalls.NewId(), connectionId, typeof(object));
+        using var call = Calls.Open(PendingCalls.NewId(), connectionId, typeof(object));
         await RequestAsync(new Envelope(change, target) { Group = group }, call, cancellation).ConfigureAwait(false);
     }
 
@@ -72,12 +72,12 @@ internal sealed class HubNode : IDisposable
     public async Task<T> InvokeAsync<T>(string connectionId, string method, object?[] args, CancellationToken cancellation)
     {
         var target = Target.Connection(connectionId);
-        using var call = Calls.Open(OpenCalls.NewId(), connectionId, typeof(T));
+        using var call = Calls.Open(PendingCalls.NewId(), connectionId, typeof(T));
         var (message, client) = (new SerializedHubMessage(new InvocationMessage(call.Id, method, args)), _clients.Find(target));
         try
         {
             if (client is null)
-                await InvokeElsewhereAsync(target, message, call, cancellation).ConfigureAwait(false);
+                await InvokeRemoteAsync(target, message, call, cancellation).ConfigureAwait(false);
             else if (!await client.InvokeAsync(message, call.Result, cancellation).ConfigureAwait(false))
                 throw new IOException($"Connection '{connectionId}' disconnected.");
         }
@@ -92,8 +92,8 @@ internal sealed class HubNode : IDisposable
 
     public void Dispose() => _backplane.Dispose();
 
-    private async Task InvokeElsewhereAsync(
-        string target, SerializedHubMessage message, OpenCalls.Call call, CancellationToken cancellation)
+    private async Task InvokeRemoteAsync(
+        string target, SerializedHubMessage message, PendingCalls.Call call, CancellationToken cancellation)
     {
         var request = new Envelope(EnvelopeKind.Invoke, target) { Serialized = Serialize(message) };
         if (!await RequestAsync(request, call, cancellation).ConfigureAwait(false))
@@ -103,9 +103,9 @@ internal sealed class HubNode : IDisposable
     }
 
     /// <summary>Waits until a request is answered, or its connection is gone. Returns false if no node has had the connection.</summary>
-    private async Task<bool> RequestAsync(Envelope request, OpenCalls.Call call, CancellationToken cancellation)
+    private async Task<bool> RequestAsync(Envelope request, PendingCalls.Call call, CancellationToken cancellation)
     {
-        await _hearsAnswers.WaitAsync(cancellation).ConfigureAwait(false);
+        await _replyTargetRegistered.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             var sent = _backplane.TrySendAsync(request with { CallId = call.Id, ReplyTo = _self });
@@ -115,7 +115,7 @@ internal sealed class HubNode : IDisposable
             var probe = new Envelope(EnvelopeKind.Probe, request.Target);
             do
             {
-                await ((Task)call.Result).WaitAsync(ProbeEvery, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ((Task)call.Result).WaitAsync(ProbeInterval, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellation.ThrowIfCancellationRequested();
             }
             while (!call.Result.IsCompleted && await _backplane.TrySendAsync(probe).WaitAsync(cancellation).ConfigureAwait(false));

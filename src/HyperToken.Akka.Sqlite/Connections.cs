@@ -19,8 +19,8 @@ internal static class Connections
     private const int HasMovedCode = 20;
 
     /// <summary>Returns a connection that is not open yet. It has no pool, so that disposing of it closes the file.</summary>
-    public static SqliteConnection To(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWriteCreate) =>
-        new(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false, DefaultTimeout = FileKind.LockSeconds }.ToString());
+    public static SqliteConnection Create(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWriteCreate) =>
+        new(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false, DefaultTimeout = FileKind.LockTimeoutSeconds }.ToString());
 
     /// <summary>Opens a connection, if possible in a mode that lets other programs read the file.</summary>
     /// <param name="connection">The connection.</param>
@@ -93,7 +93,7 @@ internal static class Connections
         }
     }
 
-    public static long Number(this SqliteConnection connection, string text)
+    public static long QueryInt64(this SqliteConnection connection, string text)
     {
         using var command = connection.Command(text);
         return (long)command.ExecuteScalar()!;

@@ -6,14 +6,14 @@ namespace HyperToken.Sqlite;
 
 /// <summary>Recognises one kind of HyperToken file, and explains why such a file cannot be used.</summary>
 /// <param name="Name">The name of the kind in messages.</param>
-/// <param name="Application">SQLite's application id for such files.</param>
+/// <param name="ApplicationId">SQLite's application id for such files.</param>
 /// <param name="Format">The latest format version. A file in a later format is rejected.</param>
-/// <param name="IfDamaged">The remedy for a damaged file.</param>
-/// <param name="Failure">Creates the exception for a message and its cause.</param>
-internal sealed record FileKind(string Name, long Application, long Format, string IfDamaged, Func<string, Exception?, Exception> Failure)
+/// <param name="DamageRemedy">The remedy for a damaged file.</param>
+/// <param name="CreateException">Creates the exception for a message and its cause.</param>
+internal sealed record FileKind(string Name, long ApplicationId, long Format, string DamageRemedy, Func<string, Exception?, Exception> CreateException)
 {
     /// <summary>How long to wait for a lock, whose holder may be about to exit.</summary>
-    public const int LockSeconds = 5;
+    public const int LockTimeoutSeconds = 5;
 
     /// <summary>The application id spells "HTcl".</summary>
     public static readonly FileKind Claims = new(
@@ -26,27 +26,27 @@ internal sealed record FileKind(string Name, long Application, long Format, stri
         (message, cause) => new LogFileException(message, cause));
 
     /// <summary>The statements that mark a new file.</summary>
-    public string Mark => $"PRAGMA application_id = {Application}; PRAGMA user_version = {Format};";
+    public string MarkerSql => $"PRAGMA application_id = {ApplicationId}; PRAGMA user_version = {Format};";
 
     /// <summary>Returns true for an empty file and false for one of this kind. Throws for any other.</summary>
     public bool IsNew(SqliteConnection connection, string path)
     {
-        var (application, format) = (connection.Number("PRAGMA application_id"), connection.Number("PRAGMA user_version"));
-        if (application == 0 && connection.Number("SELECT count(*) FROM sqlite_schema") == 0)
+        var (application, format) = (connection.QueryInt64("PRAGMA application_id"), connection.QueryInt64("PRAGMA user_version"));
+        if (application == 0 && connection.QueryInt64("SELECT count(*) FROM sqlite_schema") == 0)
             return true;
 
-        if (application != Application)
+        if (application != ApplicationId)
         {
-            var content = Array.Find([Claims, Log], kind => kind.Application == application)?.Name ?? "database of another program";
-            throw Failure($"The file {path} is a {content}, not a {Name}. Name another file.", null);
+            var content = Array.Find([Claims, Log], kind => kind.ApplicationId == application)?.Name ?? "database of another program";
+            throw CreateException($"The file {path} is a {content}, not a {Name}. Name another file.", null);
         }
 
-        return format <= Format ? false : throw Failure(
+        return format <= Format ? false : throw CreateException(
             $"The {Name} {path} was written by a later version of HyperToken, in format {format}; this one knows formats up to {Format}. Use that version, or name another file.",
             null);
     }
 
-    public Exception Unusable(string path, string reason, Exception? cause = null) => Failure($"The {Name} {path} cannot be used: {reason}", cause);
+    public Exception Unusable(string path, string reason, Exception? cause = null) => CreateException($"The {Name} {path} cannot be used: {reason}", cause);
 
     public Exception Unusable(string path, Exception cause) => Unusable(path, ReasonOf(cause, path), cause);
 
@@ -55,8 +55,8 @@ internal sealed record FileKind(string Name, long Application, long Format, stri
         _ when Directory.Exists(path) => "it is a folder. Name a file in it.",
         SQLITE_BUSY => "it is in use. Give each process a file of its own.",
         SQLITE_NOTADB => "it holds something else. Name another file.",
-        SQLITE_CORRUPT => $"it is damaged. {IfDamaged}",
-        SQLITE_ERROR or SQLITE_CONSTRAINT => $"it is damaged, or another program has changed it. {failure.Message} {IfDamaged}",
+        SQLITE_CORRUPT => $"it is damaged. {DamageRemedy}",
+        SQLITE_ERROR or SQLITE_CONSTRAINT => $"it is damaged, or another program has changed it. {failure.Message} {DamageRemedy}",
         SQLITE_FULL => "the disk is full. Free some space.",
         SQLITE_IOERR => "the system reports an I/O error. Check that the disk works and has free space.",
         SQLITE_CANTOPEN when !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))) => "its folder is not there. Create it.",

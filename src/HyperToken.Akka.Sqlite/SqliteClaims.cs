@@ -27,7 +27,7 @@ internal sealed class SqliteClaims : IClaimDatabase
     /// <exception cref="ClaimFileException">The file cannot be used.</exception>
     public SqliteClaims(string path)
     {
-        _connection = Connections.To(path);
+        _connection = Connections.Create(path);
         try
         {
             _connection.OpenForWriting(lockingMode => Prepare(path, lockingMode));
@@ -95,7 +95,7 @@ internal sealed class SqliteClaims : IClaimDatabase
         using var transaction = _connection.BeginTransaction();
         _connection.Run($"PRAGMA locking_mode = {lockingMode}");
         if (isNew)
-            _connection.Run(FileKind.Claims.Mark + Schema);
+            _connection.Run(FileKind.Claims.MarkerSql + Schema);
 
         _connection.Run($"DELETE FROM claims WHERE until <= {DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
         transaction.Commit();

@@ -14,7 +14,7 @@ public sealed class DialException : Exception
     public bool IsSelf { get; internal init; }
 
     /// <summary>Whether the dialled cluster member runs no peer, because it is starting, is stopping or does not use HyperToken.</summary>
-    internal bool IsVacant { get; init; }
+    internal bool IsMemberWithoutPeer { get; init; }
 
     /// <summary>Whether the other side is a different peer that uses this peer's key.</summary>
     public bool IsTwin { get; internal init; }

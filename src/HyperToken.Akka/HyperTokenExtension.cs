@@ -42,9 +42,9 @@ public sealed class HyperTokenExtension : IExtension
     {
         system.Settings.InjectTopLevelFallback(HyperTokenSettings.DefaultConfig);
         Settings = HyperTokenSettings.Create(system.Settings.Config);
-        if (Settings.HasOldSettings)
+        if (Settings.HasObsoleteSettings)
             Logging.GetLogger(system, typeof(HyperTokenExtension)).Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
-        MemoryBudgets.Announce(Settings, system.Settings.Config, Logging.GetLogger(system, typeof(HyperTokenExtension)));
+        MemoryBudgets.LogIfLowered(Settings, system.Settings.Config, Logging.GetLogger(system, typeof(HyperTokenExtension)));
 
         // Akka.NET starts its scheduler on the thread pool when the first timer is set, and blocks the caller until the scheduler runs.
         // Hundreds of peers starting together would starve the thread pool, so start the scheduler here with a single timer.
@@ -126,9 +126,9 @@ public sealed class HyperTokenExtension : IExtension
         var contact = keys is null
             ? new Contact(options.Id ?? NewId())
             : Contact.Sign(
-                keys, address ?? Contact.NoAddress, address is null ? ContactMode.Leaf : ContactMode.Server, AbilitiesOf(settings), PeerMemory.NextByClock);
+                keys, address ?? Contact.NoAddress, address is null ? ContactMode.Leaf : ContactMode.Server, AbilitiesOf(settings), PeerMemory.ClockSequenceNumber);
 
-        contact = contact.In(settings.Peer.Region);
+        contact = contact.With(settings.Peer.Region);
         settings = SettingsOf(contact, settings, options);
         var log = new LogHandle(this, contact, keys, settings, options.Cluster);
         var memory = new PeerMemory(contact, settings, new NodeParts(this, log))
@@ -215,7 +215,7 @@ public sealed class HyperTokenExtension : IExtension
                 : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),
             Peer = settings.Peer.For(self) with
             {
-                DelaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish),
+                DelaysAcks = options.DelaysAcks && AckPolicy.AllowsDelay(settings.Publish),
                 HasLogFile = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,
             },

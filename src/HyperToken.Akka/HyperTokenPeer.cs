@@ -72,16 +72,16 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal PeerAuthentication Authentication => Memory.Authentication!;
 
     /// <summary>Why the peer has not reached the network it should join; null if it has, or was given none.</summary>
-    internal string? Obstacle { get; set; }
+    internal string? NotReadyReason { get; set; }
 
-    /// <summary>Why the peer is isolated now. Unlike <see cref="Obstacle"/>, it is set again when the peer loses all contacts.</summary>
+    /// <summary>Why the peer is isolated now. Unlike <see cref="NotReadyReason"/>, it is set again when the peer loses all contacts.</summary>
     internal string? WhyAlone { get; set; }
 
     /// <summary>Whether <see cref="HyperTokenExtension.FindPeer"/> skips the peer, because a library started it for its own use.</summary>
     internal bool IsPrivate { get; set; }
 
     /// <summary>Whether a graceful shutdown was requested, so that the peer's stop is not a crash.</summary>
-    internal bool WasToldToLeave => _shutdown.IsRequested;
+    internal bool IsLeaveRequested => _shutdown.IsRequested;
 
     /// <summary>Exchanges status requests with other peers; null if it was not started.</summary>
     internal NetworkStatus? Status { get; set; }
@@ -96,7 +96,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal Func<CertificateDates>? Certificate { get; set; }
 
     /// <summary>Returns why the peer's subscription may be stuck, and the remedy. Set by programs that know their subscriber.</summary>
-    internal Func<string?>? WhyStuck { get; set; }
+    internal Func<string?>? StallReason { get; set; }
 
     /// <summary>The current strategy, read without asking the actor; <see cref="RoutingStrategy.Auto"/> until one is chosen.</summary>
     internal RoutingStrategy Strategy => Memory.Strategy;
@@ -118,7 +118,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
         return seeds.Count > 0 || Contact.IsDialable
             ? _requester.AskAsync<JoinCompleted>(new PeerRequests.Join(seeds))
-            : JoinNobodyAsync();
+            : JoinWithoutSeedsAsync();
     }
 
     /// <summary>Connects to a peer of which only the address is known. Pass the result to <see cref="JoinAsync"/>.</summary>
@@ -171,7 +171,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <exception cref="ArgumentOutOfRangeException">The limit is out of range.</exception>
     /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
     public Task<ReachKnown> BroadcastAcknowledgedAsync(string type, ReadOnlyMemory<byte> payload, TimeSpan limit) =>
-        Sender.PublishAsync(new AcknowledgedPublication(type, payload, Sender.CheckReachLimit(limit)));
+        Sender.PublishAsync(new AcknowledgedPublication(type, payload, Sender.CheckReachTimeout(limit)));
 
     /// <summary>Publishes a message to every peer. The task completes when enough peers have it in their log files.</summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
@@ -305,20 +305,20 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     internal Task HoldBroadcastsAsync(Task until) => Sender.HoldBroadcastsAsync(until);
 
-    internal TimeSpan ReachLimit(TimeSpan wanted) => Sender.ReachLimit(wanted);
+    internal TimeSpan CapReachTimeout(TimeSpan wanted) => Sender.CapReachTimeout(wanted);
 
     internal Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default) =>
         _subscriptions.StartCompanionAsync(companion, name, interest);
 
     internal Task StopSubscriptionsAsync() => _subscriptions.StopAllAsync();
 
-    internal Task StopSubscriptionsAsync(StopSubscriptions which) => _subscriptions.StopAsync(which);
+    internal Task StopSubscriptionsAsync(StopSubscriptions request) => _subscriptions.StopAsync(request);
 
-    internal Task<TlsChannel?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken limit) =>
-        _connections.AcceptTlsAsync(connection, remoteName, limit);
+    internal Task<TlsChannel?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken cancellation) =>
+        _connections.AcceptTlsAsync(connection, remoteName, cancellation);
 
-    internal Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken limit) =>
-        _connections.AcceptAsync(connection, limit);
+    internal Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken cancellation) =>
+        _connections.AcceptAsync(connection, cancellation);
 
     internal void MoveLink(IByteChannel channel, PeerId proven) => _connections.MoveLink(channel, proven);
 
@@ -351,7 +351,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     }
 
     /// <summary>A peer that nobody can dial cannot begin a network, so it would wait for ever.</summary>
-    private async Task<JoinCompleted> JoinNobodyAsync()
+    private async Task<JoinCompleted> JoinWithoutSeedsAsync()
     {
         var links = (await InspectAsync().ConfigureAwait(false)).Links.Count;
         if (links == 0)

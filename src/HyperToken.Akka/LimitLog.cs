@@ -8,8 +8,8 @@ namespace HyperToken;
 /// </summary>
 internal sealed class LimitLog
 {
-    private static readonly TimeSpan Silence = TimeSpan.FromMinutes(1);
-    private readonly ConcurrentDictionary<string, long> _warned = new();
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+    private readonly ConcurrentDictionary<string, long> _lastWarnedAt = new();
     private readonly ILoggingAdapter _log;
     private readonly TimeProvider _time;
 
@@ -41,7 +41,7 @@ internal sealed class LimitLog
     private bool IsDue(string topic)
     {
         var now = _time.GetTimestamp();
-        return _warned.TryAdd(topic, now)
-            || (_warned.TryGetValue(topic, out var last) && _time.GetElapsedTime(last, now) >= Silence && _warned.TryUpdate(topic, now, last));
+        return _lastWarnedAt.TryAdd(topic, now)
+            || (_lastWarnedAt.TryGetValue(topic, out var last) && _time.GetElapsedTime(last, now) >= WarningInterval && _lastWarnedAt.TryUpdate(topic, now, last));
     }
 }

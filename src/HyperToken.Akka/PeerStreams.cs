@@ -24,7 +24,7 @@ public static class PeerStreams
         ArgumentOutOfRangeException.ThrowIfLessThan(bufferSize, 1);
         return Source.ActorRef<IPeerEvent>(bufferSize, OverflowStrategy.Fail)
             .WatchTermination((source, ended) => SubscribeAsync(peer, peer.SubscribeAsync, source, ended))
-            .Collect(static happened => happened is MessageReceived, static happened => (MessageReceived)happened);
+            .Collect(static peerEvent => peerEvent is MessageReceived, static peerEvent => (MessageReceived)peerEvent);
     }
 
     /// <summary>A sink that publishes each element to every peer. It requests the next element when the peer has accepted the previous one.</summary>

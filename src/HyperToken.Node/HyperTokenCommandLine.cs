@@ -27,7 +27,7 @@ namespace HyperToken.Node;
 /// <summary>Defines the verbs of the executable and their shared behaviour: one-line usage errors, exit codes and the version.</summary>
 internal static class HyperTokenCommandLine
 {
-    private const string Start = """
+    private const string GettingStartedHelp = """
         Start here:
           hypertoken up          starts 100 peers; type a line to broadcast it
           hypertoken up --help   lists its options; every command has its own --help
@@ -50,7 +50,7 @@ internal static class HyperTokenCommandLine
         var variables = new EnvironmentOptions(Environment.GetEnvironmentVariables(), error);
         var parsed = variables.Parse(root, args);
         if (parsed.Action is ParseErrorAction)
-            return Refuse(Describe(parsed));
+            return ReportUsageError(Describe(parsed));
 
         try
         {
@@ -64,22 +64,22 @@ internal static class HyperTokenCommandLine
         }
         catch (UsageException wrong)
         {
-            return Refuse(wrong.Message);
+            return ReportUsageError(wrong.Message);
         }
         catch (HyperTokenConfigurationException wrong)
         {
-            return Refuse(EnvironmentSettings.Current.Explain(wrong));
+            return ReportUsageError(EnvironmentSettings.Current.Explain(wrong));
         }
         catch (Exception wrong) when (wrong is ClaimFileException or LogFileException)
         {
-            return Refuse(wrong.Message);
+            return ReportUsageError(wrong.Message);
         }
         catch (AdminSettingsException wrong)
         {
-            return Refuse($"--admin: {wrong.Message}");
+            return ReportUsageError($"--admin: {wrong.Message}");
         }
 
-        int Refuse(string message)
+        int ReportUsageError(string message)
         {
             error.WriteLine($"hypertoken: {variables.Explain(message).ReplaceLineEndings(" ")}");
             return ExitCode.Usage;
@@ -93,7 +93,7 @@ internal static class HyperTokenCommandLine
             HelpName = "hypertoken",
         };
         foreach (var option in root.Options.OfType<HelpOption>())
-            option.Action = new VerbHelp(Start);
+            option.Action = new VerbHelp(GettingStartedHelp);
 
         root.Subcommands.Add(UpCommand.Create());
         root.Subcommands.Add(PeerCommand.Create());

@@ -42,7 +42,7 @@ internal sealed partial class BrowserFile
     [
         new("/hypertoken.js", Script, Read("hypertoken.js")),
         new("/hypertoken.d.ts", Types, Read("hypertoken.d.ts")),
-        new("/hypertoken-signed.js", Script, ForReaders().Replace(Read("hypertoken-signed.js"), "")),
+        new("/hypertoken-signed.js", Script, CommentsAndIndentation().Replace(Read("hypertoken-signed.js"), "")),
         new("/hypertoken-signed.d.ts", Types, Read("hypertoken-signed.d.ts")),
         new("/hypertoken-forwarding.js", Script, Read("hypertoken-forwarding.js")),
         new("/hypertoken-forwarding.d.ts", Types, Read("hypertoken-forwarding.d.ts")),
@@ -63,9 +63,9 @@ internal sealed partial class BrowserFile
             : null;
 
     /// <summary>Sends the file, unless the browser has it already.</summary>
-    public async Task AnswerAsync(HttpContext context)
+    public async Task ServeAsync(HttpContext context)
     {
-        var (asked, response) = (context.Request.GetTypedHeaders(), context.Response);
+        var (requestHeaders, response) = (context.Request.GetTypedHeaders(), context.Response);
         response.Headers.ETag = _tag.ToString();
         response.Headers.Vary = HeaderNames.AcceptEncoding;
         response.Headers.XContentTypeOptions = "nosniff";
@@ -75,7 +75,7 @@ internal sealed partial class BrowserFile
 
         // Pages of other sites import the module from here.
         response.Headers.AccessControlAllowOrigin = "*";
-        if (asked.IfNoneMatch.Any(known => known.Equals(EntityTagHeaderValue.Any) || known.Compare(_tag, useStrongComparison: false)))
+        if (requestHeaders.IfNoneMatch.Any(known => known.Equals(EntityTagHeaderValue.Any) || known.Compare(_tag, useStrongComparison: false)))
         {
             response.StatusCode = StatusCodes.Status304NotModified;
             return;
@@ -84,7 +84,7 @@ internal sealed partial class BrowserFile
         var content = _content;
         foreach (var (encoding, compressed) in _compressed)
         {
-            if (!asked.AcceptEncoding.Any(accepted => accepted.Value == encoding && accepted.Quality != 0))
+            if (!requestHeaders.AcceptEncoding.Any(accepted => accepted.Value == encoding && accepted.Quality != 0))
                 continue;
 
             response.Headers.ContentEncoding = encoding;
@@ -105,7 +105,7 @@ internal sealed partial class BrowserFile
 
     /// <summary>Matches comment lines, empty lines and indentation, which make up a quarter of the file.</summary>
     [GeneratedRegex(@"^ *(//.*|/\*\*[^\0]*?\*/)?\n|^ +", RegexOptions.Multiline)]
-    private static partial Regex ForReaders();
+    private static partial Regex CommentsAndIndentation();
 
     private static byte[] Compress(byte[] content, Func<Stream, Stream> into)
     {

@@ -30,19 +30,19 @@ internal sealed class EdgeServer : IAsyncDisposable
 
     /// <summary>Opens the port.</summary>
     /// <param name="endpoint">Where to listen. With port 0 the system chooses a free port.</param>
-    /// <param name="answer">Handles every request.</param>
+    /// <param name="handler">Handles every request.</param>
     /// <param name="peers">Accepts the connections of peers that begin with their own TLS.</param>
-    /// <param name="turnedAway">Called for every connection that is closed because of the <see cref="FileLimit"/>.</param>
+    /// <param name="onRejected">Called for every connection that is closed because of the <see cref="FileLimit"/>.</param>
     /// <param name="certificate">The certificate for HTTPS; null for HTTP.</param>
     /// <exception cref="IOException">The port is in use, or the address does not belong to this machine.</exception>
-    public static async Task<EdgeServer> StartAsync(IPEndPoint endpoint, RequestDelegate answer, ConnectionDelegate peers, Action turnedAway, CertificateFiles? certificate = null)
+    public static async Task<EdgeServer> StartAsync(IPEndPoint endpoint, RequestDelegate handler, ConnectionDelegate peers, Action onRejected, CertificateFiles? certificate = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
         builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(
-            services => new FileLimitTransport(ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), turnedAway));
+            services => new FileLimitTransport(ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), onRejected));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -58,7 +58,7 @@ internal sealed class EdgeServer : IAsyncDisposable
 
         var server = builder.Build();
         server.UseWebSockets();
-        server.Run(answer);
+        server.Run(handler);
         try
         {
             await server.StartAsync().ConfigureAwait(false);

@@ -8,13 +8,13 @@ namespace HyperToken.Relay;
 /// connections would take the last descriptors first.
 /// </summary>
 /// <param name="sockets">Kestrel's transport.</param>
-/// <param name="turnedAway">Called for every connection that was closed.</param>
-internal sealed class FileLimitTransport(IConnectionListenerFactory sockets, Action turnedAway) : IConnectionListenerFactory
+/// <param name="onRejected">Called for every connection that was closed.</param>
+internal sealed class FileLimitTransport(IConnectionListenerFactory sockets, Action onRejected) : IConnectionListenerFactory
 {
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await sockets.BindAsync(endpoint, cancellationToken).ConfigureAwait(false), turnedAway);
+        new Listener(await sockets.BindAsync(endpoint, cancellationToken).ConfigureAwait(false), onRejected);
 
-    private sealed class Listener(IConnectionListener socket, Action turnedAway) : IConnectionListener
+    private sealed class Listener(IConnectionListener socket, Action onRejected) : IConnectionListener
     {
         public EndPoint EndPoint => socket.EndPoint;
 
@@ -27,7 +27,7 @@ internal sealed class FileLimitTransport(IConnectionListenerFactory sockets, Act
 
                 connection.Abort();
                 await connection.DisposeAsync().ConfigureAwait(false);
-                turnedAway();
+                onRejected();
             }
 
             return null;

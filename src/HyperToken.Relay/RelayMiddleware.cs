@@ -44,13 +44,13 @@ public static class RelayMiddleware
     private static IApplicationBuilder Use(IApplicationBuilder application, string path, Func<Config, ClientSettings> settings)
     {
         ArgumentNullException.ThrowIfNull(application);
-        RequestDrain.Arrange(application.ApplicationServices, system: null);
+        RequestDrain.Register(application.ApplicationServices, system: null);
         var edge = new Edge(application.ApplicationServices, path, settings);
         var files = new PathString(path.TrimEnd('/'));
         return application.UseWebSockets().Use((context, next) =>
-            context.Request.Path == path ? edge.AnswerClientAsync(context)
-            : OverlayEndpoint.IsAskedFor(context) ? edge.AnswerPeerAsync(context)
-            : context.Request.Path.StartsWithSegments(files, out var name) && BrowserFile.Find(context.Request, name) is { } file ? file.AnswerAsync(context)
+            context.Request.Path == path ? edge.HandleClientAsync(context)
+            : OverlayEndpoint.Matches(context) ? edge.HandlePeerAsync(context)
+            : context.Request.Path.StartsWithSegments(files, out var name) && BrowserFile.Find(context.Request, name) is { } file ? file.ServeAsync(context)
             : next(context));
     }
 
@@ -65,22 +65,22 @@ public static class RelayMiddleware
         private OverlayEndpoint? _overlay;
         private Task<ClientRelay>? _relay;
 
-        public async Task AnswerClientAsync(HttpContext context)
+        public async Task HandleClientAsync(HttpContext context)
         {
-            if (ProcessNext().Relay is { } relay)
-                await (await relay.ConfigureAwait(false)).Endpoint.AnswerAsync(context, isInline: false).ConfigureAwait(false);
+            if (EnsureStarted().Relay is { } relay)
+                await (await relay.ConfigureAwait(false)).Endpoint.HandleAsync(context, isInline: false).ConfigureAwait(false);
             else
                 await RefuseAsync(context).ConfigureAwait(false);
         }
 
-        public Task AnswerPeerAsync(HttpContext context) => ProcessNext().Overlay?.AnswerAsync(context) ?? RefuseAsync(context);
+        public Task HandlePeerAsync(HttpContext context) => EnsureStarted().Overlay?.HandleAsync(context) ?? RefuseAsync(context);
 
-        private static Task RefuseAsync(HttpContext context) => PlainAnswer.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "No peer runs here yet.");
+        private static Task RefuseAsync(HttpContext context) => PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "No peer runs here yet.");
 
         private Task<ClientRelay> StartRelayAsync(HyperTokenPeer peer, ClientSettings limits) =>
             ClientRelay.StartAsync(peer, limits with { Relay = limits.Relay with { Address = RelayAddress.Of(limits.Relay, peer.Contact, path) } });
 
-        private (OverlayEndpoint? Overlay, Task<ClientRelay>? Relay) ProcessNext()
+        private (OverlayEndpoint? Overlay, Task<ClientRelay>? Relay) EnsureStarted()
         {
             lock (_lock)
             {

@@ -16,14 +16,14 @@ internal sealed class StatusPages
     public long Uptime => (long)Stopwatch.GetElapsedTime(_started).TotalSeconds;
 
     /// <summary>Whether a request asks for one of the pages.</summary>
-    public static bool IsAskedFor(HttpContext context) =>
+    public static bool Matches(HttpContext context) =>
         (context.Request.Path + context.Request.QueryString.ToString()) is "/health" or "/health/" or "/ready" or "/ready/";
 
     /// <param name="context">The request.</param>
     /// <param name="peer">The peer; null until everything has started.</param>
     /// <param name="stopped">Cancelled when the relay or the peer has stopped.</param>
     /// <param name="health">Creates the body of a successful <c>/health</c> response.</param>
-    public Task AnswerAsync(HttpContext context, HyperTokenPeer? peer, CancellationToken stopped, Func<object> health)
+    public Task HandleAsync(HttpContext context, HyperTokenPeer? peer, CancellationToken stopped, Func<object> health)
     {
         if (peer is null)
             return RefuseAsync(context, $"The {_name} is starting.");
@@ -32,10 +32,10 @@ internal sealed class StatusPages
         if (context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))
             return WriteAsync(context, health());
 
-        return peer.Obstacle is { } obstacle ? RefuseAsync(context, $"The {_name} is alone. {obstacle}") : WriteAsync(context, new { ready = true });
+        return peer.NotReadyReason is { } obstacle ? RefuseAsync(context, $"The {_name} is alone. {obstacle}") : WriteAsync(context, new { ready = true });
     }
 
-    private static Task RefuseAsync(HttpContext context, string reason) => PlainAnswer.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, reason);
+    private static Task RefuseAsync(HttpContext context, string reason) => PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, reason);
 
-    private static Task WriteAsync(HttpContext context, object answer) => context.Response.WriteAsJsonAsync(answer, options: null, "application/json");
+    private static Task WriteAsync(HttpContext context, object body) => context.Response.WriteAsJsonAsync(body, options: null, "application/json");
 }

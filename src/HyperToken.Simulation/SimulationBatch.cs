@@ -23,7 +23,7 @@ public static class SimulationBatch
         IReadOnlyList<SimulationOptions> options, IProgress<SimulationBatchProgress>? progress = null, CancellationToken stop = default)
     {
         Check(options);
-        return new BatchRun(options, MemoryNeed.Available(), progress).Run(stop);
+        return new BatchRun(options, MemoryEstimate.Available(), progress).Run(stop);
     }
 
     /// <summary>Runs the simulations one after another, with another implementation of a single run.</summary>

@@ -17,8 +17,8 @@ public sealed class AnswerTests
         await AnswerWithAsync(other, "long", text);
         await AnswerWithAsync(other, "stock", new Stock([1, 2], ImmutableDictionary<string, int>.Empty.Add("tea", 3), keeper));
 
-        Assert.Equal(text, await asker.Peer.Topics.AskAsync<string>("long", "?", Patience.Limit));
-        var stock = await asker.Peer.Topics.AskAsync<Stock>("stock", "?", Patience.Limit);
+        Assert.Equal(text, await asker.Peer.Topics.AskAsync<string>("long", "?", Poll.Timeout));
+        var stock = await asker.Peer.Topics.AskAsync<Stock>("stock", "?", Poll.Timeout);
         Assert.Equal([1, 2], stock.Shelves);
         Assert.Equal((3, other.Address), (stock.Counts["tea"], stock.Keeper.Path.Address));
     }
@@ -30,12 +30,12 @@ public sealed class AnswerTests
         await using var other = await ClusterNode.StartAsync(asker, config: "hypertoken.broadcast.max-payload = 1 MiB");
         await AnswerWithAsync(other, "long", new byte[2 << 20]);
 
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () => (await Assert.ThrowsAsync<AskTimeoutException>(
                 () => asker.Peer.Topics.AskAsync<byte[]>("long", "?", TimeSpan.FromMilliseconds(500)))).Message.Contains("max-payload"),
             "the time-out names the limit");
-        await other.Log.SaysAsync("An answer to a question of topic 'long' is not sent");
-        await asker.Log.SaysAsync("is lost: It has");
+        await other.Log.WaitForTextAsync("An answer to a question of topic 'long' is not sent");
+        await asker.Log.WaitForTextAsync("is lost: It has");
     }
 
     /// <summary>Nodes of earlier versions answer to the sender's path, and ask with an ordinary temporary actor.</summary>
@@ -47,9 +47,9 @@ public sealed class AnswerTests
         await AnswerWithAsync(other, "new", "tea");
         await other.Peer.Topics.SubscribeAsync("old", other.System.ActorOf(Props.Create(() => new AnsweringToPath())));
 
-        Assert.Equal("tea", await asker.Peer.Topics.AskAsync<string>("old", "tea", Patience.Limit));
+        Assert.Equal("tea", await asker.Peer.Topics.AskAsync<string>("old", "tea", Poll.Timeout));
         Assert.Equal("tea", await asker.System.DeadLetters.Ask<string>(
-            sender => asker.Peer.Topics.PublishAsync("new", "?", sender), Patience.Limit, CancellationToken.None));
+            sender => asker.Peer.Topics.PublishAsync("new", "?", sender), Poll.Timeout, CancellationToken.None));
     }
 
     private static Task AnswerWithAsync(ClusterNode node, string topic, object answer) =>

@@ -40,7 +40,7 @@ public sealed class BurstTests
     private static async Task BurstAsync(int count, params ClusterNode[] nodes)
     {
         await ClusterNode.UntilLinkedAsync(nodes);
-        Array.ForEach(nodes, node => node.Heard.Clear());
+        Array.ForEach(nodes, node => node.Received.Clear());
         for (var number = 0; number < count; number++)
         {
             var bytes = new byte[ObjectBytes];
@@ -50,8 +50,8 @@ public sealed class BurstTests
 
         foreach (var node in nodes)
         {
-            await Patience.UntilAsync(() => node.Heard.Count >= count, "all objects have arrived");
-            Assert.Equal(Enumerable.Range(0, count), node.Heard.Select(bytes => BitConverter.ToInt32((byte[])bytes)));
+            await Poll.UntilAsync(() => node.Received.Count >= count, "all objects have arrived");
+            Assert.Equal(Enumerable.Range(0, count), node.Received.Select(bytes => BitConverter.ToInt32((byte[])bytes)));
         }
 
         foreach (var node in nodes)

@@ -60,11 +60,11 @@ public sealed class ClosedClusterTests : IAsyncLifetime
         await PublishUnsignedAsync();
 
         var late = await JoinAsync($"{Required}\nhypertoken.broadcast.catch-up = on");
-        await Patience.UntilAsync(() => late.Heard.Count >= Numbers.Length, "the late node has caught up");
+        await Poll.UntilAsync(() => late.Received.Count >= Numbers.Length, "the late node has caught up");
         await _nodes[1].PublishAsync("last");
-        await Patience.UntilAsync(() => late.Heard.Contains("last"), "the last object has arrived");
+        await Poll.UntilAsync(() => late.Received.Contains("last"), "the last object has arrived");
 
-        Assert.Equal([.. Numbers, "last"], late.Heard.Cast<string>());
+        Assert.Equal([.. Numbers, "last"], late.Received.Cast<string>());
         Assert.Equal(0, (await late.Peer.Peer.InspectAsync()).Counters.UnsignedRefused);
     }
 
@@ -81,7 +81,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime
     {
         var publisher = await PublishUnsignedAsync();
         _nodes.Remove(publisher);
-        await Akka.Cluster.Cluster.Get(publisher.System).LeaveAsync().WaitAsync(Patience.Limit);
+        await Akka.Cluster.Cluster.Get(publisher.System).LeaveAsync().WaitAsync(Poll.Timeout);
         await publisher.DisposeAsync();
 
         Assert.Equal(Numbers, await ReplayAsync(await JoinAsync(config: "")));
@@ -118,7 +118,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime
                 return each.Message;
             })
             .Take(Numbers.Length).RunWith(Sink.Seq<string>(), node.System.Materializer());
-        await Task.WhenAny(replayed, gap.Task).WaitAsync(Patience.Limit);
+        await Task.WhenAny(replayed, gap.Task).WaitAsync(Poll.Timeout);
         return gap.Task.IsCompleted ? [$"{await gap.Task}"] : [.. await replayed];
     }
 
@@ -136,7 +136,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime
         foreach (var number in Numbers)
             await _nodes[1].PublishAsync(number);
 
-        await Patience.UntilAsync(() => _nodes[0].Heard.Count >= Numbers.Length, "the other member has heard everything");
+        await Poll.UntilAsync(() => _nodes[0].Received.Count >= Numbers.Length, "the other member has heard everything");
         return _nodes[1];
     }
 
@@ -150,8 +150,8 @@ public sealed class ClosedClusterTests : IAsyncLifetime
                 await node.PublishAsync($"{node.Address} {number}");
         }));
 
-        await Patience.UntilAsync(() => _nodes.All(node => node.Heard.Count >= _nodes.Count * Numbers.Length), "all have heard everything");
-        foreach (var heard in _nodes.Select(node => node.Heard.Cast<string>().Select(text => text.Split(' '))))
+        await Poll.UntilAsync(() => _nodes.All(node => node.Received.Count >= _nodes.Count * Numbers.Length), "all have heard everything");
+        foreach (var heard in _nodes.Select(node => node.Received.Cast<string>().Select(text => text.Split(' '))))
             Assert.All(heard.GroupBy(words => words[0], words => words[1]), numbers => Assert.Equal(Numbers, numbers));
     }
 }

@@ -25,7 +25,7 @@ internal sealed class ClusterNode : IAsyncDisposable
     private ClusterNode(ActorSystem system, ClusterPeer peer)
     {
         (System, Peer) = (system, peer);
-        Subscriber = system.ActorOf(Props.Create<Listener>(Heard));
+        Subscriber = system.ActorOf(Props.Create<Listener>(Received));
     }
 
     public ClusterPeer Peer { get; }
@@ -33,7 +33,7 @@ internal sealed class ClusterNode : IAsyncDisposable
     public IActorRef Subscriber { get; }
 
     /// <summary>What the node's subscriber has received, in order.</summary>
-    public ConcurrentQueue<object> Heard { get; } = new();
+    public ConcurrentQueue<object> Received { get; } = new();
 
     public ActorSystem System { get; }
 
@@ -47,7 +47,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         var system = ActorSystem.Create("shop", ConfigurationFactory.ParseString($"{Config}\n{RecordedLog.Config}\n{config}"));
         var log = RecordedLog.Start(system);
         var cluster = Cluster.Get(system);
-        await cluster.JoinAsync(seed?.Address ?? cluster.SelfAddress).WaitAsync(Patience.Limit);
+        await cluster.JoinAsync(seed?.Address ?? cluster.SelfAddress).WaitAsync(Poll.Timeout);
         var node = new ClusterNode(system, await ClusterPeer.StartAsync(system, new ClusterPeerOptions { Address = address })) { Log = log };
         await node.Peer.Topics.SubscribeAsync("topic", node.Subscriber);
         return node;
@@ -61,7 +61,7 @@ internal sealed class ClusterNode : IAsyncDisposable
             nodes.Add(await StartAsync(nodes[0], config: config));
 
         foreach (var node in nodes)
-            await Patience.UntilAsync(async () => (await node.Peer.Peer.InspectAsync()).Table.Count == count - 1, "everybody knows everybody");
+            await Poll.UntilAsync(async () => (await node.Peer.Peer.InspectAsync()).Table.Count == count - 1, "everybody knows everybody");
 
         return [.. nodes];
     }
@@ -71,7 +71,7 @@ internal sealed class ClusterNode : IAsyncDisposable
     {
         foreach (var node in nodes)
         {
-            await Patience.UntilAsync(
+            await Poll.UntilAsync(
                 async () => await node.Peer.Peer.InspectAsync() is var report && report.Table.Count == nodes.Count - 1
                     && report.Links.Count == nodes.Count - 1,
                 "everybody is linked to everybody");
@@ -93,7 +93,7 @@ internal sealed class ClusterNode : IAsyncDisposable
     private Task ThrottleAsync(ClusterNode other, ThrottleMode mode)
     {
         var remoting = (IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider;
-        return remoting.Transport.ManagementCommand(new SetThrottle(other.Address, ThrottleTransportAdapter.Direction.Both, mode)).WaitAsync(Patience.Limit);
+        return remoting.Transport.ManagementCommand(new SetThrottle(other.Address, ThrottleTransportAdapter.Direction.Both, mode)).WaitAsync(Poll.Timeout);
     }
 
     private sealed class Listener(ConcurrentQueue<object> heard) : UntypedActor

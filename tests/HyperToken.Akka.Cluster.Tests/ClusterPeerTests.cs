@@ -35,9 +35,9 @@ public sealed class ClusterPeerTests : IAsyncLifetime
 
         var all = _nodes.Select(node => $"from {node.Address.Port}").Order().ToArray();
         foreach (var node in _nodes)
-            await Patience.UntilAsync(() => node.Heard.Count >= _nodes.Length, "it has all greetings");
+            await Poll.UntilAsync(() => node.Received.Count >= _nodes.Length, "it has all greetings");
 
-        Assert.All(_nodes, node => Assert.Equal(all, node.Heard.Cast<Greeting>().Select(greeting => greeting.Text).Order()));
+        Assert.All(_nodes, node => Assert.Equal(all, node.Received.Cast<Greeting>().Select(greeting => greeting.Text).Order()));
     }
 
     [Fact]
@@ -55,8 +55,8 @@ public sealed class ClusterPeerTests : IAsyncLifetime
         _nodes = await ClusterNode.StartAsync(2);
         var text = new string('x', 1_000_000);
         await _nodes[0].PublishAsync(new Greeting(text));
-        await Patience.UntilAsync(() => !_nodes[1].Heard.IsEmpty, "it has arrived");
-        Assert.Equal(new Greeting(text), Assert.Single(_nodes[1].Heard));
+        await Poll.UntilAsync(() => !_nodes[1].Received.IsEmpty, "it has arrived");
+        Assert.Equal(new Greeting(text), Assert.Single(_nodes[1].Received));
     }
 
     [Theory]
@@ -66,18 +66,18 @@ public sealed class ClusterPeerTests : IAsyncLifetime
     {
         var first = await ClusterNode.StartAsync(config: config);
         _nodes = [first, await ClusterNode.StartAsync(first, config: config)];
-        await Patience.UntilAsync(async () => (await first.Peer.Peer.InspectAsync()).Table.Count == 1, "the nodes know each other");
+        await Poll.UntilAsync(async () => (await first.Peer.Peer.InspectAsync()).Table.Count == 1, "the nodes know each other");
         var received = new TaskCompletionSource<byte[]>();
-        await _nodes[1].Peer.Peer.SubscribeAsync(happened =>
+        await _nodes[1].Peer.Peer.SubscribeAsync(peerEvent =>
         {
-            if (happened is MessageReceived message)
+            if (peerEvent is MessageReceived message)
                 received.TrySetResult(message.Body.Payload.ToArray());
         });
 
         var film = new byte[1_000_000];
         new Random(1).NextBytes(film);
         await first.Peer.Peer.BroadcastAsync("film", film);
-        Assert.Equal(film, await received.Task.WaitAsync(Patience.Limit));
+        Assert.Equal(film, await received.Task.WaitAsync(Poll.Timeout));
     }
 
     [Fact]
@@ -87,17 +87,17 @@ public sealed class ClusterPeerTests : IAsyncLifetime
         _nodes = await ClusterNode.StartAsync(3, "hypertoken.link { keep-alive = 1 s, handshake-timeout = 5 s }");
         var (publisher, cutOff) = (_nodes[0], _nodes[2]);
         await publisher.PublishAsync(0);
-        await Patience.UntilAsync(() => !cutOff.Heard.IsEmpty, "it hears the publisher");
+        await Poll.UntilAsync(() => !cutOff.Received.IsEmpty, "it hears the publisher");
 
         await ForBothAsync(cutOff, (node, other) => node.BlackholeAsync(other));
         for (var i = 1; i <= 100; i++)
             await publisher.PublishAsync(i);
 
-        await Patience.UntilAsync(async () => (await cutOff.Peer.Peer.InspectAsync()).Links.Count == 0, "its links are gone");
-        Assert.Single(cutOff.Heard);
+        await Poll.UntilAsync(async () => (await cutOff.Peer.Peer.InspectAsync()).Links.Count == 0, "its links are gone");
+        Assert.Single(cutOff.Received);
         await ForBothAsync(cutOff, (node, other) => node.PassThroughAsync(other));
-        await Patience.UntilAsync(() => cutOff.Heard.Count > 100, "it has everything");
-        Assert.Equal(Enumerable.Range(0, 101), cutOff.Heard.Cast<int>());
+        await Poll.UntilAsync(() => cutOff.Received.Count > 100, "it has everything");
+        Assert.Equal(Enumerable.Range(0, 101), cutOff.Received.Cast<int>());
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class ClusterPeerTests : IAsyncLifetime
         var member = await ClusterNode.StartAsync(address: $"ws://{listener.Endpoint}", config: ServesLeaves);
         _nodes = [member, await ClusterNode.StartAsync(member, config: ServesLeaves)];
         listener.Serve(member.Peer.Peer);
-        await Patience.UntilAsync(async () => (await member.Peer.Peer.InspectAsync()).Table.Count == 1, "the members know each other");
+        await Poll.UntilAsync(async () => (await member.Peer.Peer.InspectAsync()).Table.Count == 1, "the members know each other");
 
         Assert.StartsWith($"ws://{listener.Endpoint}/overlay#akka.", member.Peer.Peer.Contact.Address, StringComparison.Ordinal);
         using var outside = ActorSystem.Create("outside", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\n{Secret}\n{LongTimeouts.Sockets}");
@@ -119,13 +119,13 @@ public sealed class ClusterPeerTests : IAsyncLifetime
         await topics.SubscribeAsync("topic", outside.ActorOf(Props.Create(() => new Once(heard))));
 
         await _nodes[1].PublishAsync(new Greeting("to the edge"));
-        Assert.Equal(new Greeting("to the edge"), await heard.Task.WaitAsync(Patience.Limit));
+        Assert.Equal(new Greeting("to the edge"), await heard.Task.WaitAsync(Poll.Timeout));
         await topics.PublishAsync("topic", new Greeting("from the edge"), outside.ActorOf(Props.Empty));
-        await Patience.UntilAsync(() => _nodes.All(node => node.Heard.Contains(new Greeting("from the edge"))), "both members have it");
+        await Poll.UntilAsync(() => _nodes.All(node => node.Received.Contains(new Greeting("from the edge"))), "both members have it");
 
         // The log keeps its order, so a warning about the sender would come before this line.
         member.System.Log.Warning("The object has arrived");
-        await member.Log.SaysAsync("The object has arrived");
+        await member.Log.WaitForTextAsync("The object has arrived");
         Assert.DoesNotContain(member.Log.Warnings, warning => warning.Contains("akka://outside", StringComparison.Ordinal));
     }
 

@@ -19,13 +19,13 @@ public sealed class ClusterQueryTests
         await ShowsSecondAsync(member => member is { IsReachable: true, HasPeer: false }, "it has no peer");
         await first.BlackholeAsync(second);
         await ShowsSecondAsync(member => member is { Status: "up", IsReachable: false, HasPeer: null }, "it is unreachable");
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () => await AskAsync(first.System) is { Unreachable: 1, Members.Count: 2 } view && view.Leader == first.Address.ToString(), "the first node leads");
 
         // Nodes that cannot reach each other take long to leave.
         await first.PassThroughAsync(second);
 
-        Task ShowsSecondAsync(Func<MemberView, bool> holds, string state) => Patience.UntilAsync(
+        Task ShowsSecondAsync(Func<MemberView, bool> holds, string state) => Poll.UntilAsync(
             async () => (await AskAsync(first.System)).Members.Any(member => member.Address == second.Address.ToString() && holds(member)), state);
     }
 

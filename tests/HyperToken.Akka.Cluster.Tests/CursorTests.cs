@@ -33,7 +33,7 @@ public sealed class CursorTests
         await using var one = await ClusterNode.StartAsync(config: Named);
         await using var other = await ClusterNode.StartAsync(one, config: Named);
         _ = await SubscribeAsync(other);
-        await Task.WhenAll(new[] { one, other }.Select(node => node.Log.SaysAsync("Another live node is named 'billing-0'")));
+        await Task.WhenAll(new[] { one, other }.Select(node => node.Log.WaitForTextAsync("Another live node is named 'billing-0'")));
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class CursorTests
     {
         await using var node = await ClusterNode.StartAsync();
         using var lighthouse = ActorSystem.Create("shop", ClusterNode.Config);
-        await Cluster.Get(lighthouse).JoinAsync(node.Address).WaitAsync(Patience.Limit);
+        await Cluster.Get(lighthouse).JoinAsync(node.Address).WaitAsync(Poll.Timeout);
 
         var next = await SubscribeAsync(node);
         await node.PublishAsync("own");
@@ -53,7 +53,7 @@ public sealed class CursorTests
     {
         var (begun, first) = node.Peer.Topics.NamedSource<string>("topic", "billing", SubscriptionStart.Now, gap => Assert.Fail($"{gap}"))
             .ToMaterialized(Sink.First<Confirmable<string>>(), Keep.Both).Run(node.System.Materializer());
-        await begun.WaitAsync(Patience.Limit);
-        return first.WaitAsync(Patience.Limit);
+        await begun.WaitAsync(Poll.Timeout);
+        return first.WaitAsync(Poll.Timeout);
     }
 }

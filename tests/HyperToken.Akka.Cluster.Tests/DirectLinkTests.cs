@@ -18,7 +18,7 @@ public sealed class DirectLinkTests
         await using var first = await ClusterNode.StartAsync(config: AnyPort);
         await using var second = await ClusterNode.StartAsync(first, config: AnyPort);
         var published = 0;
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () =>
             {
                 await second.PublishAsync($"{++published}");
@@ -29,8 +29,8 @@ public sealed class DirectLinkTests
         // Akka.Remote carries nothing any more.
         await first.BlackholeAsync(second);
         await second.PublishAsync($"{++published}");
-        await Patience.UntilAsync(() => first.Heard.Count >= published, "all objects have arrived");
-        Assert.Equal(Enumerable.Range(1, published).Select(number => $"{number}"), first.Heard.Cast<string>());
+        await Poll.UntilAsync(() => first.Received.Count >= published, "all objects have arrived");
+        Assert.Equal(Enumerable.Range(1, published).Select(number => $"{number}"), first.Received.Cast<string>());
         await first.PassThroughAsync(second);
     }
 
@@ -52,7 +52,7 @@ public sealed class DirectLinkTests
         // The removed node goes on running, and has no reason to close the link itself.
         await second.BlackholeAsync(first);
         Cluster.Get(first.System).Down(second.Address);
-        await Patience.UntilAsync(async () => await CarriersAsync(first) is [], "the link has closed");
+        await Poll.UntilAsync(async () => await CarriersAsync(first) is [], "the link has closed");
         await Assert.ThrowsAsync<DialException>(() => second.Peer.Peer.IntroduceAsync(address));
     }
 
@@ -78,14 +78,14 @@ public sealed class DirectLinkTests
         await using var second = await ClusterNode.StartAsync(first, config: AnyPort);
 
         await second.PublishAsync("hello");
-        await Patience.UntilAsync(() => first.Heard.Contains("hello"), "the object has arrived");
+        await Poll.UntilAsync(() => first.Received.Contains("hello"), "the object has arrived");
         if (isPortInUse)
         {
-            await first.Log.SaysAsync("cannot be used, so Akka.Remote carries");
+            await first.Log.WaitForTextAsync("cannot be used, so Akka.Remote carries");
             return;
         }
 
-        await second.Log.SaysAsync($"Akka.Remote carries the link to {first.Address}");
+        await second.Log.WaitForTextAsync($"Akka.Remote carries the link to {first.Address}");
         await UntilCarriersAsync("akkaRemote none", first, second);
     }
 
@@ -99,14 +99,14 @@ public sealed class DirectLinkTests
         RemoteChannel[] links = [new(node.Address, bytes: 1024), new(node.Address, bytes: 1024)];
         var moves = Array.ConvertAll(links, link =>
         {
-            link.OnGreeted();
+            link.OnHelloReceived();
             link.OnDirectPort(Ports.Free());
-            return direct.MoveAsync(link, PeerId.Derive(1, 1));
+            return direct.MigrateAsync(link, PeerId.Derive(1, 1));
         });
 
-        await node.Log.SaysAsync("Akka.Remote carries the link to");
-        Array.ForEach(links, link => link.Cut());
-        await Task.WhenAll(moves).WaitAsync(Patience.Limit);
+        await node.Log.WaitForTextAsync("Akka.Remote carries the link to");
+        Array.ForEach(links, link => link.Abort());
+        await Task.WhenAll(moves).WaitAsync(Poll.Timeout);
         Assert.Single(node.Log.Warnings, warning => warning.Contains("Akka.Remote carries", StringComparison.Ordinal));
     }
 
@@ -118,11 +118,11 @@ public sealed class DirectLinkTests
 
         await UntilCarriersAsync("akkaRemote tls", first, second);
         await second.PublishAsync("hello");
-        await Patience.UntilAsync(() => first.Heard.Contains("hello"), "the object has arrived");
+        await Poll.UntilAsync(() => first.Received.Contains("hello"), "the object has arrived");
     }
 
     private static Task UntilCarriersAsync(string carrier, params ClusterNode[] nodes) =>
-        Patience.UntilAsync(async () => (await CarriersAsync(nodes)).SequenceEqual(nodes.Select(_ => carrier)), $"each node has one link: {carrier}");
+        Poll.UntilAsync(async () => (await CarriersAsync(nodes)).SequenceEqual(nodes.Select(_ => carrier)), $"each node has one link: {carrier}");
 
     /// <summary>Leaves out the version of TLS, which depends on the system.</summary>
     private static async Task<string[]> CarriersAsync(params ClusterNode[] nodes) =>

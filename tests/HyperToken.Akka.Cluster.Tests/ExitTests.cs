@@ -39,7 +39,7 @@ public sealed class ExitTests
             shutdown.AddTask(phase, "publish", async () =>
             {
                 if (phase == CoordinatedShutdown.PhaseClusterExiting)
-                    await Patience.UntilAsync(() => Cluster.Get(leaving.System).SelfMember.Status == MemberStatus.Exiting, "it exits");
+                    await Poll.UntilAsync(() => Cluster.Get(leaving.System).SelfMember.Status == MemberStatus.Exiting, "it exits");
 
                 for (var i = 0; i < perPhase; i++)
                 {
@@ -53,10 +53,10 @@ public sealed class ExitTests
             });
         }
 
-        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Patience.Limit);
+        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Poll.Timeout);
 
-        await Patience.UntilAsync(() => staying.Heard.Count >= Phases.Length * perPhase, "everything has arrived");
-        Assert.Equal(Phases.SelectMany(phase => Enumerable.Range(0, perPhase).Select(i => $"{phase} {i}")), staying.Heard.Cast<string>());
+        await Poll.UntilAsync(() => staying.Received.Count >= Phases.Length * perPhase, "everything has arrived");
+        Assert.Equal(Phases.SelectMany(phase => Enumerable.Range(0, perPhase).Select(i => $"{phase} {i}")), staying.Received.Cast<string>());
         Assert.DoesNotContain(leaving.Log.Warnings, warning => warning.Contains("timed out", StringComparison.Ordinal));
     }
 
@@ -65,13 +65,13 @@ public sealed class ExitTests
     {
         await using var node = await ClusterNode.StartAsync();
         var mediator = HyperTokenPubSub.Get(node.System).Mediator;
-        var waiting = mediator.Ask<PublishFailed>(new PublishWithAck("nobody's", "lost", Patience.Limit), Patience.Limit);
-        await mediator.Ask(GetTopics.Instance, Patience.Limit);
+        var waiting = mediator.Ask<PublishFailed>(new PublishWithAck("nobody's", "lost", Poll.Timeout), Poll.Timeout);
+        await mediator.Ask(GetTopics.Instance, Poll.Timeout);
 
         await node.Peer.DisposeAsync();
 
         Assert.Equal(PublishFailReason.MediatorShuttingDown, (await waiting).Reason);
-        await mediator.WatchAsync().WaitAsync(Patience.Limit);
+        await mediator.WatchAsync().WaitAsync(Poll.Timeout);
     }
 
     [Fact]
@@ -84,12 +84,12 @@ public sealed class ExitTests
         var (shutdown, hasLeft) = (CoordinatedShutdown.Get(node.System), false);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "look", () =>
         {
-            hasLeft = node.Peer.Peer.WasToldToLeave;
+            hasLeft = node.Peer.Peer.IsLeaveRequested;
             return Task.FromResult(Done.Instance);
         });
 
-        await node.Log.SaysAsync("Set akka.coordinated-shutdown.phases.cluster-exiting-done.timeout to 22 s");
-        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Patience.Limit);
+        await node.Log.WaitForTextAsync("Set akka.coordinated-shutdown.phases.cluster-exiting-done.timeout to 22 s");
+        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Poll.Timeout);
 
         Assert.True(hasLeft);
     }

@@ -59,7 +59,7 @@ public sealed class HostingTests : IAsyncLifetime
         var early = await http.GetAsync("/ready");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "This node has not joined its cluster."), (early.StatusCode, await early.Content.ReadAsStringAsync()));
         await JoinOwnClusterAsync();
-        await Patience.UntilAsync(async () => (await http.GetAsync("/ready")).IsSuccessStatusCode, "it is ready");
+        await Poll.UntilAsync(async () => (await http.GetAsync("/ready")).IsSuccessStatusCode, "it is ready");
         Assert.Equal(ClusterPeer.Of(System).Peer.Actor, ActorRegistry.For(System).Get<HyperTokenPeer>());
     }
 

@@ -35,7 +35,7 @@ public sealed class OtherTransportTests
             """);
 
         Assert.False(SegmentLimits.MayBeWide(node.System));
-        await node.Log.SaysAsync("Members link directly at 127.0.0.1:");
+        await node.Log.WaitForTextAsync("Members link directly at 127.0.0.1:");
     }
 
     [Theory]

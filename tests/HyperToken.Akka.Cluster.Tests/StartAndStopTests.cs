@@ -46,16 +46,16 @@ public sealed class StartAndStopTests
         using var keys = KeyPair.Generate();
         var leaf = await outside.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
         var heard = 0;
-        await leaf.SubscribeAsync(happened => heard += happened is MessageReceived ? 1 : 0);
+        await leaf.SubscribeAsync(peerEvent => heard += peerEvent is MessageReceived ? 1 : 0);
         service.UseHyperTokenRelay();
         service.MapGet("/", async () =>
         {
             // Akka.NET does this at SIGTERM, before the host hears of the signal.
             _ = CoordinatedShutdown.Get(SystemOf(service)).Run(CoordinatedShutdown.ClrExitReason.Instance);
-            await Patience.UntilAsync(() => service.Lifetime.ApplicationStopping.IsCancellationRequested, "the host stops");
+            await Poll.UntilAsync(() => service.Lifetime.ApplicationStopping.IsCancellationRequested, "the host stops");
             var stopping = SystemOf(service).HyperToken().FindPeer()!;
             await stopping.BroadcastAsync("late", new byte[1]);
-            await Patience.UntilAsync(() => heard == 1, "the leaf hears a stopping service");
+            await Poll.UntilAsync(() => heard == 1, "the leaf hears a stopping service");
             await stopping.BroadcastAsync("last", new byte[1]);
             return "published";
         });
@@ -67,8 +67,8 @@ public sealed class StartAndStopTests
 
         using var http = new HttpClient();
         Assert.Equal("published", await http.GetStringAsync(service.Urls.Single()));
-        await SystemOf(service).WhenTerminated.WaitAsync(Patience.Limit);
-        await Patience.UntilAsync(() => heard == 2, "the leaf has the last message");
+        await SystemOf(service).WhenTerminated.WaitAsync(Poll.Timeout);
+        await Poll.UntilAsync(() => heard == 2, "the leaf has the last message");
     }
 
     [Fact]
@@ -80,12 +80,12 @@ public sealed class StartAndStopTests
         await first.JoinAsync();
         await other.JoinAsync(first.Contact);
         await using var keeper = await Seeds.SeedKeeper.StartAsync(first, new Seeds.SeedOptions());
-        await keeper.Tried.WaitAsync(Patience.Limit);
+        await keeper.Tried.WaitAsync(Poll.Timeout);
         Assert.Null(first.WhyAlone);
 
         await other.LeaveAsync();
-        await Patience.UntilAsync(() => first.WhyAlone == "It has lost every other peer.", "it says why it is alone");
-        Assert.Null(first.Obstacle);
+        await Poll.UntilAsync(() => first.WhyAlone == "It has lost every other peer.", "it says why it is alone");
+        Assert.Null(first.NotReadyReason);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class StartAndStopTests
     {
         await using var other = await ClusterNode.StartAsync();
         await using var node = await ClusterNode.StartAsync(other, config: "hypertoken.publish.leave-wait = 1 m");
-        await node.Peer.Tried.WaitAsync(Patience.Limit);
+        await node.Peer.Tried.WaitAsync(Poll.Timeout);
         await node.BlackholeAsync(other);
         await node.PublishAsync("unheard");
 
@@ -121,13 +121,13 @@ public sealed class StartAndStopTests
         var log = RecordedLog.Start(SystemOf(service));
         await Cluster.Get(SystemOf(service)).JoinAsync(seed);
         await service.StartAsync();
-        await ClusterPeer.Of(SystemOf(service)).Tried.WaitAsync(Patience.Limit);
+        await ClusterPeer.Of(SystemOf(service)).Tried.WaitAsync(Poll.Timeout);
         Assert.Equal(HealthStatus.Healthy, (await service.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
 
         await using (await ClusterPeer.StartAsync(older))
-            await log.SaysAsync("has joined its network");
+            await log.WaitForTextAsync("has joined its network");
 
-        await log.SaysAsync("has lost every other peer");
+        await log.WaitForTextAsync("has lost every other peer");
         Assert.DoesNotContain(log.Warnings, warning => warning.StartsWith("Peer ", StringComparison.Ordinal));
     }
 
@@ -136,8 +136,8 @@ public sealed class StartAndStopTests
     {
         await using var other = await ClusterNode.StartAsync();
         await using var node = await ClusterNode.StartAsync(other, config: "hypertoken.network-secret = a-secret-of-its-own");
-        await node.Log.SaysAsync("cannot use a bootstrap peer");
-        Assert.NotNull(node.Peer.Peer.Obstacle);
+        await node.Log.WaitForTextAsync("cannot use a bootstrap peer");
+        Assert.NotNull(node.Peer.Peer.NotReadyReason);
     }
 
     [Fact]
@@ -152,8 +152,8 @@ public sealed class StartAndStopTests
 
         await Cluster.Get(system).JoinAsync(other.Address);
         await node.Topics.PublishAsync("topic", "third");
-        await Patience.UntilAsync(() => other.Heard.Contains("third"), "the last one arrives");
-        Assert.Equal(["first", "second", "third"], other.Heard);
+        await Poll.UntilAsync(() => other.Received.Contains("third"), "the last one arrives");
+        Assert.Equal(["first", "second", "third"], other.Received);
         await system.Terminate();
     }
 
@@ -173,7 +173,7 @@ public sealed class StartAndStopTests
         var log = RecordedLog.Start(system);
         var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
         Assert.Equal(0, (await peer.JoinAsync()).Contacts);
-        await log.SaysAsync("PeerOptions.Address");
+        await log.WaitForTextAsync("PeerOptions.Address");
     }
 
     /// <summary>Waits for a task, and returns the longest time for which the test did not get to look at it.</summary>
@@ -181,7 +181,7 @@ public sealed class StartAndStopTests
     {
         var clock = Stopwatch.StartNew();
         List<TimeSpan> looks = [TimeSpan.Zero];
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             () =>
             {
                 looks.Add(clock.Elapsed);

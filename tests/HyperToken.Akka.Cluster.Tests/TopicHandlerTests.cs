@@ -54,7 +54,7 @@ public sealed class TopicHandlerTests : IAsyncLifetime
 
         // Asking fails until the group has formed, which its first attempt shows.
         await JournalReadsAsync("scope 1 disposed", "scope 2 disposed");
-        await Patience.UntilAsync(async () => await Topics.Subscriptions.FailedAsync(Group) is [{ IsParked: true }], "the order is parked");
+        await Poll.UntilAsync(async () => await Topics.Subscriptions.FailedAsync(Group) is [{ IsParked: true }], "the order is parked");
         var parked = Assert.Single(await Topics.Subscriptions.FailedAsync(Group));
         Assert.Equal((2, "InvalidOperationException: No database in scope 2."), (parked.Attempts, parked.Cause));
     }
@@ -69,14 +69,14 @@ public sealed class TopicHandlerTests : IAsyncLifetime
             _journal.Lines.Enqueue("service stopped");
         })));
         using var host = _host!;
-        await host.StopAsync().WaitAsync(Patience.Limit);
+        await host.StopAsync().WaitAsync(Poll.Timeout);
         _host = null;
         await JournalReadsAsync("Order 7 began in scope 1", "service stopped", "cancelled", "scope 1 disposed");
     }
 
     private async Task JournalReadsAsync(params string[] lines)
     {
-        await Patience.UntilAsync(() => _journal.Lines.Count >= lines.Length, $"the journal ends with '{lines[^1]}'");
+        await Poll.UntilAsync(() => _journal.Lines.Count >= lines.Length, $"the journal ends with '{lines[^1]}'");
         Assert.Equal(lines, _journal.Lines);
     }
 
@@ -97,7 +97,7 @@ public sealed class TopicHandlerTests : IAsyncLifetime
         addServices?.Invoke(builder.Services);
         await (_host = builder.Build()).StartAsync();
         var cluster = Akka.Cluster.Cluster.Get(_host.Services.GetRequiredService<ActorSystem>());
-        await cluster.JoinAsync(cluster.SelfAddress).WaitAsync(Patience.Limit);
+        await cluster.JoinAsync(cluster.SelfAddress).WaitAsync(Poll.Timeout);
     }
 
     private record Order(int Number);

@@ -35,9 +35,9 @@ public sealed class ChangeTests
         await using var pbm = new Terminal(Allowed);
         var peers = await pbm.StartPeersAsync(3);
         var heard = new TaskCompletionSource<MessageReceived>();
-        await using var subscription = await peers[2].SubscribeAsync(happened =>
+        await using var subscription = await peers[2].SubscribeAsync(peerEvent =>
         {
-            if (happened is MessageReceived message)
+            if (peerEvent is MessageReceived message)
                 heard.TrySetResult(message);
         });
 

@@ -6,7 +6,7 @@ namespace HyperToken.Commands.Tests;
 /// <summary>The commands that list and steer subscriptions.</summary>
 public sealed class SubscriptionCommandTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_parked_message_should_be_shown_and_retried()
@@ -37,7 +37,7 @@ public sealed class SubscriptionCommandTests
         await subscriber.DisposeAsync();
         Assert.Matches("\ndeleted +yes$", await pbm.TypeAsync("hypertoken delete -n billing"));
 
-        Task<string> NextAsync() => calls.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        Task<string> NextAsync() => calls.Reader.ReadAsync().AsTask().WaitAsync(WaitTimeout);
     }
 
     [Theory]

@@ -17,12 +17,12 @@ public sealed class ClockTests : IAsyncLifetime
     {
         var (behind, log) = Start(minutesAhead: -5);
         var registration = Register(behind);
-        await log.SaysAsync("registered as shop");
+        await log.WaitForTextAsync("registered as shop");
         Assert.Contains(log.Warnings, warning => warning.Contains("clocks", StringComparison.Ordinal));
         Assert.False(registration.Registered.IsCompleted);
 
-        behind.HyperToken().Clock.Calendar = TimeProvider.System;
-        await registration.Registered.WaitAsync(Patience.Limit);
+        behind.HyperToken().Clock.WallClock = TimeProvider.System;
+        await registration.Registered.WaitAsync(Poll.Timeout);
     }
 
     [Theory]
@@ -30,9 +30,9 @@ public sealed class ClockTests : IAsyncLifetime
     [InlineData(-5, 1, "behind")]
     public async Task A_lookup_with_a_wrong_clock_should_say_so(int minutesAhead, int found, string direction)
     {
-        await Register(_network.Start()).Registered.WaitAsync(Patience.Limit);
+        await Register(_network.Start()).Registered.WaitAsync(Poll.Timeout);
         var (searcher, log) = Start(minutesAhead);
-        Assert.Equal(found, (await ServiceDirectory.For(searcher).FindAsync(new Lookup("shop"), Patience.Limit)).Count);
+        Assert.Equal(found, (await ServiceDirectory.For(searcher).FindAsync(new Lookup("shop"), Poll.Timeout)).Count);
         Assert.Contains(log.Warnings, warning => warning.Contains($"s {direction}", StringComparison.Ordinal));
     }
 
@@ -42,7 +42,7 @@ public sealed class ClockTests : IAsyncLifetime
     private (ActorSystem System, RecordedLog Log) Start(int minutesAhead)
     {
         var system = _network.Start(RecordedLog.Config);
-        system.HyperToken().Clock.Calendar = new WrongClock(minutesAhead);
+        system.HyperToken().Clock.WallClock = new WrongClock(minutesAhead);
         return (system, RecordedLog.Start(system));
     }
 

@@ -25,11 +25,11 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
     {
         var (one, other) = (network.StartNode("two", requiredNodes: 2), network.StartNode("two", requiredNodes: 2));
         var waiting = ClusterBootstrap.Start(one.System);
-        await Patience.UntilAsync(() => waiting.Obstacle?.EndsWith("and sees 1.", StringComparison.Ordinal) == true, "it says what it waits for");
+        await Poll.UntilAsync(() => waiting.Obstacle?.EndsWith("and sees 1.", StringComparison.Ordinal) == true, "it says what it waits for");
 
         ClusterBootstrap.Start(other.System);
         await ShouldBeOneClusterAsync([one, other]);
-        await Patience.UntilAsync(() => waiting.Obstacle is null, "it waits no longer");
+        await Poll.UntilAsync(() => waiting.Obstacle is null, "it waits no longer");
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
 
         nodes.Remove(first);
         var waiting = nodes.ConvertAll(node => ClusterBootstrap.Start(node.System));
-        await Patience.UntilAsync(() => waiting.TrueForAll(node => node.Obstacle == $"{first.SelfAddress} is to form the cluster."), "the others wait for it");
+        await Poll.UntilAsync(() => waiting.TrueForAll(node => node.Obstacle == $"{first.SelfAddress} is to form the cluster."), "the others wait for it");
 
         await first.System.Terminate();
         await ShouldBeOneClusterAsync(nodes);
@@ -60,10 +60,10 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
 
         // The other node answers as if it had just heard of the cluster.
         ServiceDirectory.For(other.System).Register(new Lookup("gone"), new ServiceDiscovery.ResolvedTarget(other.SelfAddress.Host, other.SelfAddress.Port));
-        other.System.ActorOf(Props.Create<BootstrapActor>(TimeProvider.System), BootstrapActor.Name).Tell(new NodeKnows([gone], []));
+        other.System.ActorOf(Props.Create<BootstrapActor>(TimeProvider.System), BootstrapActor.Name).Tell(new KnownNodes([gone], []));
 
         var waiting = ClusterBootstrap.Start(nodes[0].System);
-        await Patience.UntilAsync(() => waiting.Obstacle?.StartsWith($"{gone} does not answer", StringComparison.Ordinal) == true, "it finds out that nobody is there");
+        await Poll.UntilAsync(() => waiting.Obstacle?.StartsWith($"{gone} does not answer", StringComparison.Ordinal) == true, "it finds out that nobody is there");
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
             var nodes = Enumerable.Range(0, 5).Select(i => (i < 3 ? network : rest).StartNode("parts", requiredNodes: 3)).ToList();
             var started = nodes.ConvertAll(node => ClusterBootstrap.Start(node.System));
             await ShouldBeOneClusterAsync(nodes[..3]);
-            await Patience.UntilAsync(() => started[3..].TrueForAll(node => node.Obstacle?.EndsWith("and sees 2.", StringComparison.Ordinal) == true), "the others wait");
+            await Poll.UntilAsync(() => started[3..].TrueForAll(node => node.Obstacle?.EndsWith("and sees 2.", StringComparison.Ordinal) == true), "the others wait");
 
             await rest.MergeAsync(network);
             await ShouldBeOneClusterAsync(nodes);
@@ -92,12 +92,12 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
     {
         Cluster[] nodes = [network.StartNode("cut", requiredNodes: 1), network.StartNode("cut", requiredNodes: 1)];
         foreach (var node in nodes)
-            await node.JoinAsync(node.SelfAddress).WaitAsync(Patience.Limit);
+            await node.JoinAsync(node.SelfAddress).WaitAsync(Poll.Timeout);
 
         ClusterBootstrap.Start(nodes[0].System);
-        await Patience.UntilAsync(async () => (await Akka.Discovery.Discovery.Get(nodes[1].System).Default.Lookup("cut", Patience.Limit)).Addresses.Count == 1, "it is registered");
+        await Poll.UntilAsync(async () => (await Akka.Discovery.Discovery.Get(nodes[1].System).Default.Lookup("cut", Poll.Timeout)).Addresses.Count == 1, "it is registered");
         var other = ClusterBootstrap.Start(nodes[1].System);
-        await Patience.UntilAsync(() => other.Obstacle?.StartsWith($"{nodes[0].SelfAddress} is in another cluster", StringComparison.Ordinal) == true, "it tells of the first");
+        await Poll.UntilAsync(() => other.Obstacle?.StartsWith($"{nodes[0].SelfAddress} is in another cluster", StringComparison.Ordinal) == true, "it tells of the first");
     }
 
     [Fact]
@@ -111,16 +111,16 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
         Assert.False(await GrantsAsync(one));
         Assert.True(await GrantsAsync(other));
 
-        time.Now += BootstrapActor.VoteFor;
+        time.Now += BootstrapActor.VoteLifetime;
         Assert.True(await GrantsAsync(one));
 
-        time.Now += BootstrapActor.VoteFor;
-        voter.Tell(new NodeKnows([], [one, other]));
+        time.Now += BootstrapActor.VoteLifetime;
+        voter.Tell(new KnownNodes([], [one, other]));
         Assert.False(await GrantsAsync(other), "It sees one that comes first.");
-        voter.Tell(new NodeKnows([other], []));
+        voter.Tell(new KnownNodes([other], []));
         Assert.False(await GrantsAsync(one), "It sees a cluster.");
 
-        async Task<bool> GrantsAsync(Address founder) => (await voter.Ask<Vote>(new AskVote(founder), Patience.Limit)).IsGranted;
+        async Task<bool> GrantsAsync(Address founder) => (await voter.Ask<Vote>(new VoteRequest(founder), Poll.Timeout)).IsGranted;
     }
 
     [Theory]
@@ -139,8 +139,8 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
         var node = network.StartNode("askers", requiredNodes: 2);
         var asked = node.System.ActorOf(Props.Create<BootstrapActor>(TimeProvider.System));
         var (one, other) = (node.SelfAddress.WithPort(1), node.SelfAddress.WithPort(2));
-        await asked.Ask<NodeKnows>(new AskNode(one), Patience.Limit);
-        Assert.Contains(one, (await asked.Ask<NodeKnows>(new AskNode(other), Patience.Limit)).Candidates);
+        await asked.Ask<KnownNodes>(new KnownNodesRequest(one), Poll.Timeout);
+        Assert.Contains(one, (await asked.Ask<KnownNodes>(new KnownNodesRequest(other), Poll.Timeout)).Candidates);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
         var all = nodes.Select(node => node.SelfAddress).ToHashSet();
         foreach (var node in nodes)
         {
-            await Patience.UntilAsync(
+            await Poll.UntilAsync(
                 () => all.SetEquals(node.State.Members.Where(member => member.Status == MemberStatus.Up).Select(member => member.Address)), $"{node.SelfAddress} is in a cluster with all others");
         }
     }

@@ -14,7 +14,7 @@ public sealed class DiscoverySettingsTests
 
         DiscoverySettings.Of(system);
 
-        var warning = Assert.IsType<Warning>(await inbox.ReceiveAsync(Patience.Limit));
+        var warning = Assert.IsType<Warning>(await inbox.ReceiveAsync(Poll.Timeout));
         Assert.Contains("stable-for is 120 without a unit, and is read as 120 ms", $"{warning.Message}");
     }
 }

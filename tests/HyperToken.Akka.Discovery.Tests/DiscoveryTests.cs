@@ -18,7 +18,7 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
         var instances = Enumerable.Range(1, Instances).Select(port => new ResolvedTarget("10.0.0.5", port)).ToArray();
         await Task.WhenAll(instances.Select((instance, i) => RegisterAsync(systems[i % 3], new Lookup("many"), instance)));
         foreach (var system in systems)
-            await Patience.UntilAsync(async () => (await FindAsync(system, new Lookup("many"))).SequenceEqual(instances.Select(instance => instance.Port)), "it finds all");
+            await Poll.UntilAsync(async () => (await FindAsync(system, new Lookup("many"))).SequenceEqual(instances.Select(instance => instance.Port)), "it finds all");
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
         var (one, other) = (network.Start(), network.Start());
         var stays = await RegisterAsync(one, new Lookup("leaving"), new ResolvedTarget("a.example", 1));
         var leaves = await RegisterAsync(one, new Lookup("leaving"), new ResolvedTarget("b.example", 2));
-        await Patience.UntilAsync(async () => (await FindAsync(other, new Lookup("leaving"))).Length == 2, "it finds both");
+        await Poll.UntilAsync(async () => (await FindAsync(other, new Lookup("leaving"))).Length == 2, "it finds both");
 
         await leaves.DisposeAsync();
         Assert.Equal([1], await FindAsync(other, new Lookup("leaving")));
@@ -73,7 +73,7 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
         var (leaf, other) = (network.Start("akka.discovery.hypertoken.peer.listen = \"\""), network.Start());
         await RegisterAsync(leaf, new Lookup("leaf"), new ResolvedTarget("10.0.0.5", 1));
         Assert.Equal([1], await FindAsync(leaf, new Lookup("leaf")));
-        await Patience.UntilAsync(async () => (await FindAsync(other, new Lookup("leaf"))).Length == 1, "others find it");
+        await Poll.UntilAsync(async () => (await FindAsync(other, new Lookup("leaf"))).Length == 1, "others find it");
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     private static async Task<ServiceRegistration> RegisterAsync(ActorSystem system, Lookup service, ResolvedTarget instance)
     {
         var registration = ServiceDirectory.For(system).Register(service, instance);
-        await registration.Registered.WaitAsync(Patience.Limit);
+        await registration.Registered.WaitAsync(Poll.Timeout);
         return registration;
     }
 

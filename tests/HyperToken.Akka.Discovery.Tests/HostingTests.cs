@@ -23,10 +23,10 @@ public sealed class HostingTests(Network network) : IClassFixture<Network>
             .WithHyperTokenBootstrap(new BootstrapOptions { Service = "hosted", RequiredNodes = 1, StableFor = TimeSpan.FromMilliseconds(100) }));
         await service.StartAsync();
         var health = service.Services.GetRequiredService<HealthCheckService>();
-        await Patience.UntilAsync(async () => (await health.CheckHealthAsync(check => check.Name == "hypertoken-bootstrap")).Status == HealthStatus.Healthy, "it is ready");
+        await Poll.UntilAsync(async () => (await health.CheckHealthAsync(check => check.Name == "hypertoken-bootstrap")).Status == HealthStatus.Healthy, "it is ready");
 
         var system = service.Services.GetRequiredService<ActorSystem>();
-        var found = await Akka.Discovery.Discovery.Get(system).Default.Lookup("hosted", Patience.Limit);
+        var found = await Akka.Discovery.Discovery.Get(system).Default.Lookup("hosted", Poll.Timeout);
         Assert.Equal(Akka.Cluster.Cluster.Get(system).SelfAddress.Port, Assert.Single(found.Addresses).Port);
         Assert.Equal(Secret, ServiceDirectory.For(system).Settings.Secret);
         await service.StopAsync();
@@ -40,10 +40,10 @@ public sealed class HostingTests(Network network) : IClassFixture<Network>
         var system = service.Services.GetRequiredService<ActorSystem>();
         Assert.False(system.Settings.Config.GetBoolean("akka.coordinated-shutdown.run-by-clr-shutdown-hook"));
         var (directory, name) = (ServiceDirectory.For(system), new Lookup("stopping"));
-        await directory.Register(name, new ServiceDiscovery.ResolvedTarget("10.0.0.5", 1)).Registered.WaitAsync(Patience.Limit);
+        await directory.Register(name, new ServiceDiscovery.ResolvedTarget("10.0.0.5", 1)).Registered.WaitAsync(Poll.Timeout);
 
         service.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-        await Patience.UntilAsync(async () => (await directory.FindAsync(name, Patience.Limit)).Count == 0, "it is gone");
+        await Poll.UntilAsync(async () => (await directory.FindAsync(name, Poll.Timeout)).Count == 0, "it is gone");
         await service.StopAsync();
     }
 

@@ -52,15 +52,15 @@ internal sealed class CacheHost : IAsyncDisposable, ILoggerProvider, ILogger
 
     public Cluster Cluster => Cluster.Get(System);
 
-    public Task StartAsync() => Task.Run(() => _host.StartAsync()).WaitAsync(Patience.Limit);
+    public Task StartAsync() => Task.Run(() => _host.StartAsync()).WaitAsync(Poll.Timeout);
 
     /// <summary>Starts the host, has its node form a cluster or join that of another, and waits for the subscription.</summary>
     public async Task<CacheHost> JoinAsync(CacheHost? seed = null)
     {
         _ = Cache;
         await StartAsync();
-        await Cluster.JoinAsync((seed ?? this).Cluster.SelfAddress).WaitAsync(Patience.Limit);
-        await Services.GetRequiredService<CacheNode>().Subscribed.WaitAsync(Patience.Limit);
+        await Cluster.JoinAsync((seed ?? this).Cluster.SelfAddress).WaitAsync(Poll.Timeout);
+        await Services.GetRequiredService<CacheNode>().Subscribed.WaitAsync(Poll.Timeout);
         return this;
     }
 
@@ -69,13 +69,13 @@ internal sealed class CacheHost : IAsyncDisposable, ILoggerProvider, ILogger
 
     public bool Has(string key) => Cache.TryGet<string>(key, MemoryOnly).HasValue;
 
-    public Task UntilGoneAsync(string key) => Patience.UntilAsync(() => !Has(key), $"'{key}' is gone");
+    public Task UntilGoneAsync(string key) => Poll.UntilAsync(() => !Has(key), $"'{key}' is gone");
 
     public Task UntilWarnedAsync(string text) =>
-        Patience.UntilAsync(() => Warnings.Any(each => each.Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
+        Poll.UntilAsync(() => Warnings.Any(each => each.Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
 
     /// <summary>Waits until this node has applied all that another has published so far.</summary>
-    public Task UntilHeardAsync(CacheHost other)
+    public Task UntilCaughtUpWithAsync(CacheHost other)
     {
         Keep("marker");
         other.Cache.Remove("marker");

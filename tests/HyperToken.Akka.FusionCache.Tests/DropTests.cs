@@ -76,7 +76,7 @@ public sealed class DropTests
 
         await a.Cache.SetAsync("tea", "new");
 
-        await b.UntilHeardAsync(a);
+        await b.UntilCaughtUpWithAsync(a);
         await UntilAsync(b, () => !b.Has("tea"));
         await b.UntilWarnedAsync("could not apply");
     }
@@ -116,9 +116,9 @@ public sealed class DropTests
         for (var round = 0; round < 2; round++)
         {
             a.Keep("tea");
-            a.Clock.Advance(Isolation.DropEvery / 2);
+            a.Clock.Advance(Isolation.DropInterval / 2);
             Assert.True(a.Has("tea"));
-            a.Clock.Advance(Isolation.DropEvery / 2);
+            a.Clock.Advance(Isolation.DropInterval / 2);
             Assert.False(a.Has("tea"));
         }
 
@@ -127,7 +127,7 @@ public sealed class DropTests
         await a.UntilGoneAsync("tea");
 
         a.Keep("tea");
-        a.Clock.Advance(Isolation.DropEvery * 2);
+        a.Clock.Advance(Isolation.DropInterval * 2);
         Assert.True(a.Has("tea"));
         await a.UntilWarnedAsync("in no cluster");
     }
@@ -160,7 +160,7 @@ public sealed class DropTests
     }
 
     /// <summary>Advances a host's clock until something holds.</summary>
-    private static Task UntilAsync(CacheHost host, Func<bool> holds) => Patience.UntilAsync(
+    private static Task UntilAsync(CacheHost host, Func<bool> holds) => Poll.UntilAsync(
         () =>
         {
             host.Clock.Advance(TimeSpan.FromSeconds(5));

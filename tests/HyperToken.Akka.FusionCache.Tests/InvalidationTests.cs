@@ -38,7 +38,7 @@ public sealed class InvalidationTests
 
         await a.Cache.SetAsync("tea", "new");
 
-        await Patience.UntilAsync(() => b.Cache.GetOrDefault<string>("tea") == "new", "the other node has the new value");
+        await Poll.UntilAsync(() => b.Cache.GetOrDefault<string>("tea") == "new", "the other node has the new value");
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class InvalidationTests
         foreach (var name in names.Where((_, index) => index % 2 == 0))
             Named(a, name).Remove("tea", entry => entry.AllowBackgroundBackplaneOperations = false);
 
-        await b.UntilHeardAsync(a);
+        await b.UntilCaughtUpWithAsync(a);
         Assert.All(names, (name, index) => Assert.Equal(index % 2 == 1, Named(b, name).TryGet<string>("tea").HasValue));
 
         void AddNamed(IFusionCacheBuilder cache) =>

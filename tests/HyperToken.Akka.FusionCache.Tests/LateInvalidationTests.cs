@@ -30,7 +30,7 @@ public sealed class LateInvalidationTests
 
         await PublishAsync(a, BackplaneMessage.CreateForEntrySet("late", "__fc:t:drinks", timestamp: 1));
 
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             () => a.Cache.TryGet<long>("__fc:t:drinks", entry => entry.SkipDistributedCacheRead = true).HasValue, "it has arrived");
         Assert.False(a.Cache.TryGet<string>("tea").HasValue);
     }
@@ -56,7 +56,7 @@ public sealed class LateInvalidationTests
         await PublishAsync(a, clearArrivesFirst ? expire : clear);
         await PublishAsync(a, BackplaneMessage.CreateForEntryRemove("late", "marker", now));
 
-        await received.Task.WaitAsync(Patience.Limit);
+        await received.Task.WaitAsync(Poll.Timeout);
         Assert.False(a.Cache.TryGet<string>("tea", entry => entry.AllowStaleOnReadOnly = true).HasValue);
     }
 

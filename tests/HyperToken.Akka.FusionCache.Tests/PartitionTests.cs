@@ -12,7 +12,7 @@ public sealed class PartitionTests
     {
         await using var a = await new CacheHost(config: Detects).JoinAsync();
         await using var b = await new CacheHost(config: Detects).JoinAsync(a);
-        await b.UntilHeardAsync(a);
+        await b.UntilCaughtUpWithAsync(a);
         a.Keep("from b");
         b.Keep("from a");
         b.Keep("other");
@@ -38,7 +38,7 @@ public sealed class PartitionTests
         await a.UntilWarnedAsync("may be stale");
 
         a.Keep("tea");
-        a.Clock.Advance(Isolation.DropEvery);
+        a.Clock.Advance(Isolation.DropInterval);
         Assert.False(a.Has("tea"));
 
         a.Keep("tea");
@@ -47,7 +47,7 @@ public sealed class PartitionTests
         Assert.False(a.Has("tea"));
 
         a.Keep("tea");
-        a.Clock.Advance(Isolation.DropEvery);
+        a.Clock.Advance(Isolation.DropInterval);
         Assert.True(a.Has("tea"));
     }
 
@@ -66,7 +66,7 @@ public sealed class PartitionTests
         await b.StopAsync();
 
         await a.UntilGoneAsync("last");
-        await Patience.UntilAsync(() => a.Cluster.State.Members.Count == 1, "the member is removed");
+        await Poll.UntilAsync(() => a.Cluster.State.Members.Count == 1, "the member is removed");
         Assert.True(a.Has("other"));
         Assert.Empty(a.Warnings.Concat(b.Warnings));
     }

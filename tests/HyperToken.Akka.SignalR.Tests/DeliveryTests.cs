@@ -34,7 +34,7 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
             await to.SendAsync(Visitor.Say, name);
 
         foreach (var visitor in (Visitor[])[a, b, c, d])
-            Assert.Equal(ways.Where(way => way.Receivers.Contains(visitor)).Select(way => way.Name), await visitor.HeardAsync(Nodes[0]));
+            Assert.Equal(ways.Where(way => way.Receivers.Contains(visitor)).Select(way => way.Name), await visitor.TakeReceivedAsync(Nodes[0]));
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
         for (var i = 0; i < 10_000; i++)
             await ways[i % ways.Length].SendAsync(Visitor.Say, $"{i}");
 
-        Assert.Equal(Enumerable.Range(0, 10_000).Select(i => $"{i}"), await visitor.HeardAsync(Nodes[0]));
+        Assert.Equal(Enumerable.Range(0, 10_000).Select(i => $"{i}"), await visitor.TakeReceivedAsync(Nodes[0]));
     }
 
     [Fact]
@@ -59,11 +59,11 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
         {
             await Nodes[0].Groups.AddToGroupAsync(visitor.Id, "changing");
             await Nodes[2].Clients.Group("changing").SendAsync(Visitor.Say, "inside");
-            Assert.Equal(["inside"], await visitor.HeardAsync(Nodes[2]));
+            Assert.Equal(["inside"], await visitor.TakeReceivedAsync(Nodes[2]));
 
             await Nodes[0].Groups.RemoveFromGroupAsync(visitor.Id, "changing");
             await Nodes[2].Clients.Group("changing").SendAsync(Visitor.Say, "outside");
-            Assert.Empty(await visitor.HeardAsync(Nodes[2]));
+            Assert.Empty(await visitor.TakeReceivedAsync(Nodes[2]));
         }
     }
 
@@ -84,7 +84,7 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
         await second.DisposeAsync();
         await Task.WhenAll(UntilGoneAsync(targets[2]), UntilGoneAsync(Target.All));
 
-        Task UntilGoneAsync(string target) => Patience.UntilAsync(async () => !await Nodes[0].SendsElsewhereAsync(target), $"no {target}");
+        Task UntilGoneAsync(string target) => Poll.UntilAsync(async () => !await Nodes[0].SendsElsewhereAsync(target), $"no {target}");
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
 
         await Nodes[0].Clients.Clients([.. visitors.Select(visitor => visitor.Id)]).SendAsync("counted", argument);
 
-        await Task.WhenAll(visitors.Select(visitor => visitor.HeardAsync(Nodes[0])));
+        await Task.WhenAll(visitors.Select(visitor => visitor.TakeReceivedAsync(Nodes[0])));
         Assert.Equal((3, 2), (heard, argument.Reads));
     }
 
@@ -108,7 +108,7 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
         await Nodes[0].SendRawAsync(Target.Connection(visitor.Id), "no bytes");
         await Nodes[0].SendRawAsync(Target.Connection(visitor.Id), new Envelope((EnvelopeKind)99, Target.All).ToBytes());
 
-        Assert.Empty(await visitor.HeardAsync(Nodes[0]));
+        Assert.Empty(await visitor.TakeReceivedAsync(Nodes[0]));
         await Nodes[2].UntilWarnedAsync("(1 so far) The message is a System.String");
         await Nodes[2].UntilWarnedAsync("(2 so far) The message is of the unknown kind 99");
     }
@@ -125,10 +125,10 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
         {
             Assert.Equal(sent == Client.MaxBacklogBytes, Nodes[1].Warnings.Any(each => each.Contains($"{stalled.Id} is too slow")));
             await Nodes[0].Clients.All.SendAsync(Visitor.Say, text);
-            Assert.Equal([text], await visitor.HeardAsync(Nodes[0]));
+            Assert.Equal([text], await visitor.TakeReceivedAsync(Nodes[0]));
         }
 
-        await Patience.UntilAsync(() => stalled.Connection.ConnectionAborted.IsCancellationRequested, "the connection is closed");
+        await Poll.UntilAsync(() => stalled.Connection.ConnectionAborted.IsCancellationRequested, "the connection is closed");
     }
 
     public sealed class Counted

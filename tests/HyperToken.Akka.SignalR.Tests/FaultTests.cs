@@ -32,9 +32,9 @@ public sealed class FaultTests : IAsyncLifetime
         Assert.False(joined.IsCompleted);
         await TestNode.ThrottleAsync(A.System, B.System, Unthrottled.Instance);
 
-        Assert.Equal(Numbers, await atA.HeardAsync(B));
-        Assert.Equal(Numbers, await atB.HeardAsync(A));
-        await joined.WaitAsync(Patience.Limit);
+        Assert.Equal(Numbers, await atA.TakeReceivedAsync(B));
+        Assert.Equal(Numbers, await atB.TakeReceivedAsync(A));
+        await joined.WaitAsync(Poll.Timeout);
         await A.Clients.Group("later").SendAsync(Visitor.Say, "joined");
         Assert.Equal("joined", await atB.NextAsync());
     }
@@ -50,7 +50,7 @@ public sealed class FaultTests : IAsyncLifetime
         await TestNode.KillAsync(B.System);
         A.Cluster.Down(B.Cluster.SelfAddress);
 
-        var failure = await Assert.ThrowsAsync<HubException>(() => call.WaitAsync(Patience.Limit));
+        var failure = await Assert.ThrowsAsync<HubException>(() => call.WaitAsync(Poll.Timeout));
         Assert.Equal("Connection disconnected.", failure.Message);
     }
 

@@ -30,7 +30,7 @@ internal sealed class HubHost : IAsyncDisposable, ILoggerProvider, ILogger, IUse
         var builder = WebApplication.CreateSlimBuilder(["--urls=http://127.0.0.1:0"]);
         builder.Logging.ClearProviders().AddProvider(this);
         builder.Services.AddSingleton<IUserIdProvider>(this);
-        builder.Services.AddSignalR(hubs => (hubs.HandshakeTimeout, hubs.ClientTimeoutInterval) = (Patience.Limit, Patience.Limit))
+        builder.Services.AddSignalR(hubs => (hubs.HandshakeTimeout, hubs.ClientTimeoutInterval) = (Poll.Timeout, Poll.Timeout))
             .AddHyperToken().AddMessagePackProtocol();
         builder.Services.AddAkka("shop", akka => akka.AddHocon($"{TestNode.Config}\n{config}", HoconAddMode.Prepend)).AddHyperToken();
         _app = builder.Build();
@@ -62,13 +62,13 @@ internal sealed class HubHost : IAsyncDisposable, ILoggerProvider, ILogger, IUse
         HubHost[] hosts = [.. Enumerable.Range(0, count).Select(_ => new HubHost(config))];
         foreach (var host in hosts)
         {
-            await Task.Run(() => host._app.StartAsync()).WaitAsync(Patience.Limit);
-            await host.Cluster.JoinAsync(hosts[0].Cluster.SelfAddress).WaitAsync(Patience.Limit);
+            await Task.Run(() => host._app.StartAsync()).WaitAsync(Poll.Timeout);
+            await host.Cluster.JoinAsync(hosts[0].Cluster.SelfAddress).WaitAsync(Poll.Timeout);
             await host.Topics.SubscribeAsync("nodes", host.System.ActorOf(Props.Empty));
         }
 
         foreach (var host in hosts)
-            await Patience.UntilAsync(async () => (await host.Topics.SubscribersAsync("nodes")).Count == count, "all nodes are known");
+            await Poll.UntilAsync(async () => (await host.Topics.SubscribersAsync("nodes")).Count == count, "all nodes are known");
 
         return hosts;
     }
@@ -80,7 +80,7 @@ internal sealed class HubHost : IAsyncDisposable, ILoggerProvider, ILogger, IUse
     public Task<bool> SendsElsewhereAsync(string target) => SendRawAsync(target, new Envelope(EnvelopeKind.Probe, target).ToBytes());
 
     public Task UntilWarnedAsync(string text) =>
-        Patience.UntilAsync(() => Warnings.Any(each => each.Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
+        Poll.UntilAsync(() => Warnings.Any(each => each.Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
 
     public Task StopAsync() => _app.StopAsync();
 

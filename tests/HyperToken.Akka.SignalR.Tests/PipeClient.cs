@@ -38,7 +38,7 @@ internal sealed class PipeClient : IDuplexPipe, IAsyncDisposable
 
     public async Task<string> ReadInvocationIdAsync()
     {
-        var read = await _pipe.Reader.ReadAsync().AsTask().WaitAsync(Patience.Limit);
+        var read = await _pipe.Reader.ReadAsync().AsTask().WaitAsync(Poll.Timeout);
 
         // The last byte separates messages.
         using var message = JsonDocument.Parse(read.Buffer.ToArray()[..^1]);

@@ -40,7 +40,7 @@ public sealed class ResultTests(ThreeNodes cluster) : ClusterTests(cluster)
 
         client.Connection.Abort();
 
-        Assert.EndsWith("disconnected.", (await Assert.ThrowsAsync(expected, () => call.WaitAsync(Patience.Limit))).Message);
+        Assert.EndsWith("disconnected.", (await Assert.ThrowsAsync(expected, () => call.WaitAsync(Poll.Timeout))).Message);
     }
 
     [Theory]
@@ -56,8 +56,8 @@ public sealed class ResultTests(ThreeNodes cluster) : ClusterTests(cluster)
 
         await cancellation.CancelAsync();
 
-        await Assert.ThrowsAsync<HubException>(() => call.WaitAsync(Patience.Limit));
-        await Patience.UntilAsync(() => !IsKnown(), "no node knows the call");
+        await Assert.ThrowsAsync<HubException>(() => call.WaitAsync(Poll.Timeout));
+        await Poll.UntilAsync(() => !IsKnown(), "no node knows the call");
 
         bool IsKnown() => Nodes.Any(each => each.Manager.TryGetReturnType(id, out _));
     }
@@ -75,7 +75,7 @@ public sealed class ResultTests(ThreeNodes cluster) : ClusterTests(cluster)
             () => manager.SetConnectionResultAsync("another", CompletionMessage.WithResult(id, 1)));
         await manager.SetConnectionResultAsync(client.Id, CompletionMessage.WithResult(id, 2));
 
-        Assert.Equal(2, await call.WaitAsync(Patience.Limit));
+        Assert.Equal(2, await call.WaitAsync(Poll.Timeout));
     }
 
     public sealed record Quote(string Article, int Price);

@@ -26,18 +26,18 @@ internal sealed class Visitor : IAsyncDisposable
 
     public static async Task<Visitor> ConnectAsync(HubHost node, string user = "", bool speaksMessagePack = false)
     {
-        var builder = new HubConnectionBuilder().WithUrl($"{node.Url}?user={user}").WithServerTimeout(Patience.Limit);
+        var builder = new HubConnectionBuilder().WithUrl($"{node.Url}?user={user}").WithServerTimeout(Poll.Timeout);
         var visitor = new Visitor((speaksMessagePack ? builder.AddMessagePackProtocol() : builder).Build());
-        visitor.Connection.HandshakeTimeout = Patience.Limit;
+        visitor.Connection.HandshakeTimeout = Poll.Timeout;
         await visitor.Connection.StartAsync();
         await visitor.Connection.InvokeAsync(nameof(TestHub.Ready));
         return visitor;
     }
 
-    public Task<string> NextAsync() => _heard.Reader.ReadAsync().AsTask().WaitAsync(Patience.Limit);
+    public Task<string> NextAsync() => _heard.Reader.ReadAsync().AsTask().WaitAsync(Poll.Timeout);
 
     /// <summary>Returns all that it has heard since the last call, up to the latest message of one node.</summary>
-    public async Task<List<string>> HeardAsync(HubHost sender)
+    public async Task<List<string>> TakeReceivedAsync(HubHost sender)
     {
         await sender.Clients.Client(Id).SendAsync(Say, End);
         List<string> heard = [];

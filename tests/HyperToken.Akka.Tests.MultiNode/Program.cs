@@ -14,8 +14,8 @@ internal static class Program
             return await ConductorClient.RunNodeAsync(type, index);
         if (arguments is [ServiceProgram.Flag, var nodeName, var life, var settings])
             return await RunServiceAsync(nodeName, int.Parse(life), settings);
-        if (arguments is [ShopJudge.Flag, var logs, var until])
-            return ShopJudge.Run(logs, until);
+        if (arguments is [ShopChecker.Flag, var logs, var until])
+            return ShopChecker.Run(logs, until);
 
         var (runner, specs) = (new SpecRunner(), new HashSet<Type>());
         while (arguments.Length > 0)

@@ -28,7 +28,7 @@ public sealed class AkkaBehaviourTests : LiveTestKit
                 receiver.Tell((sender, i), ActorRefs.NoSender);
         })));
 
-        Assert.Equal(Enumerable.Repeat(count, senders), await receiver.Ask<int[]>("how many?", Patience));
+        Assert.Equal(Enumerable.Repeat(count, senders), await receiver.Ask<int[]>("how many?", WaitTimeout));
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class AkkaBehaviourTests : LiveTestKit
 
         Spawn((message, context) => context.Sender.Tell(message)).Tell("me too", TestActor);
 
-        ExpectMsg("me too", Patience);
+        ExpectMsg("me too", WaitTimeout);
     }
 
     [Fact]
@@ -57,8 +57,8 @@ public sealed class AkkaBehaviourTests : LiveTestKit
             context.Sender.Tell("told");
         });
 
-        await teller.Ask("tell them", Patience);
-        await AwaitConditionAsync(() => Task.FromResult(Volatile.Read(ref served) == count), Patience);
+        await teller.Ask("tell them", WaitTimeout);
+        await AwaitConditionAsync(() => Task.FromResult(Volatile.Read(ref served) == count), WaitTimeout);
 
         // Threads that work side by side may swap neighbours, never the ends.
         Assert.True(order[..100].Average() < order[^100..].Average(), "Those told last were served first.");

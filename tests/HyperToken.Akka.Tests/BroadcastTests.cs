@@ -17,7 +17,7 @@ public sealed class BroadcastTests : LiveTestKit
         for (var i = 0; i < 20; i++)
             receipts.Add(await peers[3 * i].BroadcastAsync("line", BitConverter.GetBytes(i)));
 
-        await AwaitAssertAsync(() => Assert.Equal(20 * 59, received.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(20 * 59, received.Count), WaitTimeout);
         Assert.Equal(received.Count, received.Distinct().Count());
         Assert.All(receipts, receipt => Assert.InRange(receipt.SentTo, 1, 24));
     }
@@ -29,7 +29,7 @@ public sealed class BroadcastTests : LiveTestKit
         var received = await CollectAsync(peers);
         await peers[2].BroadcastAsync("line", new byte[1]);
 
-        await AwaitAssertAsync(() => Assert.Equal(4, received.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(4, received.Count), WaitTimeout);
         Assert.DoesNotContain(received, message => message.Receiver == peers[2].Id);
     }
 
@@ -52,7 +52,7 @@ public sealed class BroadcastTests : LiveTestKit
         var other = await CollectAsync(peers[2..]);
         await peers[0].BroadcastAsync("line", new byte[1]);
 
-        await AwaitAssertAsync(() => Assert.Single(other), Patience);
+        await AwaitAssertAsync(() => Assert.Single(other), WaitTimeout);
         Assert.Empty(heard.OfType<MessageReceived>());
     }
 
@@ -62,9 +62,9 @@ public sealed class BroadcastTests : LiveTestKit
         using var isInHandler = new ThreadLocal<bool>();
         var peers = await StartNetworkAsync(2);
         var heard = new TaskCompletionSource();
-        await peers[1].SubscribeAsync(happened =>
+        await peers[1].SubscribeAsync(peerEvent =>
         {
-            if (happened is not MessageReceived)
+            if (peerEvent is not MessageReceived)
                 return;
 
             isInHandler.Value = true;
@@ -78,7 +78,7 @@ public sealed class BroadcastTests : LiveTestKit
             return isInHandler.Value;
         });
         await peers[0].BroadcastAsync("line", new byte[1]);
-        Assert.False(await wasInHandler.WaitAsync(Patience));
+        Assert.False(await wasInHandler.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -86,15 +86,15 @@ public sealed class BroadcastTests : LiveTestKit
     {
         var peers = await StartNetworkAsync(2);
         var heard = 0;
-        await peers[1].SubscribeAsync(happened =>
+        await peers[1].SubscribeAsync(peerEvent =>
         {
-            if (happened is MessageReceived && Interlocked.Increment(ref heard) == 1)
+            if (peerEvent is MessageReceived && Interlocked.Increment(ref heard) == 1)
                 throw new InvalidOperationException("The first one is too much.");
         });
         await peers[0].BroadcastAsync("line", new byte[1]);
         await peers[0].BroadcastAsync("line", new byte[1]);
 
-        await AwaitAssertAsync(() => Assert.Equal(2, Volatile.Read(ref heard)), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(2, Volatile.Read(ref heard)), WaitTimeout);
     }
 
     private static async Task<ConcurrentQueue<(PeerId Receiver, MessageId Message)>> CollectAsync(IEnumerable<HyperTokenPeer> peers)
@@ -102,9 +102,9 @@ public sealed class BroadcastTests : LiveTestKit
         var received = new ConcurrentQueue<(PeerId, MessageId)>();
         foreach (var peer in peers)
         {
-            await peer.SubscribeAsync(happened =>
+            await peer.SubscribeAsync(peerEvent =>
             {
-                if (happened is MessageReceived message)
+                if (peerEvent is MessageReceived message)
                     received.Enqueue((peer.Id, message.Id));
             });
         }

@@ -30,7 +30,7 @@ public sealed class ClaimTests : LiveTestKit
         Assert.True((await peers[6].ClaimAsync("coin 1", "to Carol"u8.ToArray(), Until, alice)).IsConflict);
         foreach (var probe in probes)
         {
-            var told = (ClaimsContradicted)await probe.FishForMessageAsync(happened => happened is ClaimsContradicted or MessageReceived, Patience);
+            var told = (ClaimsContradicted)await probe.FishForMessageAsync(notification => notification is ClaimsContradicted or MessageReceived, WaitTimeout);
             Assert.Equal(["to Bob", "to Carol"], new[] { told.First, told.Second }.Select(claim => System.Text.Encoding.UTF8.GetString(claim.Value.Span)).Order());
         }
     }
@@ -42,7 +42,7 @@ public sealed class ClaimTests : LiveTestKit
         using var alice = KeyPair.Generate();
         await peer.ClaimAsync("coin 1", "to Bob"u8.ToArray(), Until, alice);
         peer.Actor.Tell(Kill.Instance);
-        await AwaitAssertAsync(async () => Assert.Equal(1, (await peer.FindClaimAsync("coin 1")).Keepers), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(1, (await peer.FindClaimAsync("coin 1")).Keepers), WaitTimeout);
     }
 
     [Fact]

@@ -32,11 +32,11 @@ public sealed class CrashTests : LiveTestKit
         var silent = Extension.Network.Listen(new Contact(PeerId.Derive(9, 9)), TestActor);
         Assert.True(Extension.Network.TryDial(silent, peers[1].Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         link.TrySend(FrameCodec.Encode(new PongFrame(1)), Instant.Zero);
-        await AwaitAssertAsync(async () => Assert.NotNull((await peers[1].InspectAsync()).Table.Find(silent.Contact.Id)), Patience);
+        await AwaitAssertAsync(async () => Assert.NotNull((await peers[1].InspectAsync()).Table.Find(silent.Contact.Id)), WaitTimeout);
 
         var number = (await peers[1].InspectAsync()).Counters.Lookups + 1;
         var lookup = peers[1].FindNodeAsync(silent.Contact.Id);
-        await FishForMessageAsync(message => message is PeerActor.FrameArrived, Patience);
+        await FishForMessageAsync(message => message is PeerActor.FrameArrived, WaitTimeout);
         (await ChildOf(peers[1], $"lookup-{number}")).Tell(Kill.Instance);
 
         var result = await lookup;
@@ -51,12 +51,12 @@ public sealed class CrashTests : LiveTestKit
         var before = await peers[4].InspectAsync();
         peers[4].Actor.Tell(Kill.Instance);
 
-        await AwaitAssertAsync(async () => Assert.True((await peers[4].InspectAsync()).Table.Count >= before.Table.Count), Patience);
-        await AwaitAssertAsync(async () => Assert.True((await peers[7].FindNodeAsync(peers[4].Id)).Found), Patience);
+        await AwaitAssertAsync(async () => Assert.True((await peers[4].InspectAsync()).Table.Count >= before.Table.Count), WaitTimeout);
+        await AwaitAssertAsync(async () => Assert.True((await peers[7].FindNodeAsync(peers[4].Id)).Found), WaitTimeout);
         var probe = CreateTestProbe();
         await peers[7].SubscribeAsync(probe.Ref);
         await peers[4].BroadcastAsync("after", new byte[1]);
-        await probe.FishForMessageAsync(happened => happened is MessageReceived { Body.Type: "after" }, Patience);
+        await probe.FishForMessageAsync(notification => notification is MessageReceived { Body.Type: "after" }, WaitTimeout);
     }
 
     [Fact]

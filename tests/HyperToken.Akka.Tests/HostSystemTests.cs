@@ -24,7 +24,7 @@ public abstract class HostSystemTests(string hocon) : LiveTestKit(hocon)
         await peers[2].SubscribeAsync(heard.Ref);
         await peers[1].BroadcastAsync("greeting", new byte[10]);
 
-        await heard.FishForMessageAsync(happened => happened is MessageReceived { Body.Type: "greeting" }, Patience);
+        await heard.FishForMessageAsync(notification => notification is MessageReceived { Body.Type: "greeting" }, WaitTimeout);
         await peers[0].FindNodeAsync(peers[2].Id);
         Assert.Equal(peers[1].Id, (await peers[1].InspectAsync()).Self.Id);
         await peers[1].LeaveAsync();

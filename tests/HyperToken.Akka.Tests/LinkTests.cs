@@ -26,10 +26,10 @@ public sealed class LinkTests : LiveTestKit
         Assert.True(Extension.Network.TryDial(stranger, peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         Assert.True(link.TrySend(new EncodedFrame(bytes, default), Instant.Zero));
 
-        await ExpectMsgAsync<PeerActor.LinkDown>(closed => closed.Reason == LinkCloseReason.Faulty, Patience);
+        await ExpectMsgAsync<PeerActor.LinkDown>(closed => closed.Reason == LinkCloseReason.Faulty, WaitTimeout);
         Assert.False(link.TrySend(FrameCodec.Encode(new PingFrame(1)), Instant.Zero));
         Assert.Equal(1, (await peer.InspectAsync()).FrameErrors[error]);
-        await AwaitAssertAsync(async () => Assert.Empty((await peer.InspectAsync()).Links), Patience);
+        await AwaitAssertAsync(async () => Assert.Empty((await peer.InspectAsync()).Links), WaitTimeout);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class LinkTests : LiveTestKit
         Assert.True(Extension.Network.TryDial(Stranger(1), peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         link.TrySend(new EncodedFrame(new byte[] { 1, 6 }, new byte[64 << 10]), Instant.Zero);
 
-        await ExpectMsgAsync<PeerActor.LinkDown>(Patience);
+        await ExpectMsgAsync<PeerActor.LinkDown>(WaitTimeout);
         Assert.Equal(1, (await peer.InspectAsync()).FrameErrors[FrameError.Oversized]);
     }
 
@@ -50,7 +50,7 @@ public sealed class LinkTests : LiveTestKit
         Assert.True(Extension.Network.TryDial(Stranger(1), peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         link.TrySend(FrameCodec.Encode(new PingFrame(7)), Instant.Zero);
 
-        var arrived = await ExpectMsgAsync<PeerActor.FrameArrived>(Patience);
+        var arrived = await ExpectMsgAsync<PeerActor.FrameArrived>(WaitTimeout);
         Assert.Equal(FrameError.None, FrameCodec.TryDecode(arrived.Bytes, 1 << 20, out var frame));
         Assert.Equal(new PongFrame(7), frame);
     }
@@ -68,7 +68,7 @@ public sealed class LinkTests : LiveTestKit
                 foreach (var peer in peers)
                     Assert.InRange((await peer.InspectAsync()).Links.Count, 0, 8);
             },
-            Patience);
+            WaitTimeout);
         foreach (var peer in peers[1..])
             Assert.Equal(Overlay.Peer.SendOutcome.Delivered, await peers[0].SendAsync(peer.Id, "note", new byte[1]));
     }

@@ -11,7 +11,7 @@ namespace HyperToken.Tests;
 public abstract class LiveTestKit : TestKit
 {
     /// <summary>Generous: only a failing test waits for so long, on a busy machine.</summary>
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    protected static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>A busy machine can stand still for seconds, and peers must not think each other dead because of that.</summary>
     private const string Defaults = """
@@ -64,5 +64,5 @@ public abstract class LiveTestKit : TestKit
 
     /// <summary>An actor of a peer, by its name below the peer's.</summary>
     protected async Task<IActorRef> ChildOf(HyperTokenPeer peer, string name) =>
-        await Sys.ActorSelection(peer.Actor.Path / name).ResolveOne(Patience);
+        await Sys.ActorSelection(peer.Actor.Path / name).ResolveOne(WaitTimeout);
 }

@@ -22,7 +22,7 @@ public sealed class MembershipTests : LiveTestKit
         Assert.Equal(0, (await peer.JoinAsync(seed)).Contacts);
 
         await StartPeerAsync(1);
-        await AwaitAssertAsync(async () => Assert.NotNull((await peer.InspectAsync()).Table.Find(seed.Id)), Patience);
+        await AwaitAssertAsync(async () => Assert.NotNull((await peer.InspectAsync()).Table.Find(seed.Id)), WaitTimeout);
     }
 
     [Fact]
@@ -35,8 +35,8 @@ public sealed class MembershipTests : LiveTestKit
         await peers[9].LeaveAsync();
 
         await probe.FishForMessageAsync(
-            happened => happened is MembershipChanged { Change: MembershipChange.ContactEvicted } change && change.Contact.Id == peers[9].Id,
-            Patience);
+            notification => notification is MembershipChanged { Change: MembershipChange.ContactEvicted } change && change.Contact.Id == peers[9].Id,
+            WaitTimeout);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class MembershipTests : LiveTestKit
                     Assert.Equal(right.Id, Assert.Single((await left.InspectAsync()).Links).Id);
                     Assert.Equal(left.Id, Assert.Single((await right.InspectAsync()).Links).Id);
                 },
-                Patience);
+                WaitTimeout);
         }
     }
 }

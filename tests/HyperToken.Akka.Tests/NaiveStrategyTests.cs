@@ -20,14 +20,14 @@ public sealed class NaiveStrategyTests : LiveTestKit
                 foreach (var peer in peers)
                     Assert.Equal(29, (await peer.InspectAsync()).Links.Count);
             },
-            Patience);
+            WaitTimeout);
 
         var tally = new Tally();
         var observed = await StartPeerAsync(30, tally);
         await observed.JoinAsync(peers[0].Contact);
         await peers[4].BroadcastAsync("line", new byte[8]);
 
-        await AwaitAssertAsync(() => Assert.Equal(1, tally.DeliveredCount), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(1, tally.DeliveredCount), WaitTimeout);
     }
 
     private sealed class Tally : IPeerObserver

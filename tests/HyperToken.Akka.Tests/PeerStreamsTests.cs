@@ -15,10 +15,10 @@ public sealed class PeerStreamsTests : LiveTestKit
         var peers = await StartNetworkAsync(3);
         var (subscribed, received) = peers[2].ReceivedMessages().Take(Lines.Length)
             .ToMaterialized(Sink.Seq<MessageReceived>(), Keep.Both).Run(Sys.Materializer());
-        await subscribed.WaitAsync(Patience);
-        await Source.From(Lines).RunWith(peers[0].Broadcasts(), Sys.Materializer()).WaitAsync(Patience);
+        await subscribed.WaitAsync(WaitTimeout);
+        await Source.From(Lines).RunWith(peers[0].Broadcasts(), Sys.Materializer()).WaitAsync(WaitTimeout);
 
-        var messages = await received.WaitAsync(Patience);
+        var messages = await received.WaitAsync(WaitTimeout);
         Assert.Equal(["a", "b", "c"], messages.Select(message => message.Body.Type).Order());
     }
 
@@ -29,11 +29,11 @@ public sealed class PeerStreamsTests : LiveTestKit
         var topics = await Task.WhenAll((await StartNetworkAsync(2)).Select(HyperTokenTopics.StartAsync));
         var (subscribed, received) = topics[1].AsSource<int>("numbers", 2 * Count, OverflowStrategy.Fail).Take(Count)
             .ToMaterialized(Sink.Seq<int>(), Keep.Both).Run(Sys.Materializer());
-        await subscribed.WaitAsync(Patience);
+        await subscribed.WaitAsync(WaitTimeout);
         await topics[0].PublishAsync("numbers", "no number");
-        await Source.From(Enumerable.Range(0, Count)).RunWith(topics[0].AsSink<int>("numbers"), Sys.Materializer()).WaitAsync(Patience);
+        await Source.From(Enumerable.Range(0, Count)).RunWith(topics[0].AsSink<int>("numbers"), Sys.Materializer()).WaitAsync(WaitTimeout);
 
-        Assert.Equal(Enumerable.Range(0, Count), await received.WaitAsync(Patience));
+        Assert.Equal(Enumerable.Range(0, Count), await received.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -41,10 +41,10 @@ public sealed class PeerStreamsTests : LiveTestKit
     {
         var peer = await StartPeerAsync(0);
         var (subscribed, received) = peer.ReceivedMessages().ToMaterialized(Sink.Seq<MessageReceived>(), Keep.Both).Run(Sys.Materializer());
-        await subscribed.WaitAsync(Patience);
+        await subscribed.WaitAsync(WaitTimeout);
         await peer.LeaveAsync();
 
-        Assert.Empty(await received.WaitAsync(Patience));
+        Assert.Empty(await received.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class PeerStreamsTests : LiveTestKit
         await peer.KillAsync();
         var (subscribed, _) = peer.ReceivedMessages().ToMaterialized(Sink.Ignore<MessageReceived>(), Keep.Both).Run(Sys.Materializer());
 
-        await Assert.ThrowsAsync<PeerUnavailableException>(() => subscribed.WaitAsync(Patience));
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => subscribed.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -64,10 +64,10 @@ public sealed class PeerStreamsTests : LiveTestKit
         var hold = new TaskCompletionSource<MessageReceived>();
         var (subscribed, ended) = peers[1].ReceivedMessages(bufferSize: 10)
             .SelectAsync(1, _ => hold.Task).ToMaterialized(Sink.Ignore<MessageReceived>(), Keep.Both).Run(Sys.Materializer());
-        await subscribed.WaitAsync(Patience);
+        await subscribed.WaitAsync(WaitTimeout);
         for (var i = 0; i < 40; i++)
             await peers[0].BroadcastAsync("line", new byte[1]);
 
-        await Assert.ThrowsAsync<BufferOverflowException>(() => ended.WaitAsync(Patience));
+        await Assert.ThrowsAsync<BufferOverflowException>(() => ended.WaitAsync(WaitTimeout));
     }
 }

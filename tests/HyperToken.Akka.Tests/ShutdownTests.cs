@@ -15,7 +15,7 @@ public sealed class ShutdownTests : LiveTestKit
 
         await Task.WhenAll(peers.Select((peer, index) => index % 2 == 0 ? peer.KillAsync() : peer.LeaveAsync()));
 
-        await AwaitAssertAsync(() => Assert.Empty(Extension.Peers.Owners), Patience);
+        await AwaitAssertAsync(() => Assert.Empty(Extension.Peers.Owners), WaitTimeout);
     }
 
     [Fact]
@@ -24,9 +24,9 @@ public sealed class ShutdownTests : LiveTestKit
         var settings = Extension.Settings with { Peer = Extension.Settings.Peer with { Strategy = RoutingStrategy.Supernode } };
         var leaf = await Extension.StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate(), Settings = settings });
 
-        await Extension.Peers.EndAllAsync().WaitAsync(Patience);
+        await Extension.Peers.StopAllAsync().WaitAsync(WaitTimeout);
 
-        Assert.True(leaf.WasToldToLeave);
+        Assert.True(leaf.IsLeaveRequested);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class ShutdownTests : LiveTestKit
         actor.Suspend();
         var both = Task.WhenAll(peers[1].LeaveAsync(), peers[1].LeaveAsync());
         actor.Resume();
-        await both.WaitAsync(Patience);
+        await both.WaitAsync(WaitTimeout);
 
         Assert.True(peers[1].Stopped.IsCancellationRequested);
     }

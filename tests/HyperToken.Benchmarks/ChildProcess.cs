@@ -11,7 +11,7 @@ namespace HyperToken.Benchmarks;
 /// <param name="environment">Environment variables for the child. Variables that this process already has take precedence.</param>
 internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, string> environment) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(3);
 
     private readonly Process _process = Start(args, environment);
 
@@ -45,7 +45,7 @@ internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, st
     public async Task<T> AskAsync<T>(string command)
     {
         await _process.StandardInput.WriteLineAsync(command);
-        var answer = await _process.StandardOutput.ReadLineAsync().WaitAsync(Patience)
+        var answer = await _process.StandardOutput.ReadLineAsync().WaitAsync(ResponseTimeout)
             ?? throw new InvalidOperationException($"The process '{string.Join(' ', args)}' has ended without an answer to '{command}'.");
         return JsonSerializer.Deserialize<T>(answer)!;
     }

@@ -75,14 +75,14 @@ internal static class Comparison
         while (await process.StandardOutput.ReadLineAsync() is { } line)
         {
             using var json = JsonDocument.Parse(line);
-            var happened = json.RootElement;
-            switch (happened.GetProperty("event").GetString())
+            var notification = json.RootElement;
+            switch (notification.GetProperty("event").GetString())
             {
                 case "ready":
-                    joined = happened.GetProperty("joinSeconds").GetDouble();
+                    joined = notification.GetProperty("joinSeconds").GetDouble();
                     break;
                 case "lookup":
-                    lookups = happened.GetProperty("seconds").GetDouble();
+                    lookups = notification.GetProperty("seconds").GetDouble();
                     break;
                 case "broadcast" when lookups > 0:
                     process.Refresh();

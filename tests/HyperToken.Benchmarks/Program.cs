@@ -72,8 +72,8 @@ switch (args)
             .Run(args.Where(argument => argument != Usage.Short).ToArray(), new BenchmarkConfig(isShort));
 
         // Nothing selected, or a case that failed, must not look like success to a script.
-        var isOnlyAsking = args.Any(argument => argument is "--list" or "--info" or "--version");
-        return isOnlyAsking || (summaries.Any() && summaries.All(IsComplete)) ? 0 : 1;
+        var isInfoRequest = args.Any(argument => argument is "--list" or "--info" or "--version");
+        return isInfoRequest || (summaries.Any() && summaries.All(IsComplete)) ? 0 : 1;
 }
 
 static bool IsComplete(Summary summary) => !summary.HasCriticalValidationErrors && summary.Reports.All(report => report.Success);

@@ -13,7 +13,7 @@ public sealed class AuctionTests(Browser browser) : PageTests(browser)
         using var auction = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true })!;
         try
         {
-            var pages = await Task.WhenAll((await AddressesAsync(auction).WaitAsync(Patience.Limit)).Select(OpenAsync));
+            var pages = await Task.WhenAll((await AddressesAsync(auction).WaitAsync(Poll.Timeout)).Select(OpenAsync));
             var cached = await pages[2].TextContentAsync("footer");
             Assert.Equal(cached, await ReloadAsync(pages[2]));
 
@@ -25,7 +25,7 @@ public sealed class AuctionTests(Browser browser) : PageTests(browser)
 
             await pages[0].WaitForSelectorAsync("text=Bidder <b>1 has outbid you on the Clock.");
             Assert.Equal("", await pages[2].TextContentAsync("#notice"));
-            await Patience.UntilAsync(
+            await Poll.UntilAsync(
                 async () => await ReloadAsync(pages[2]) != cached && await pages[2].IsVisibleAsync("text=Bid 55"),
                 () => "the third node serves a stale list");
         }

@@ -32,7 +32,7 @@ public sealed class Browser : IAsyncLifetime
     };
 
     /// <summary>Why there can be none here; null if there can.</summary>
-    public static string? Obstacle { get; } = Find(Program) is null ? $"{Program} is not installed" : Machines.Obstacle;
+    public static string? SkipReason { get; } = Find(Program) is null ? $"{Program} is not installed" : Machines.SkipReason;
 
     /// <summary>The words to put before a command, so that it runs on the browser's machine.</summary>
     internal string[] Machine => _machine!.On(0);
@@ -49,10 +49,10 @@ public sealed class Browser : IAsyncLifetime
     /// <summary>Also called where all tests are skipped.</summary>
     public async Task InitializeAsync()
     {
-        if (Obstacle is not null)
+        if (SkipReason is not null)
         {
             if (BrowserFactAttribute.IsRequired)
-                throw new InvalidOperationException(Obstacle);
+                throw new InvalidOperationException(SkipReason);
 
             return;
         }
@@ -87,7 +87,7 @@ public sealed class Browser : IAsyncLifetime
     internal async Task<IPage> NewPageAsync()
     {
         var page = await (await _browser!.NewContextAsync()).NewPageAsync();
-        page.SetDefaultTimeout((float)Patience.Limit.TotalMilliseconds);
+        page.SetDefaultTimeout((float)Poll.Timeout.TotalMilliseconds);
         return page;
     }
 

@@ -3,7 +3,7 @@ namespace HyperToken.Browser.Tests;
 /// <summary>A test with a real browser. It is skipped where there is none, unless the environment variable <c>HYPERTOKEN_REQUIRE_BROWSER</c> is 1.</summary>
 public sealed class BrowserFactAttribute : FactAttribute
 {
-    public BrowserFactAttribute() => Skip = IsRequired ? null : Browser.Obstacle;
+    public BrowserFactAttribute() => Skip = IsRequired ? null : Browser.SkipReason;
 
     /// <summary>Whether tests fail where they would be skipped.</summary>
     internal static bool IsRequired { get; } = Environment.GetEnvironmentVariable("HYPERTOKEN_REQUIRE_BROWSER") == "1";

@@ -15,8 +15,8 @@ public sealed class ClaimTests(Browser browser) : PageTests(browser)
         Assert.Equal(["to Bob"], await first.AskAsync<string[]>("claim('coin 17', 'to Bob')"));
         Assert.Equal(["to Bob", "to Carol"], await second.AskAsync<string[]>("claim('coin 17', 'to Carol')"));
 
-        await first.TellsAsync("contradiction()", "to Bob", "to Carol");
-        await second.TellsAsync("contradiction()", "to Bob", "to Carol");
+        await first.UntilReturnsAsync("contradiction()", "to Bob", "to Carol");
+        await second.UntilReturnsAsync("contradiction()", "to Bob", "to Carol");
     }
 
     [BrowserFact]
@@ -28,7 +28,7 @@ public sealed class ClaimTests(Browser browser) : PageTests(browser)
 
         await first.AskAsync<object?>("say('hello')");
 
-        await second.TellsAsync("texts()", $"{author}: hello");
+        await second.UntilReturnsAsync("texts()", $"{author}: hello");
         Assert.NotEqual(author, await second.AskAsync<string>("author()"));
     }
 }

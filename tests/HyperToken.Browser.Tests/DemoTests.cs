@@ -68,7 +68,7 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
     private static async Task<Uri> InvitationAsync(IPage page) => new((await page.GetAttributeAsync("aside a[href]", "href"))!);
 
     /// <summary>Waits until the page lists so many others, each as another animal.</summary>
-    private static Task SeesOthersAsync(IPage page, int count) => Patience.UntilAsync(
+    private static Task SeesOthersAsync(IPage page, int count) => Poll.UntilAsync(
         async () => await page.EvaluateAsync<int>("new Set([...document.querySelectorAll('li')].map(row => row.firstChild.data).filter(animal => animal !== '…')).size") == count + 1,
         () => $"the page does not show {count} others");
 
@@ -81,7 +81,7 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
         await page.Mouse.MoveAsync(600, y, new() { Steps = 10 });
     }
 
-    private static Task SeesLineAsync(IPage page, int y, bool isThere = true) => Patience.UntilAsync(
+    private static Task SeesLineAsync(IPage page, int y, bool isThere = true) => Poll.UntilAsync(
         async () => isThere == await page.EvaluateAsync<bool>($$"""
             () => {
                 const canvas = document.querySelector("canvas");

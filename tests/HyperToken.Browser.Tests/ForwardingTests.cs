@@ -21,11 +21,11 @@ public sealed class ForwardingTests(Browser browser, ITestOutputHelper output) :
         var plain = await OpenRoomAsync();
         for (var i = 0; i < Broadcasts; i++)
         {
-            await Patience.UntilAsync(async () => await SumAsync("children()") == Pages - 1, () => "not all pages have a parent");
+            await Poll.UntilAsync(async () => await SumAsync("children()") == Pages - 1, () => "not all pages have a parent");
             await SpeakAsync();
         }
 
-        await plain.HearsAsync(_speaker, Broadcasts);
+        await plain.UntilReceivedAsync(_speaker, Broadcasts);
 
         // Without forwarding, the relay would not send the broadcasts to the page that has them from the speaker.
         var (with, without) = (await SumAsync("bytesFromRelays"), (Pages - 1) * await plain.AskAsync<int>("bytesFromRelays"));
@@ -34,7 +34,7 @@ public sealed class ForwardingTests(Browser browser, ITestOutputHelper output) :
         await SpeakUntilAsync(async () => await SumAsync("bandwidthReports") > 0, "no page has measured its bandwidth");
 
         Visitor[] forwarders = [];
-        await Patience.UntilAsync(async () => (forwarders = await ForwardersAsync()).Length >= 3, () => "too few pages forward");
+        await Poll.UntilAsync(async () => (forwarders = await ForwardersAsync()).Length >= 3, () => "too few pages forward");
         await forwarders[0].AskAsync<object?>("stallUploads()");
         await forwarders[1].AskAsync<object?>("corruptUploads()");
         await _speaker.CountAsync(1, length: Length);
@@ -67,12 +67,12 @@ public sealed class ForwardingTests(Browser browser, ITestOutputHelper output) :
     private async Task SpeakAsync()
     {
         await _speaker.CountAsync(1, length: Length);
-        var said = await _speaker.SaidAsync();
+        var said = await _speaker.SentCountAsync();
         foreach (var page in _pages)
-            await page.HearsAsync(_speaker, said);
+            await page.UntilReceivedAsync(_speaker, said);
     }
 
-    private Task SpeakUntilAsync(Func<Task<bool>> holds, string otherwise) => Patience.UntilAsync(
+    private Task SpeakUntilAsync(Func<Task<bool>> holds, string otherwise) => Poll.UntilAsync(
         async () =>
         {
             await SpeakAsync();

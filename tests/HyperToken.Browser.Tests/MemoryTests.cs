@@ -15,7 +15,7 @@ public sealed class MemoryTests(Browser browser) : PageTests(browser)
         for (var said = 0; said < 32_000;)
         {
             await first.CountAsync(1000, length: 1000);
-            await second.HearsAsync(first, said += 1000);
+            await second.UntilReceivedAsync(first, said += 1000);
         }
 
         // They keep the last two megabytes or so for those who have missed some of them.

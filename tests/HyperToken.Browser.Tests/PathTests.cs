@@ -22,7 +22,7 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
 
         await LoseNothingAsync(first, second, () => Task.CompletedTask);
 
-        var said = await first.SaidAsync() + await second.SaidAsync();
+        var said = await first.SentCountAsync() + await second.SentCountAsync();
         Assert.InRange(await FramesAsync() - before, 0, said / 20);
 
         async Task<int> FramesAsync() => await first.FramesFromRelaysAsync() + await second.FramesFromRelaysAsync();
@@ -112,7 +112,7 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     {
         const int Numbers = 10_000;
         await Task.WhenAll(first.CountAsync(Numbers, second), second.CountAsync(Numbers, first));
-        await Task.WhenAll(first.HearsAsync(second, Numbers), second.HearsAsync(first, Numbers));
+        await Task.WhenAll(first.UntilReceivedAsync(second, Numbers), second.UntilReceivedAsync(first, Numbers));
     }
 
     /// <summary>
@@ -128,6 +128,6 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
         await HearAsync(more: 0);
 
         async Task HearAsync(int more) =>
-            await Task.WhenAll(first.HearsAsync(second, await second.SaidAsync() + more), second.HearsAsync(first, await first.SaidAsync() + more));
+            await Task.WhenAll(first.UntilReceivedAsync(second, await second.SentCountAsync() + more), second.UntilReceivedAsync(first, await first.SentCountAsync() + more));
     }
 }

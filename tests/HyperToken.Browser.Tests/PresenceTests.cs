@@ -27,7 +27,7 @@ public sealed class PresenceTests(Browser browser) : PageTests(browser), IDispos
             {
                 var goes = await EnterAsync(stays, path);
                 await leave(goes.Page);
-                await stays.TellsAsync("peers()");
+                await stays.UntilReturnsAsync("peers()");
             }
         }
     }
@@ -39,12 +39,12 @@ public sealed class PresenceTests(Browser browser) : PageTests(browser), IDispos
         var stays = await Visitor.OpenAsync(Browser, Relays[0], "{ room: 'BACK-2345' }");
         var goes = await EnterAsync(stays, "direct");
         await FollowLinkAsync(goes.Page);
-        await stays.TellsAsync("peers()");
+        await stays.UntilReturnsAsync("peers()");
         await stays.CountAsync(100);
 
         await goes.Page.EvaluateAsync("history.back()");
-        await stays.TellsAsync("peers()", goes.Id);
-        await goes.HearsAsync(stays, 100);
+        await stays.UntilReturnsAsync("peers()", goes.Id);
+        await goes.UntilReceivedAsync(stays, 100);
     }
 
     [BrowserFact]

@@ -20,7 +20,7 @@ internal sealed class Relays(Browser browser, string address) : IDisposable
         }
 
         // Pages are told of other relays when they connect.
-        await Patience.UntilAsync(() => _relays.TrueForAll(relay => relay.OtherRelays == _relays.Count - 1), () => "the relays do not know each other");
+        await Poll.UntilAsync(() => _relays.TrueForAll(relay => relay.OtherRelays == _relays.Count - 1), () => "the relays do not know each other");
     }
 
     /// <summary>Opens two pages, at the first two relays and in one room, and waits until their messages take a path.</summary>

@@ -21,7 +21,7 @@ public sealed class RoomTests(Browser browser) : PageTests(browser, Browser.Addr
         Visitor[] all = [first, second, original];
         await Task.WhenAll(all.Select(visitor => visitor.CountAsync(Messages)));
 
-        await Task.WhenAll(all.SelectMany(hearer => all.Where(speaker => speaker != hearer).Select(speaker => hearer.HearsAsync(speaker, Messages))));
+        await Task.WhenAll(all.SelectMany(hearer => all.Where(speaker => speaker != hearer).Select(speaker => hearer.UntilReceivedAsync(speaker, Messages))));
 
         // The original client hears nothing of what pages tell each other, and the pages do not show its offers to the application.
         Assert.Empty(await original.ReceivedAsync());

@@ -50,7 +50,7 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
     private static Task ShowsAsync(IPage page, string cells, params string[] texts)
     {
         IReadOnlyList<string> shown = [];
-        return Patience.UntilAsync(
+        return Poll.UntilAsync(
             async () => (shown = await page.Locator(cells).AllTextContentsAsync()).SequenceEqual(texts),
             () => $"the page shows {string.Join(" | ", shown)} instead of {string.Join(" | ", texts)}");
     }

@@ -34,7 +34,7 @@ internal sealed class TurnServer : IDisposable
     public string SettingsOfRelays { get; }
 
     /// <summary>Waits until it listens.</summary>
-    public Task ReadyAsync() => Patience.UntilAsync(
+    public Task ReadyAsync() => Poll.UntilAsync(
         () =>
         {
             Assert.False(_process.HasExited, $"coturn has ended: {Log}");

@@ -72,7 +72,7 @@ internal sealed class Visitor
     public Task StopCountingAsync() => DoAsync("stopCounting()");
 
     /// <summary>How many numbers it has said.</summary>
-    public Task<int> SaidAsync() => AskAsync<int>("said");
+    public Task<int> SentCountAsync() => AskAsync<int>("said");
 
     /// <summary>The types of events and messages that it has received, except the numbers.</summary>
     public Task<string[]> ReceivedAsync() => AskAsync<string[]>("received()");
@@ -88,7 +88,7 @@ internal sealed class Visitor
     public Task TakesCandidatesLateAsync() => DoAsync("takeCandidatesLate()");
 
     /// <summary>Waits until it has heard another count so far. No number may be missing, come twice or come out of order.</summary>
-    public Task HearsAsync(Visitor peer, int numbers) => UntilAsync(
+    public Task UntilReceivedAsync(Visitor peer, int numbers) => UntilAsync(
         async () =>
         {
             var heard = await AskAsync<JsonElement>($"heardFrom('{peer.Id}')");
@@ -100,7 +100,7 @@ internal sealed class Visitor
         $"it has not heard {numbers} numbers of {peer.Id}");
 
     /// <summary>Waits until a function of <c>visitor.js</c> returns these texts.</summary>
-    public Task TellsAsync(string call, params string[] texts) => UntilAsync(
+    public Task UntilReturnsAsync(string call, params string[] texts) => UntilAsync(
         async () => (await AskAsync<string[]>(call)).SequenceEqual(texts), $"{call} does not return {string.Join(", ", texts)}");
 
     /// <summary>The memory in use by the page's scripts, without garbage, in bytes.</summary>
@@ -118,7 +118,7 @@ internal sealed class Visitor
     {
         try
         {
-            return await _page.EvaluateAsync<T>($"visitor.{call}").WaitAsync(Patience.Limit);
+            return await _page.EvaluateAsync<T>($"visitor.{call}").WaitAsync(Poll.Timeout);
         }
         catch (Exception failure) when (failure is PlaywrightException or TimeoutException)
         {
@@ -132,7 +132,7 @@ internal sealed class Visitor
     {
         try
         {
-            await Patience.UntilAsync(
+            await Poll.UntilAsync(
                 () =>
                 {
                     Assert.True(_error is null, $"the page has thrown {_error}");

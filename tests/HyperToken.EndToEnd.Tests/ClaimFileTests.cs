@@ -32,7 +32,7 @@ public sealed class ClaimFileTests(ITestOutputHelper output) : IDisposable
             }
 
             var making = Task.WhenAll(Enumerable.Range(0, 10).Select(_ => MakeClaimsAsync()));
-            await Patience.UntilAsync(() => made > 100, () => $"{made} claims were made");
+            await Poll.UntilAsync(() => made > 100, () => $"{made} claims were made");
             foreach (var node in _nodes)
                 node.Dispose();
 

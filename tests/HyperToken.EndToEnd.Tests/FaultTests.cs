@@ -15,7 +15,7 @@ public sealed class FaultTests : IDisposable
         _machines.Split(first: 4);
         var lines = await SayAsync();
         await HeardAsync(lines, static (speaker, hearer) => speaker < 4 == hearer < 4);
-        Assert.DoesNotContain(AllPairs(), pair => pair.Speaker < 4 != pair.Hearer < 4 && _peers[pair.Hearer].TimesHeard(lines[pair.Speaker]) > 0);
+        Assert.DoesNotContain(AllPairs(), pair => pair.Speaker < 4 != pair.Hearer < 4 && _peers[pair.Hearer].TimesReceived(lines[pair.Speaker]) > 0);
 
         _machines.Connect();
 
@@ -53,7 +53,7 @@ public sealed class FaultTests : IDisposable
     {
         using var clock = new PresetClock();
         for (var peer = 0; peer < Peers; peer++)
-            await StartAsync(peer, before: peer == 1 ? clock.Words : []);
+            await StartAsync(peer, before: peer == 1 ? clock.CommandPrefix : []);
 
         foreach (var hours in (int[])[1, -1])
         {
@@ -72,17 +72,17 @@ public sealed class FaultTests : IDisposable
         _machines.SlowDown(machine: 5, kilobits: 8);
         var lines = Enumerable.Range(0, 30).Select(static i => $"{i} {new string('x', 2_000)}").ToArray();
         foreach (var line in lines)
-            await _peers[0].SayAsync(line);
+            await _peers[0].BroadcastAsync(line);
 
         await HaveAllAsync(_peers[1..5]);
-        Assert.Contains(lines, line => _peers[5].TimesHeard(line) == 0);
+        Assert.Contains(lines, line => _peers[5].TimesReceived(line) == 0);
         _machines.SlowDown(machine: 5, kilobits: 64);
         await HaveAllAsync(_peers[5..]);
-        Assert.All(_peers, peer => Assert.Empty(peer.HeardAgain()));
+        Assert.All(_peers, peer => Assert.Empty(peer.Duplicates()));
 
-        Task HaveAllAsync(NodeProcess[] hearers) => Patience.UntilAsync(
-            () => hearers.All(peer => lines.All(line => peer.TimesHeard(line) > 0)),
-            () => $"they have heard {string.Join(", ", hearers.Select(peer => lines.Count(line => peer.TimesHeard(line) > 0)))} of {lines.Length}");
+        Task HaveAllAsync(NodeProcess[] hearers) => Poll.UntilAsync(
+            () => hearers.All(peer => lines.All(line => peer.TimesReceived(line) > 0)),
+            () => $"they have heard {string.Join(", ", hearers.Select(peer => lines.Count(line => peer.TimesReceived(line) > 0)))} of {lines.Length}");
     }
 
     [MachinesFact]
@@ -95,24 +95,24 @@ public sealed class FaultTests : IDisposable
             var (filler, contacts) = (Path.Combine(disk, "filler"), Path.Combine(disk, "contacts"));
             await StartAsync(0, options: ["--contacts", contacts]);
             await StartAsync(1);
-            await Patience.UntilAsync(
+            await Poll.UntilAsync(
                 () => File.Exists(contacts) && File.ReadAllText(contacts).Contains(Machines.AddressOf(1), StringComparison.Ordinal),
                 () => "no contacts are saved");
             var before = File.ReadAllText(contacts);
 
             // The replaced file may give back its space late, and then the next one would fit.
             var drive = new DriveInfo(disk);
-            await Patience.UntilAsync(() => drive.TotalSize - drive.TotalFreeSpace == Environment.SystemPageSize, () => "the disk holds more than the contacts");
+            await Poll.UntilAsync(() => drive.TotalSize - drive.TotalFreeSpace == Environment.SystemPageSize, () => "the disk holds more than the contacts");
             FillUp(filler);
 
             for (var peer = 2; peer < Peers; peer++)
                 await StartAsync(peer);
-            await Patience.UntilAsync(() => _peers[0].Error.Contains("No space left", StringComparison.Ordinal), () => $"the log says '{_peers[0].Error}'");
+            await Poll.UntilAsync(() => _peers[0].Error.Contains("No space left", StringComparison.Ordinal), () => $"the log says '{_peers[0].Error}'");
             Assert.Equal(before, File.ReadAllText(contacts));
             await HeardAsync(await SayAsync());
 
             File.Delete(filler);
-            await Patience.UntilAsync(() => File.ReadAllText(contacts) != before, () => "the new contacts are not saved");
+            await Poll.UntilAsync(() => File.ReadAllText(contacts) != before, () => "the new contacts are not saved");
         }
         finally
         {
@@ -185,15 +185,15 @@ public sealed class FaultTests : IDisposable
     {
         _round++;
         string[] lines = [.. Enumerable.Range(0, Peers).Select(peer => $"round {_round}, peer {peer}")];
-        await Task.WhenAll(_peers.Zip(lines, static (peer, line) => peer.SayAsync(line)));
+        await Task.WhenAll(_peers.Zip(lines, static (peer, line) => peer.BroadcastAsync(line)));
         return lines;
     }
 
     /// <summary>Waits until the lines are heard, and checks that nobody has heard any line twice.</summary>
     private async Task HeardAsync(string[] lines, Func<int, int, bool>? isExpected = null)
     {
-        var missing = AllPairs().Where(pair => isExpected?.Invoke(pair.Speaker, pair.Hearer) != false && _peers[pair.Hearer].TimesHeard(lines[pair.Speaker]) == 0);
-        await Patience.UntilAsync(() => !missing.Any(), () => $"in round {_round}, these have not heard those: {string.Join(", ", missing.Select(pair => $"{pair.Hearer} {pair.Speaker}"))}");
-        Assert.All(_peers, peer => Assert.Empty(peer.HeardAgain()));
+        var missing = AllPairs().Where(pair => isExpected?.Invoke(pair.Speaker, pair.Hearer) != false && _peers[pair.Hearer].TimesReceived(lines[pair.Speaker]) == 0);
+        await Poll.UntilAsync(() => !missing.Any(), () => $"in round {_round}, these have not heard those: {string.Join(", ", missing.Select(pair => $"{pair.Hearer} {pair.Speaker}"))}");
+        Assert.All(_peers, peer => Assert.Empty(peer.Duplicates()));
     }
 }

@@ -37,7 +37,7 @@ internal sealed partial class LoadBalancer : IDisposable
         """);
 
     /// <summary>Waits until it can be connected to.</summary>
-    public Task ReadyAsync() => Patience.UntilAsync(
+    public Task ReadyAsync() => Poll.UntilAsync(
         async () =>
         {
             using var client = new TcpClient();

@@ -50,9 +50,9 @@ public sealed partial class LoadBalancerTests : IDisposable
         await AllClientsAreAtAsync(2);
 
         await Task.WhenAll(_clients.Select(client => client.CountAsync(MessagesPerClient)));
-        await Patience.UntilAsync(
-            () => _clients.All(one => _clients.All(other => one == other || one.HeardFrom(other) == MessagesPerClient)),
-            () => $"clients have heard {string.Join(", ", _clients.Select(one => _clients.Sum(one.HeardFrom)))} messages");
+        await Poll.UntilAsync(
+            () => _clients.All(one => _clients.All(other => one == other || one.ReceivedFrom(other) == MessagesPerClient)),
+            () => $"clients have heard {string.Join(", ", _clients.Select(one => _clients.Sum(one.ReceivedFrom)))} messages");
     }
 
     private int PortOf(int relay) => _port + 1 + relay;
@@ -82,7 +82,7 @@ public sealed partial class LoadBalancerTests : IDisposable
     {
         int[] clients = [];
         var welcomed = _clients.Where(client => client is { Ended.IsCompleted: false });
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () =>
             {
                 clients = await Task.WhenAll(relays.Select(CountClientsAsync));

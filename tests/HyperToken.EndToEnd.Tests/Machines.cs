@@ -33,7 +33,7 @@ internal sealed class Machines : IDisposable
     }
 
     /// <summary>Why there can be none here; null if there can.</summary>
-    public static string? Obstacle { get; } = Try("nft", "--version") is { } missing ? $"no nftables: {missing}" : Try("ip", $"netns add ht-try{Environment.ProcessId}") is { } obstacle ? $"no network namespaces: {obstacle}" : Try("ip", $"netns del ht-try{Environment.ProcessId}");
+    public static string? SkipReason { get; } = Try("nft", "--version") is { } missing ? $"no nftables: {missing}" : Try("ip", $"netns add ht-try{Environment.ProcessId}") is { } obstacle ? $"no network namespaces: {obstacle}" : Try("ip", $"netns del ht-try{Environment.ProcessId}");
 
     /// <summary>The address of a machine.</summary>
     public static string AddressOf(int machine) => $"10.91.0.{machine + 1}";
@@ -107,7 +107,7 @@ public sealed class MachinesFactAttribute : FactAttribute
 {
     public MachinesFactAttribute()
     {
-        if (Machines.Obstacle is { } obstacle && Environment.GetEnvironmentVariable("HYPERTOKEN_REQUIRE_NETNS") != "1")
+        if (Machines.SkipReason is { } obstacle && Environment.GetEnvironmentVariable("HYPERTOKEN_REQUIRE_NETNS") != "1")
             Skip = obstacle;
     }
 

@@ -81,7 +81,7 @@ internal sealed class MixedService : IAsyncDisposable
     }
 
     /// <summary>Waits until the named subscriptions of some nodes have heard all messages that were accepted so far.</summary>
-    public Task HearAsync(params ServiceNode[] nodes)
+    public Task UntilReceivedAsync(params ServiceNode[] nodes)
     {
         Number[] accepted = [.. Accepted];
         return UntilAsync("the named subscriptions hear everything", () => !nodes.Any(node => accepted.Any(node.Named.Lacks)));
@@ -99,7 +99,7 @@ internal sealed class MixedService : IAsyncDisposable
     {
         try
         {
-            await Patience.UntilAsync(Check, () => goal);
+            await Poll.UntilAsync(Check, () => goal);
         }
         catch (XunitException failure)
         {

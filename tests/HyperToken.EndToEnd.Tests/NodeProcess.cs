@@ -12,7 +12,7 @@ internal sealed class NodeProcess : IDisposable
     private readonly TaskCompletionSource<JsonElement> _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _command;
     private string _error = "";
-    private readonly ConcurrentDictionary<string, int> _heard = new();
+    private readonly ConcurrentDictionary<string, int> _received = new();
     private readonly ConcurrentQueue<string> _linked = new();
     private int _messages;
     private int _otherRelays;
@@ -42,13 +42,13 @@ internal sealed class NodeProcess : IDisposable
     public bool HasExited { get; private set; }
 
     /// <summary>How often it has reported a line that somebody said.</summary>
-    public int TimesHeard(string line) => _heard.GetValueOrDefault(line);
+    public int TimesReceived(string line) => _received.GetValueOrDefault(line);
 
     /// <summary>Lines it has reported more than once.</summary>
-    public IEnumerable<string> HeardAgain() => _heard.Where(heard => heard.Value > 1).Select(heard => $"{heard.Key}: {heard.Value} times");
+    public IEnumerable<string> Duplicates() => _received.Where(received => received.Value > 1).Select(received => $"{received.Key}: {received.Value} times");
 
     /// <summary>Says a line to all, as somebody who types it.</summary>
-    public Task SayAsync(string line) => _process.StandardInput.WriteLineAsync(line);
+    public Task BroadcastAsync(string line) => _process.StandardInput.WriteLineAsync(line);
 
     public static NodeProcess Start(params string[] arguments) => StartOn([], arguments);
 
@@ -110,7 +110,7 @@ internal sealed class NodeProcess : IDisposable
     {
         try
         {
-            return await said.Task.WaitAsync(Patience.Limit);
+            return await said.Task.WaitAsync(Poll.Timeout);
         }
         catch (Exception failure) when (failure is TimeoutException or OperationCanceledException)
         {
@@ -131,7 +131,7 @@ internal sealed class NodeProcess : IDisposable
         {
             Interlocked.Increment(ref _messages);
             if (JsonDocument.Parse(line).RootElement.TryGetProperty("text", out var text))
-                _heard.AddOrUpdate(text.GetString()!, 1, (_, times) => times + 1);
+                _received.AddOrUpdate(text.GetString()!, 1, (_, times) => times + 1);
         }
         else if (line.StartsWith("""{"event":"ready",""", StringComparison.Ordinal))
             _ready.TrySetResult(JsonDocument.Parse(line).RootElement);

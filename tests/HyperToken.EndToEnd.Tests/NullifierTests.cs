@@ -13,8 +13,8 @@ public sealed class NullifierTests
         using var sample = Process.Start(new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true })!;
         try
         {
-            var told = await sample.StandardOutput.ReadToEndAsync().WaitAsync(Patience.Limit);
-            await sample.WaitForExitAsync().WaitAsync(Patience.Limit);
+            var told = await sample.StandardOutput.ReadToEndAsync().WaitAsync(Poll.Timeout);
+            await sample.WaitForExitAsync().WaitAsync(Poll.Timeout);
             Assert.True(sample.ExitCode == 0, told);
 
             var chapters = told.Split("The cable ");

@@ -15,10 +15,10 @@ internal sealed class PresetClock : IDisposable
         Directory.GetDirectories("/usr/lib", "*-linux-gnu*").Select(folder => $"{folder}/faketime/libfaketimeMT.so.1").FirstOrDefault(File.Exists);
 
     /// <summary>The words to put before the process's command.</summary>
-    public string[] Words => ["env", $"LD_PRELOAD={Library}", $"FAKETIME_TIMESTAMP_FILE={_file}", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"];
+    public string[] CommandPrefix => ["env", $"LD_PRELOAD={Library}", $"FAKETIME_TIMESTAMP_FILE={_file}", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"];
 
     /// <summary>Returns the words for a process whose clock is off by a fixed time. There are none without the library.</summary>
-    public static string[] WordsFor(TimeSpan offset) => offset == TimeSpan.Zero || Library is null
+    public static string[] CommandPrefixFor(TimeSpan offset) => offset == TimeSpan.Zero || Library is null
         ? []
         : ["env", $"LD_PRELOAD={Library}", $"FAKETIME={offset.TotalSeconds:+0;-0}", "FAKETIME_DONT_FAKE_MONOTONIC=1", NoSpinning];
 

@@ -9,16 +9,16 @@ namespace HyperToken.EndToEnd.Tests;
 internal sealed class RelayClient : IDisposable
 {
     private readonly ClientWebSocket _socket = new();
-    private readonly ConcurrentDictionary<(string From, int Number), int> _heard = new();
+    private readonly ConcurrentDictionary<(string From, int Number), int> _received = new();
     private readonly ConcurrentDictionary<string, bool> _others = new();
     private readonly TaskCompletionSource<string> _welcomed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _said;
+    private int _sentCount;
 
     public string Id { get; private set; } = "";
 
     /// <summary>Numbers it has said.</summary>
-    public int Said => _said;
+    public int SentCount => _sentCount;
 
     /// <summary>Ends with the connection.</summary>
     public Task Ended => _ended.Task;
@@ -29,7 +29,7 @@ internal sealed class RelayClient : IDisposable
     public static async Task<RelayClient> ConnectAsync(Uri relay)
     {
         var client = new RelayClient();
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         await client._socket.ConnectAsync(relay, limit.Token);
         _ = client.HearAsync();
         client.Id = await client._welcomed.Task.WaitAsync(limit.Token);
@@ -40,17 +40,17 @@ internal sealed class RelayClient : IDisposable
     public bool Sees(RelayClient other) => _others.GetValueOrDefault(other.Id);
 
     /// <summary>How many different numbers it has heard from another.</summary>
-    public int HeardFrom(RelayClient other) => _heard.Keys.Count(heard => heard.From == other.Id);
+    public int ReceivedFrom(RelayClient other) => _received.Keys.Count(entry => entry.From == other.Id);
 
     /// <summary>What it has heard more than once.</summary>
-    public IEnumerable<string> HeardAgain() => _heard.Where(heard => heard.Value > 1).Select(heard => $"{heard.Key}: {heard.Value} times");
+    public IEnumerable<string> Duplicates() => _received.Where(entry => entry.Value > 1).Select(entry => $"{entry.Key}: {entry.Value} times");
 
     /// <summary>Says so many further numbers to all.</summary>
     public async Task CountAsync(int numbers)
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         for (var i = 0; i < numbers; i++)
-            await _socket.SendAsync(Encoding.UTF8.GetBytes($$"""{"type":"count","n":{{_said++}}}"""), WebSocketMessageType.Text, true, limit.Token);
+            await _socket.SendAsync(Encoding.UTF8.GetBytes($$"""{"type":"count","n":{{_sentCount++}}}"""), WebSocketMessageType.Text, true, limit.Token);
     }
 
     public void Dispose() => _socket.Dispose();
@@ -94,7 +94,7 @@ internal sealed class RelayClient : IDisposable
                 _others[message.GetProperty("peerId").GetString()!] = false;
                 break;
             case "count":
-                _heard.AddOrUpdate((message.GetProperty("fromPeerId").GetString()!, message.GetProperty("n").GetInt32()), 1, (_, times) => times + 1);
+                _received.AddOrUpdate((message.GetProperty("fromPeerId").GetString()!, message.GetProperty("n").GetInt32()), 1, (_, times) => times + 1);
                 break;
         }
     }

@@ -23,19 +23,19 @@ public sealed class RelayNetworkTests : IDisposable
 
         await Task.WhenAll(all.Select(client => client.CountAsync(MessagesPerClient)));
         await HeardAllAsync(all);
-        await Patience.UntilAsync(
-            () => peers.All(peer => peer.Messages == all.Sum(client => client.Said)), () => $"peers have heard {string.Join(", ", peers.Select(peer => peer.Messages))}");
+        await Poll.UntilAsync(
+            () => peers.All(peer => peer.Messages == all.Sum(client => client.SentCount)), () => $"peers have heard {string.Join(", ", peers.Select(peer => peer.Messages))}");
 
         RelayClient[] survivors = [.. clients[0], .. clients[1]];
         var counting = Task.WhenAll(all.Select(client => CountWhileItLastsAsync(client, survivors)));
-        await Patience.UntilAsync(() => survivors[0].HeardFrom(survivors[^1]) > MessagesPerClient, () => "nobody goes on counting");
+        await Poll.UntilAsync(() => survivors[0].ReceivedFrom(survivors[^1]) > MessagesPerClient, () => "nobody goes on counting");
         relays[2].Kill();
         await counting;
         await Task.WhenAll(survivors.Select(client => client.CountAsync(MessagesPerClient)));
 
         await HeardAllAsync(survivors);
         await AllAsync(survivors, (one, other) => one.Sees(other), "still see each other");
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             () => !survivors.Any(one => clients[2].Any(one.Sees)), () => "clients of the killed relay are still taken to be there");
     }
 
@@ -55,11 +55,11 @@ public sealed class RelayNetworkTests : IDisposable
 
     private static async Task HeardAllAsync(RelayClient[] clients)
     {
-        await AllAsync(clients, (one, other) => one.HeardFrom(other) == other.Said, "have heard all");
-        Assert.Empty(clients.SelectMany(client => client.HeardAgain()));
+        await AllAsync(clients, (one, other) => one.ReceivedFrom(other) == other.SentCount, "have heard all");
+        Assert.Empty(clients.SelectMany(client => client.Duplicates()));
     }
 
-    private static Task AllAsync(RelayClient[] clients, Func<RelayClient, RelayClient, bool> holds, string what) => Patience.UntilAsync(
+    private static Task AllAsync(RelayClient[] clients, Func<RelayClient, RelayClient, bool> holds, string what) => Poll.UntilAsync(
         () => clients.All(one => clients.All(other => one == other || holds(one, other))),
         () => $"{clients.Sum(one => clients.Count(other => one != other && holds(one, other)))} of {clients.Length * (clients.Length - 1)} pairs {what}");
 

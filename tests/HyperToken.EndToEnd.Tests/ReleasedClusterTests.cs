@@ -74,7 +74,7 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
         released.Replay();
         await PublishAsync(second, count: 20, Short);
 
-        await _service.HearAsync(released);
+        await _service.UntilReceivedAsync(released);
         Assert.Equal((0, 0), (released.Named.Repeated, released.Named.Marked));
         Assert.DoesNotContain("not signed by its publisher", MixedService.LogOf(released));
     }

@@ -40,7 +40,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         await _service.StartAsync(first, Libraries.Released, seed: first);
         await _service.StartAsync(second, Libraries.Released, seed: first);
         await _service.PublishAsync(first);
-        await _service.HearAsync(first, second);
+        await _service.UntilReceivedAsync(first, second);
 
         foreach (var libraries in (Libraries[])[Libraries.Today, Libraries.Released])
         {
@@ -50,7 +50,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
                 await _service.PublishAsync(keeper);
                 await _service.StartAsync(node, libraries, seed: keeper);
                 await _service.PublishAsync(node);
-                await _service.HearAsync(first, second);
+                await _service.UntilReceivedAsync(first, second);
             }
         }
 
@@ -94,7 +94,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         await _service.StartAsync(subscriber, before, seed: publisher);
         await _service.StartAsync(member, before, seed: publisher);
         await _service.PublishAsync(publisher);
-        await _service.HearAsync(publisher, subscriber);
+        await _service.UntilReceivedAsync(publisher, subscriber);
         await _service.HandleAsync();
         await _service.StopAsync(subscriber);
         await _service.StopAsync(member);
@@ -106,7 +106,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         await _service.StartAsync(publisher, after, seed: subscriber);
         await _service.StartAsync(member, after, seed: subscriber);
         await _service.PublishAsync(publisher);
-        await _service.HearAsync(publisher, subscriber);
+        await _service.UntilReceivedAsync(publisher, subscriber);
         await _service.HandleAsync();
 
         Assert.Equal((0, 0), (subscriber.Named.Repeated, subscriber.Named.Marked));

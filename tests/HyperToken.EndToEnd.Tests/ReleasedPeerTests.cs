@@ -58,9 +58,9 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         // Without regions, the origin of so small a network sends to everybody itself.
         var before = await SentInTheWestAsync();
         var lines = NewLines(100);
-        await peers[0].SayAsync(string.Join('\n', lines));
+        await peers[0].BroadcastAsync(string.Join('\n', lines));
         await HeardAsync(lines, _peers.Except([peers[0]]));
-        await Patience.UntilAsync(async () => await SentInTheWestAsync() - before >= 50, () => "the west has not forwarded");
+        await Poll.UntilAsync(async () => await SentInTheWestAsync() - before >= 50, () => "the west has not forwarded");
 
         await AssertNoneRefusedOrHeardAgainAsync([released, .. peers]);
 
@@ -97,7 +97,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await Start(ReleasedPrograms.BeforePacks, withKey).JoinedAsync();
         await GreetAsync();
         await AllSayAsync(count: 50);
-        Assert.All(_peers, peer => Assert.Empty(peer.HeardAgain()));
+        Assert.All(_peers, peer => Assert.Empty(peer.Duplicates()));
 
         static string[] BehindProxyAt(int port) => ["--listen", $"127.0.0.1:{port + 1}", "--advertise", $"ws://127.0.0.1:{port}/overlay"];
     }
@@ -135,7 +135,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await AllSayAsync(count: 200);
 
         await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
-        await Patience.UntilAsync(async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
+        await Poll.UntilAsync(async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
 
         string[] Member(int number) => [.. Listen, "--cluster", $"127.0.0.1:{port + number}", "--cluster-seed", $"127.0.0.1:{port}"];
     }
@@ -153,8 +153,8 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         for (var number = 0; number < 20; number++)
             await publisher.PublishAsync("tea", number);
 
-        Assert.Equal(Enumerable.Range(0, 20), await heard.WaitAsync(Patience.Limit));
-        await Patience.UntilAsync(async () => await CounterAsync(released, "payload_received") >= 20, () => "the released peer lacks broadcasts");
+        Assert.Equal(Enumerable.Range(0, 20), await heard.WaitAsync(Poll.Timeout));
+        await Poll.UntilAsync(async () => await CounterAsync(released, "payload_received") >= 20, () => "the released peer lacks broadcasts");
         await system.Terminate();
 
         async Task<HyperTokenTopics> JoinAsync(HyperTokenSettings? settings)
@@ -183,8 +183,8 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
     private static Task HeardAsync(string[] lines, IEnumerable<NodeProcess> hearers)
     {
-        var missing = hearers.Select(peer => lines.Count(line => peer.TimesHeard(line) == 0));
-        return Patience.UntilAsync(() => missing.Sum() == 0, () => $"of {lines[0]} to {lines[^1]}, the peers lack {string.Join(", ", missing)}");
+        var missing = hearers.Select(peer => lines.Count(line => peer.TimesReceived(line) == 0));
+        return Poll.UntilAsync(() => missing.Sum() == 0, () => $"of {lines[0]} to {lines[^1]}, the peers lack {string.Join(", ", missing)}");
     }
 
     private NodeProcess Start(string program, string[] options)
@@ -207,7 +207,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     private async Task GreetAsync()
     {
         await Task.WhenAll(_peers.Select(peer => peer.ReadyAsync()));
-        await Patience.UntilAsync(() => _peers.All(peer => peer.EverLinked.Count > 0), () => "a peer has no link");
+        await Poll.UntilAsync(() => _peers.All(peer => peer.EverLinked.Count > 0), () => "a peer has no link");
         await AllSayAsync(count: 1);
     }
 
@@ -221,7 +221,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
             {await OnlyLinkToAsync(through)}
             hypertoken.signatures = required
             hypertoken.publish.max-waiting = {Burst}
-            hypertoken.publish.max-wait = {Patience.Limit.TotalSeconds} s
+            hypertoken.publish.max-wait = {Poll.Timeout.TotalSeconds} s
             hypertoken.link.handshake-timeout = 30 s
             akka.loglevel = WARNING
             """);
@@ -245,7 +245,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     private Task AllSayAsync(int count) => Task.WhenAll(_peers.Select(async speaker =>
     {
         var lines = NewLines(count);
-        await speaker.SayAsync(string.Join('\n', lines));
+        await speaker.BroadcastAsync(string.Join('\n', lines));
         await HeardAsync(lines, _peers.Except([speaker]));
     }));
 
@@ -260,7 +260,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
             Assert.Equal(0, await CounterAsync(peer, "signature_missing"));
         }
 
-        Assert.All(_peers, peer => Assert.Empty(peer.HeardAgain()));
+        Assert.All(_peers, peer => Assert.Empty(peer.Duplicates()));
     }
 
     private async Task<IReadOnlyList<LinkView>> LinksAsync(NodeProcess peer) =>

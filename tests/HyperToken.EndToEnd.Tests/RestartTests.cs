@@ -31,15 +31,15 @@ public sealed class RestartTests(ITestOutputHelper output) : IDisposable
             await Task.WhenAll(_nodes.Select(node => node!.ReadyAsync()));
             var began = Stopwatch.GetTimestamp();
             var lines = peers.Select((_, number) => $"round {round}, peer {number}").ToArray();
-            await Task.WhenAll(peers.Zip(lines, (peer, line) => peer.SayAsync(line)));
+            await Task.WhenAll(peers.Zip(lines, (peer, line) => peer.BroadcastAsync(line)));
 
-            await Patience.UntilAsync(
-                () => peers.Index().All(peer => lines.Index().All(line => line.Index == peer.Index || peer.Item.TimesHeard(line.Item) > 0)),
-                () => $"in round {round}, peers have heard {string.Join(", ", peers.Select(peer => lines.Count(line => peer.TimesHeard(line) > 0)))} of {Peers - 1} lines");
+            await Poll.UntilAsync(
+                () => peers.Index().All(peer => lines.Index().All(line => line.Index == peer.Index || peer.Item.TimesReceived(line.Item) > 0)),
+                () => $"in round {round}, peers have heard {string.Join(", ", peers.Select(peer => lines.Count(line => peer.TimesReceived(line) > 0)))} of {Peers - 1} lines");
             output.WriteLine($"Round {round}: {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s");
         }
 
-        Assert.All(_nodes[Relays..], peer => Assert.Empty(peer!.HeardAgain()));
+        Assert.All(_nodes[Relays..], peer => Assert.Empty(peer!.Duplicates()));
     }
 
     public void Dispose()

@@ -42,7 +42,7 @@ public sealed partial class ShopTests : IDisposable
         using var terminate = Process.Start("kill", ["-TERM", $"{_shop.Id}"]);
 
         // This also waits for the end of the output, which all processes share: it comes when the last of them has ended.
-        await _shop.WaitForExitAsync().WaitAsync(Patience.Limit);
+        await _shop.WaitForExitAsync().WaitAsync(Poll.Timeout);
         Assert.Equal(0, _shop.ExitCode);
     }
 
@@ -62,7 +62,7 @@ public sealed partial class ShopTests : IDisposable
 
         await RunAsync(setPrice);
         Assert.Equal("""{"retried":1}""", await RunAsync(retry));
-        await Patience.UntilAsync(() => Bills().Contains("Ada: 6.50 for Honey"), () => string.Join('\n', _lines));
+        await Poll.UntilAsync(() => Bills().Contains("Ada: 6.50 for Honey"), () => string.Join('\n', _lines));
         await ListsAsync("[]");
 
         // The packed copies come before this order of the same customer, so they would be billed by now.
@@ -83,13 +83,13 @@ public sealed partial class ShopTests : IDisposable
         Task ListsAsync(string start)
         {
             var last = "";
-            return Patience.UntilAsync(async () => (last = await RunAsync(list)).StartsWith(start, StringComparison.Ordinal), () => last);
+            return Poll.UntilAsync(async () => (last = await RunAsync(list)).StartsWith(start, StringComparison.Ordinal), () => last);
         }
 
         async Task BillsAnotherOrderAsync(string article)
         {
             (await http.PostAsync($"http://127.0.0.1:{_port}/orders/{article}?customer=Ada", content: null)).EnsureSuccessStatusCode();
-            await Patience.UntilAsync(
+            await Poll.UntilAsync(
                 () => Bills().Any(bill => bill.EndsWith(article, StringComparison.Ordinal)), () => string.Join('\n', _lines));
         }
 
@@ -107,10 +107,10 @@ public sealed partial class ShopTests : IDisposable
         using var http = new HttpClient();
         ConcurrentQueue<Guid> accepted = [];
         var ordering = Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Assert.ThrowsAsync<HttpRequestException>(OrderForEverAsync)));
-        await Patience.UntilAsync(() => accepted.Count >= 20, () => $"{accepted.Count} orders were accepted");
+        await Poll.UntilAsync(() => accepted.Count >= 20, () => $"{accepted.Count} orders were accepted");
 
         using var terminate = Process.Start("kill", ["-TERM", _lines.First(line => line.StartsWith("node 2 is process", StringComparison.Ordinal)).Split(' ')[^1]]);
-        await ordering.WaitAsync(Patience.Limit);
+        await ordering.WaitAsync(Poll.Timeout);
         foreach (var article in accepted)
             await PrintsAsync($"node 1 hears: {article} was ordered");
 
@@ -139,13 +139,13 @@ public sealed partial class ShopTests : IDisposable
     [GeneratedRegex("""^curl (-X (?<method>\w+) )?"http://127\.0\.0\.1:520(?<node>[0-2])(?<path>/[^"]*)"\r?$""", RegexOptions.Multiline)]
     private static partial Regex CurlCommand();
 
-    private Task PrintsAsync(string text) => Patience.UntilAsync(
+    private Task PrintsAsync(string text) => Poll.UntilAsync(
         () => _lines.Any(line => line.StartsWith(text, StringComparison.Ordinal)), () => $"'{text}' is missing in\n{string.Join('\n', _lines)}");
 
     /// <summary>Waits for all texts, in any order: messages of different processes can overtake each other.</summary>
     private static async Task HearsAsync(ClientWebSocket browser, params string[] texts)
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         var buffer = new byte[4096];
         var heard = "";
         while (!texts.All(text => heard.Contains(text, StringComparison.Ordinal)))

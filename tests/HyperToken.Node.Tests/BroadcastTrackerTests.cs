@@ -17,14 +17,14 @@ public sealed class BroadcastTrackerTests
         for (var index = 0; index < 6; index++)
             _tracker.Observe(index);
 
-        _tracker.Killed([1]);
+        _tracker.OnKilled([1]);
         var before = _tracker.KilledCount;
-        _tracker.Killed([2]);
+        _tracker.OnKilled([2]);
         _tracker.FindOrAdd(Body.Id);
-        _tracker.Killed([3]);
+        _tracker.OnKilled([3]);
         UpPeer[] live = [.. new[] { 0, 2, 3, 4, 5 }.Select(index => new UpPeer(index, null!))];
-        var broadcast = _tracker.Published(Body.Id, Stopwatch.GetTimestamp(), publisher: 0, live, before);
-        _tracker.Killed([4]);
+        var broadcast = _tracker.OnPublished(Body.Id, Stopwatch.GetTimestamp(), publisher: 0, live, before);
+        _tracker.OnKilled([4]);
 
         Assert.Equal(1, broadcast.Expected);
     }
@@ -32,12 +32,12 @@ public sealed class BroadcastTrackerTests
     [Fact]
     public void A_peer_should_count_as_publishing_until_all_its_broadcasts_are_reported()
     {
-        _tracker.Begins(3);
-        _tracker.Begins(3);
-        _tracker.Ends(3);
+        _tracker.OnPublishStarted(3);
+        _tracker.OnPublishStarted(3);
+        _tracker.OnPublishEnded(3);
         Assert.True(_tracker.IsPublishing(3));
 
-        _tracker.Ends(3);
+        _tracker.OnPublishEnded(3);
         Assert.False(_tracker.IsPublishing(3));
         Assert.False(_tracker.IsPublishing(4));
     }
@@ -52,7 +52,7 @@ public sealed class BroadcastTrackerTests
         other.Delivered(Body, hops: 1);
         other.PayloadReceived(Body.Id, duplicate: false);
         var broadcast = _tracker.FindOrAdd(Body.Id);
-        broadcast.Published(Stopwatch.GetTimestamp(), expected: 1);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 1);
 
         Assert.True(broadcast.IsQuiet);
         Assert.Equal(1, broadcast.Delivered);
@@ -89,7 +89,7 @@ public sealed class BroadcastTrackerTests
         Assert.Equal(0, _tracker.DeliveredAgain);
 
         observer.Delivered(Body, hops: 2);
-        _tracker.Reported(broadcast);
+        _tracker.OnReported(broadcast);
         observer.Delivered(Body, hops: 3);
 
         Assert.Equal(2, _tracker.DeliveredAgain);
@@ -98,13 +98,13 @@ public sealed class BroadcastTrackerTests
     [Fact]
     public void Reported_broadcasts_should_be_forgotten_when_there_are_too_many_the_oldest_first()
     {
-        var tracker = new BroadcastTracker(mostDeliveries: 20);
+        var tracker = new BroadcastTracker(maxDeliveries: 20);
         tracker.Observe(9);
         var broadcasts = Enumerable.Range(1, 4).Select(sequence => tracker.FindOrAdd((Body with { Sequence = (ulong)sequence }).Id)).ToArray();
-        tracker.Reported(broadcasts[1]);
+        tracker.OnReported(broadcasts[1]);
         Assert.Equal(4, tracker.Count);
 
-        tracker.Reported(broadcasts[0]);
+        tracker.OnReported(broadcasts[0]);
 
         Assert.Equal(2, tracker.Count);
         Assert.Null(tracker.Find(Body.Id));

@@ -96,13 +96,13 @@ public sealed class EventShapeTests
             Examples.OfType<StatsEvent>().Single() with { Roles = Roles },
         ];
 
-        foreach (var happened in withRoles)
+        foreach (var programEvent in withRoles)
         {
-            using var document = JsonDocument.Parse(happened.ToJson());
+            using var document = JsonDocument.Parse(programEvent.ToJson());
             var roles = document.RootElement.GetProperty("roles");
             Assert.Equal(2, roles.GetProperty("supernodes").GetInt32());
             Assert.Equal(3, roles.GetProperty("leavesBySupernodes").GetProperty("3").GetInt32());
-            Assert.Contains(happened.ToLines(), line => line.Contains("2 supernodes with 1/2.0/3 primary and 2/4.0/6 standby leaves each (min/avg/max), 4 leaves, 1 of them candidates; supernodes per leaf: 3 for 3, 2 for 1", StringComparison.Ordinal));
+            Assert.Contains(programEvent.ToLines(), line => line.Contains("2 supernodes with 1/2.0/3 primary and 2/4.0/6 standby leaves each (min/avg/max), 4 leaves, 1 of them candidates; supernodes per leaf: 3 for 3, 2 for 1", StringComparison.Ordinal));
         }
 
         Assert.Contains(withRoles[0].ToLines(), line => line.EndsWith("preset quick, settled after 2.5 s", StringComparison.Ordinal));

@@ -82,7 +82,7 @@ public sealed class ExecutableTests
         using var node = await NodeProcess.RunAsync(["hello"], [.. Json, "--peers", "12", "--k", "2", "--ttl", "1", "--config", config.Path]);
 
         Assert.Equal(1, node.ExitCode);
-        var broadcast = node.Events.Single(happened => Name(happened) == "broadcast");
+        var broadcast = node.Events.Single(notification => Name(notification) == "broadcast");
         Assert.Equal(11, broadcast.GetProperty("expected").GetInt32());
         Assert.InRange(broadcast.GetProperty("delivered").GetInt32(), 1, 2);
         Assert.True(node.Events[^1].GetProperty("deliveryRate").GetDouble() < 1);
@@ -161,7 +161,7 @@ public sealed class ExecutableTests
         Assert.Equal(["ready", "broadcast", "summary"], node.Events.Select(Name));
     }
 
-    private static string? Name(JsonElement happened) => happened.GetProperty("event").GetString();
+    private static string? Name(JsonElement notification) => notification.GetProperty("event").GetString();
 
     private static (string? Name, int Delivered, int Expected) Reach(JsonElement broadcast) =>
         (Name(broadcast), broadcast.GetProperty("delivered").GetInt32(), broadcast.GetProperty("expected").GetInt32());

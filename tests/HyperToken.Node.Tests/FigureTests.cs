@@ -49,10 +49,10 @@ public sealed class FigureTests
     public void Totals_should_divide_by_what_was_expected()
     {
         var totals = new BroadcastTotals();
-        totals.Started();
-        totals.Started();
-        totals.Ended(Broadcast(delivered: 2, expected: 2, copies: 5));
-        totals.Ended(Broadcast(delivered: 1, expected: 2, copies: 1));
+        totals.OnStarted();
+        totals.OnStarted();
+        totals.OnEnded(Broadcast(delivered: 2, expected: 2, copies: 5));
+        totals.OnEnded(Broadcast(delivered: 1, expected: 2, copies: 1));
 
         Assert.Equal(2, totals.Broadcasts);
         Assert.Equal(0.75, totals.DeliveryRate);
@@ -64,8 +64,8 @@ public sealed class FigureTests
     public void A_line_that_could_not_be_published_should_not_count_as_a_broadcast()
     {
         var totals = new BroadcastTotals();
-        totals.Started();
-        totals.Ended(null);
+        totals.OnStarted();
+        totals.OnEnded(null);
 
         Assert.Equal(0, totals.Broadcasts);
         Assert.Equal(1, totals.DeliveryRate);
@@ -81,11 +81,11 @@ public sealed class FigureTests
 
         for (var i = 0; i < copies; i++)
         {
-            broadcast.Sent();
-            broadcast.CountCopy();
+            broadcast.OnSent();
+            broadcast.OnReceived();
         }
 
-        broadcast.Published(Stopwatch.GetTimestamp(), expected);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected);
         return broadcast;
     }
 }

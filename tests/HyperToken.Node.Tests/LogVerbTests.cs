@@ -35,8 +35,8 @@ public sealed class LogVerbTests : IDisposable
         await topics.HandleAsync<byte[]>(">", new(), (each, stop) => ids.Writer.WriteAsync(each.Id, stop).AsTask());
         await topics.PublishAsync("orders", "tea"u8.ToArray());
         await topics.PublishAsync("prices", "7"u8.ToArray());
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        var (order, price) = (await ids.Reader.ReadAsync(patience.Token), await ids.Reader.ReadAsync(patience.Token));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var (order, price) = (await ids.Reader.ReadAsync(timeout.Token), await ids.Reader.ReadAsync(timeout.Token));
 
         Assert.Equal(
             ["#1 line: Grüße·[2J·forged", "#2 photo·: (2 bytes, not text)", $"#3/{order} orders: tea", $"#4/{price} prices: 7"],

@@ -7,7 +7,7 @@ namespace HyperToken.Node.Tests;
 /// <summary>The built executable as a child process, fed and read through pipes.</summary>
 internal sealed class NodeProcess : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
     private readonly Process _process;
     private readonly WatchedWriter _output = new();
     private readonly WatchedWriter _error = new();
@@ -115,7 +115,7 @@ internal sealed class NodeProcess : IDisposable
     /// <returns>The exit code.</returns>
     public async Task<int> ExitAsync()
     {
-        using var giveUp = new CancellationTokenSource(Patience);
+        using var giveUp = new CancellationTokenSource(WaitTimeout);
         await _process.WaitForExitAsync(giveUp.Token);
         await _outputRead;
         await _errorRead;

@@ -24,10 +24,10 @@ public sealed class PeerEventTests
     {
         using var alice = KeyPair.Generate();
         using var eve = KeyPair.Generate();
-        var happened = ContradictionEvent.Of(new ClaimsContradicted(Sign(alice, "to Bob"), Sign(eve, "to Carol")));
+        var contradictionEvent = ContradictionEvent.Of(new ClaimsContradicted(Sign(alice, "to Bob"), Sign(eve, "to Carol")));
 
-        Assert.Equal($"CONTRADICTION about {Claim.KeyOf("coin17").ShortId}: \"to Bob\" by {alice.Id.ShortId} and \"to Carol\" by {eve.Id.ShortId}", Assert.Single(happened.ToLines()));
-        Assert.Contains($"\"claims\":[{{\"value\":\"to Bob\",\"author\":\"{alice.Id}\"}},", happened.ToJson(), StringComparison.Ordinal);
+        Assert.Equal($"CONTRADICTION about {Claim.KeyOf("coin17").ShortId}: \"to Bob\" by {alice.Id.ShortId} and \"to Carol\" by {eve.Id.ShortId}", Assert.Single(contradictionEvent.ToLines()));
+        Assert.Contains($"\"claims\":[{{\"value\":\"to Bob\",\"author\":\"{alice.Id}\"}},", contradictionEvent.ToJson(), StringComparison.Ordinal);
     }
 
     private static Claim Sign(KeyPair author, string value) =>

@@ -74,7 +74,7 @@ public sealed class PeerVerbTests
 
         Assert.Equal(2, folder.Files.Length);
         Assert.All(folder.Files, saved => Assert.Equal(File.ReadAllText(film.Path), File.ReadAllText(Path.Combine(folder.Path, saved))));
-        var received = first.Events.First(happened => happened.GetProperty("event").GetString() == "file");
+        var received = first.Events.First(notification => notification.GetProperty("event").GetString() == "file");
         Assert.Equal((name, 238_890), (received.GetProperty("name").GetString(), received.GetProperty("bytes").GetInt32()));
         await sender.Input.WriteLineAsync("it goes on");
         await second.ShowsAsync("it goes on");

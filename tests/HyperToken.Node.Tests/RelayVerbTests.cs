@@ -12,7 +12,7 @@ namespace HyperToken.Node.Tests;
 [Trait("Category", "Slow")]
 public sealed class RelayVerbTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
 
     [UnixFact]
     public async Task Clients_of_two_relays_should_hear_each_other_and_be_told_when_their_relay_stops()
@@ -111,7 +111,7 @@ public sealed class RelayVerbTests
 
         // Connections that send no request cannot be refused with a status.
         var silent = Enumerable.Range(0, 150).Select(_ => new TcpClient("127.0.0.1", new Uri(address).Port)).ToList();
-        Assert.True(silent[^1].Client.Poll(Patience, SelectMode.SelectRead));
+        Assert.True(silent[^1].Client.Poll(WaitTimeout, SelectMode.SelectRead));
 
         await ReadUntilAsync(clients[^1], "welcome");
         await clients[0].SendAsync("{\"type\":\"hello\"}"u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, default);
@@ -191,7 +191,7 @@ public sealed class RelayVerbTests
         {
             try
             {
-                await client.SendAsync(half, WebSocketMessageType.Text, endOfMessage: false, default).WaitAsync(Patience);
+                await client.SendAsync(half, WebSocketMessageType.Text, endOfMessage: false, default).WaitAsync(WaitTimeout);
             }
             catch (WebSocketException)
             {
@@ -230,7 +230,7 @@ public sealed class RelayVerbTests
     /// <summary>Waits until the relay lets in another client. While it has little memory left, it refuses newcomers.</summary>
     private static async Task ServesAgainAsync(string address)
     {
-        for (var deadline = DateTime.UtcNow + Patience; ;)
+        for (var deadline = DateTime.UtcNow + WaitTimeout; ;)
         {
             try
             {
@@ -248,7 +248,7 @@ public sealed class RelayVerbTests
     private static async Task<ClientWebSocket> ConnectAsync(string address)
     {
         var client = new ClientWebSocket();
-        await client.ConnectAsync(new Uri(address), default).WaitAsync(Patience);
+        await client.ConnectAsync(new Uri(address), default).WaitAsync(WaitTimeout);
         return client;
     }
 
@@ -258,7 +258,7 @@ public sealed class RelayVerbTests
         var buffer = new byte[4096];
         while (true)
         {
-            var received = await client.ReceiveAsync(buffer, default).WaitAsync(Patience);
+            var received = await client.ReceiveAsync(buffer, default).WaitAsync(WaitTimeout);
             if (received.MessageType == WebSocketMessageType.Close || (text != "" && Encoding.UTF8.GetString(buffer, 0, received.Count).Contains(text, StringComparison.Ordinal)))
                 return;
         }

@@ -15,9 +15,9 @@ public sealed class ReloadTests
     public async Task A_secret_should_change_in_three_steps_and_shut_out_a_linked_peer_that_has_only_the_old_one()
     {
         using var secret = new TemporaryFile(Old);
-        using var first = await Running.StartAsync("peer", "--secret-file", secret.Path, "--name", "first");
-        using var second = await Running.StartAsync("peer", "--secret-file", secret.Path, "--name", "second", "--join", first.Address);
-        using var leaked = await Running.StartAsync("peer", "--secret-file", secret.Path, "--name", "leaked", "--join", first.Address);
+        using var first = await RunningNode.StartAsync("peer", "--secret-file", secret.Path, "--name", "first");
+        using var second = await RunningNode.StartAsync("peer", "--secret-file", secret.Path, "--name", "second", "--join", first.Address);
+        using var leaked = await RunningNode.StartAsync("peer", "--secret-file", secret.Path, "--name", "leaked", "--join", first.Address);
         await first.StatusShowsAsync("3 peers, in one piece");
 
         await StepAsync($"{Old}\r\n{New}\r\n");
@@ -37,7 +37,7 @@ public sealed class ReloadTests
         async Task StepAsync(string lines)
         {
             await File.WriteAllTextAsync(secret.Path, lines);
-            foreach (var peer in (Running[])[first, second])
+            foreach (var peer in (RunningNode[])[first, second])
                 Assert.Equal("reloaded: hypertoken.network-secret", await peer.AskAsync("reload"));
         }
     }
@@ -47,7 +47,7 @@ public sealed class ReloadTests
     {
         using var token = new TemporaryFile(Old);
         using var config = new TemporaryFile("akka.loglevel = warning");
-        using var relay = await Running.StartAsync("relay", "--client-token-file", token.Path, "--config", config.Path);
+        using var relay = await RunningNode.StartAsync("relay", "--client-token-file", token.Path, "--config", config.Path);
         using var early = await ConnectAsync(Old);
         await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync(New));
 
@@ -89,7 +89,7 @@ public sealed class ReloadTests
     {
         using var secret = new TemporaryFile(Old);
         using var config = new TemporaryFile($"hypertoken.relay.client-token = {Old}");
-        using var relay = await Running.StartAsync("relay", "--secret-file", secret.Path, "--config", config.Path);
+        using var relay = await RunningNode.StartAsync("relay", "--secret-file", secret.Path, "--config", config.Path);
         (TemporaryFile File, string Content, string Reason)[] changes =
         [
             (config, "", "is empty"),
@@ -112,7 +112,7 @@ public sealed class ReloadTests
     public async Task A_relay_should_keep_checking_a_token_that_a_reload_has_brought()
     {
         using var config = new TemporaryFile("akka.loglevel = info");
-        using var relay = await Running.StartAsync("relay", "--config", config.Path);
+        using var relay = await RunningNode.StartAsync("relay", "--config", config.Path);
         await File.WriteAllTextAsync(config.Path, $"akka.loglevel = info, hypertoken.relay.client-token = {Old}");
         Assert.Equal("reloaded: hypertoken.relay.client-token", await relay.AskAsync("reload"));
 
@@ -126,7 +126,7 @@ public sealed class ReloadTests
     {
         using RSA first = RSA.Create(2048), second = RSA.Create(2048);
         using var keys = new TemporaryFile(first.ExportSubjectPublicKeyInfoPem());
-        using var relay = await Running.StartAsync("relay", "--jwt-key-file", keys.Path, "--jwt-issuer", "app", "--jwt-audience", "rooms");
+        using var relay = await RunningNode.StartAsync("relay", "--jwt-key-file", keys.Path, "--jwt-issuer", "app", "--jwt-audience", "rooms");
         Assert.Equal((true, false), (await AcceptsAsync(first), await AcceptsAsync(second)));
         Assert.Equal((false, false), (await AcceptsAsync(first, issuer: "other"), await AcceptsAsync(first, audience: "other")));
 

@@ -12,8 +12,8 @@ public sealed class RoomStatusTests
     [Trait("Category", "Slow")]
     public async Task Status_should_show_the_room_of_each_client_and_the_rooms_of_all_relays()
     {
-        using var near = await Running.StartAsync("relay");
-        using var far = await Running.StartAsync("relay", "--join", near.Address);
+        using var near = await RunningNode.StartAsync("relay");
+        using var far = await RunningNode.StartAsync("relay", "--join", near.Address);
         Assert.Equal("0 clients", await near.AskAsync("status", "--clients"));
 
         using var ann = await EnterAsync(near, "plan", keepState: 3_600_000);
@@ -23,7 +23,7 @@ public sealed class RoomStatusTests
 
         await near.StatusShowsAsync("2 rooms at all relays", "--clients");
         string[] lines = [];
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () => (lines = Squeeze(await near.AskAsync("status", "--clients")))[^2] == "PLAN 2 1 7 B 1 h",
             "the room has both members and its state");
         Assert.EndsWith(" dropped room", lines[2]);
@@ -40,7 +40,7 @@ public sealed class RoomStatusTests
 
     private static string[] Squeeze(string table) => Regex.Replace(table, " +", " ").Split('\n', StringSplitOptions.TrimEntries);
 
-    private static async Task<ClientWebSocket> EnterAsync(Running relay, string roomCode, int keepState = 0)
+    private static async Task<ClientWebSocket> EnterAsync(RunningNode relay, string roomCode, int keepState = 0)
     {
         var page = new ClientWebSocket { Options = { Proxy = null } };
         await page.ConnectAsync(new Uri($"{relay.Ready.GetProperty("clients")}?hypertoken-client=2&hypertoken-start=room"), default);

@@ -95,10 +95,10 @@ internal static class Run
         {
         }
 
-        public void Report(ProgramEvent happened)
+        public void Report(ProgramEvent programEvent)
         {
             lock (_events)
-                _events.Add(happened);
+                _events.Add(programEvent);
         }
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -155,7 +155,7 @@ public sealed class SlashCommandTests
         var (exitCode, events) = await Run.OfAsync(10, "/spawn 200 now", "hello", "/spawn 5 now", "/peers", "everybody");
 
         Assert.Equal(0, exitCode);
-        Assert.Equal(["ready", "broadcast", "spawn", "spawn", "peers", "broadcast", "summary"], events.Select(happened => happened.Event));
+        Assert.Equal(["ready", "broadcast", "spawn", "spawn", "peers", "broadcast", "summary"], events.Select(programEvent => programEvent.Event));
         Assert.Equal([9, 214], events.OfType<BroadcastEvent>().Select(broadcast => broadcast.Expected));
     }
 

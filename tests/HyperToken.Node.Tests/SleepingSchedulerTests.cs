@@ -109,12 +109,12 @@ public sealed class SleepingSchedulerTests : IDisposable
         return (IAdvancedScheduler)_scheduler;
     }
 
-    private void Note(string happened) => _events.Writer.TryWrite(happened);
+    private void Note(string notification) => _events.Writer.TryWrite(notification);
 
     private async Task ExpectAsync(params string[] expected)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         foreach (var next in expected)
-            Assert.Equal(next, await _events.Reader.ReadAsync(patience.Token));
+            Assert.Equal(next, await _events.Reader.ReadAsync(timeout.Token));
     }
 }

@@ -17,7 +17,7 @@ public sealed class SmallContainerTests : IDisposable
         await peer.ShowsAsync("ready");
         var line = new string('x', 100_000);
         for (var count = 0; count < 1500; count++)
-            await peer.Input.WriteLineAsync(line).WaitAsync(Patience.Limit);
+            await peer.Input.WriteLineAsync(line).WaitAsync(Poll.Timeout);
 
         await peer.SignalAsync("TERM");
 

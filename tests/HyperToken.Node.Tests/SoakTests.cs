@@ -4,7 +4,7 @@ namespace HyperToken.Node.Tests;
 
 public sealed class SoakTests
 {
-    private static readonly SoakFigure Figure = new("things", static sample => sample.HeapMiB, Slack: 5);
+    private static readonly SoakMetric Figure = new("things", static sample => sample.HeapMiB, Slack: 5);
 
     [Theory]
     [InlineData(100, 100, true)]
@@ -16,7 +16,7 @@ public sealed class SoakTests
     public void A_figure_is_flat_if_it_has_hardly_grown_from_the_first_third_to_the_last(double first, double last, bool isFlat)
     {
         // A single peak is not growth.
-        var course = new SoakCourse(Figure, [first, first, 1000, 500, 500, 500, last, 1000, last]);
+        var course = new SoakSeries(Figure, [first, first, 1000, 500, 500, 500, last, 1000, last]);
 
         Assert.Equal(isFlat, course.IsFlat);
         Assert.Contains(isFlat ? "flat" : "GROWS", course.ToString(), StringComparison.Ordinal);

@@ -9,7 +9,7 @@ public sealed class StatusVerbTests
     {
         using var north = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--name", "north", "--json");
         await north.ShowsAsync("\"event\":\"ready\"");
-        var ready = north.Events.First(happened => happened.GetProperty("event").GetString() == "ready");
+        var ready = north.Events.First(notification => notification.GetProperty("event").GetString() == "ready");
         var (address, admin) = (ready.GetProperty("address").GetString()!, ready.GetProperty("admin").GetString()!);
         using var shop = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--join", address, "--name", "shop");
         await shop.ShowsAsync("joined through ");

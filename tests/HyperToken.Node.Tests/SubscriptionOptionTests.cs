@@ -64,7 +64,7 @@ public sealed class SubscriptionOptionTests : IDisposable
 
         await status.ShowsAsync("Nobody reads its standard output.");
         Assert.Contains("Subscription 'billing' has been stuck at message", status.Output);
-        await Patience.UntilAsync(() => status.Output.Contains(" stuck  ", StringComparison.Ordinal), "the table says so too");
+        await Poll.UntilAsync(() => status.Output.Contains(" stuck  ", StringComparison.Ordinal), "the table says so too");
     }
 
     [Theory]
@@ -89,7 +89,7 @@ public sealed class SubscriptionOptionTests : IDisposable
 
     private static string Ready(NodeProcess node, string field) => Of(node, "ready").Single().GetProperty(field).GetString()!;
 
-    private static IEnumerable<JsonElement> Of(NodeProcess node, string name) => node.Events.Where(happened => happened.GetProperty("event").GetString() == name);
+    private static IEnumerable<JsonElement> Of(NodeProcess node, string name) => node.Events.Where(notification => notification.GetProperty("event").GetString() == name);
 
     private static async Task<(string, bool)[]> StopAfterAsync(NodeProcess node, string text)
     {

@@ -9,7 +9,7 @@ namespace HyperToken.Node.Tests;
 [Trait("Category", "Slow")]
 public sealed class TelemetryTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly HttpListener _collector = new();
     private readonly ConcurrentDictionary<string, string> _got = new();
     private readonly string _endpoint = $"http://127.0.0.1:{Ports.Free()}/";
@@ -115,7 +115,7 @@ public sealed class TelemetryTests : IDisposable
 
     private async Task GotAsync(string path, params string[] words)
     {
-        using var late = new CancellationTokenSource(Patience);
+        using var late = new CancellationTokenSource(WaitTimeout);
         while (!_got.TryGetValue(path, out var text) || !words.All(word => text.Contains(word, StringComparison.Ordinal)))
             await Task.Delay(TimeSpan.FromMilliseconds(50), late.Token);
     }

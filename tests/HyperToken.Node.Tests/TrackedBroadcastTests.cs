@@ -9,11 +9,11 @@ public sealed class TrackedBroadcastTests
     public void It_should_not_be_quiet_before_the_publishers_call_has_returned()
     {
         var broadcast = new TrackedBroadcast(peers: 3);
-        broadcast.Sent();
-        broadcast.CountCopy();
+        broadcast.OnSent();
+        broadcast.OnReceived();
         Assert.False(broadcast.IsQuiet);
 
-        broadcast.Published(Stopwatch.GetTimestamp(), expected: 2);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
         Assert.True(broadcast.IsQuiet);
         Assert.True(broadcast.Quiet.IsCompleted);
@@ -23,13 +23,13 @@ public sealed class TrackedBroadcastTests
     public void It_should_not_be_quiet_while_a_frame_is_under_way()
     {
         var broadcast = new TrackedBroadcast(peers: 3);
-        broadcast.Sent();
-        broadcast.Sent();
-        broadcast.Published(Stopwatch.GetTimestamp(), expected: 2);
-        broadcast.CountCopy();
+        broadcast.OnSent();
+        broadcast.OnSent();
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
+        broadcast.OnReceived();
         Assert.False(broadcast.IsQuiet);
 
-        broadcast.Lost();
+        broadcast.OnLost();
 
         Assert.True(broadcast.IsQuiet);
         Assert.Equal(1, broadcast.PayloadsReceived);
@@ -39,13 +39,13 @@ public sealed class TrackedBroadcastTests
     public void It_should_be_everywhere_when_every_peer_expected_has_it()
     {
         var broadcast = new TrackedBroadcast(peers: 3);
-        broadcast.Published(Stopwatch.GetTimestamp(), expected: 2);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
         broadcast.DeliveredTo(1);
-        Assert.False(broadcast.Everywhere.IsCompleted);
+        Assert.False(broadcast.AllDelivered.IsCompleted);
 
         broadcast.DeliveredTo(2);
 
-        Assert.True(broadcast.Everywhere.IsCompleted);
+        Assert.True(broadcast.AllDelivered.IsCompleted);
         Assert.Equal(2, broadcast.Delivered);
     }
 
@@ -55,25 +55,25 @@ public sealed class TrackedBroadcastTests
         var broadcast = new TrackedBroadcast(peers: 3);
         broadcast.DeliveredTo(1);
         broadcast.DeliveredTo(2);
-        Assert.False(broadcast.Everywhere.IsCompleted);
+        Assert.False(broadcast.AllDelivered.IsCompleted);
 
-        broadcast.Published(Stopwatch.GetTimestamp(), expected: 2);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
-        Assert.True(broadcast.Everywhere.IsCompleted);
+        Assert.True(broadcast.AllDelivered.IsCompleted);
     }
 
     [Fact]
     public void A_peer_should_count_once_and_one_started_later_not_at_all()
     {
         var broadcast = new TrackedBroadcast(peers: 3);
-        broadcast.Published(Stopwatch.GetTimestamp(), expected: 2);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
         Assert.False(broadcast.DeliveredTo(1));
         Assert.True(broadcast.DeliveredTo(1));
         Assert.False(broadcast.DeliveredTo(3));
 
         Assert.Equal(1, broadcast.Delivered);
-        Assert.False(broadcast.Everywhere.IsCompleted);
+        Assert.False(broadcast.AllDelivered.IsCompleted);
     }
 
     [Fact]
@@ -82,30 +82,30 @@ public sealed class TrackedBroadcastTests
         var broadcast = new TrackedBroadcast(peers: 5);
         broadcast.DeliveredTo(4);
         broadcast.Exclude(publisher: 0, peers: 3);
-        broadcast.Published(Stopwatch.GetTimestamp(), expected: 2);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
         Assert.False(broadcast.DeliveredTo(1));
         Assert.False(broadcast.DeliveredTo(3));
         Assert.True(broadcast.DeliveredTo(0));
 
         Assert.Equal((1, 2), (broadcast.Delivered, broadcast.Expected));
-        Assert.False(broadcast.Everywhere.IsCompleted);
+        Assert.False(broadcast.AllDelivered.IsCompleted);
     }
 
     [Fact]
     public void Whoever_was_killed_before_it_had_the_message_should_not_be_expected_to_get_it()
     {
         var broadcast = new TrackedBroadcast(peers: 5);
-        broadcast.Killed([1]);
-        broadcast.Published(Stopwatch.GetTimestamp(), expected: 4);
+        broadcast.OnKilled([1]);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 4);
         broadcast.DeliveredTo(2);
         broadcast.DeliveredTo(3);
-        broadcast.Killed([1, 2]);
-        Assert.False(broadcast.Everywhere.IsCompleted);
+        broadcast.OnKilled([1, 2]);
+        Assert.False(broadcast.AllDelivered.IsCompleted);
 
-        broadcast.Killed([4, 5]);
+        broadcast.OnKilled([4, 5]);
 
-        Assert.True(broadcast.Everywhere.IsCompleted);
+        Assert.True(broadcast.AllDelivered.IsCompleted);
         Assert.Equal((2, 2), (broadcast.Delivered, broadcast.Expected));
         Assert.Equal(2, broadcast.LatenciesMs().Length);
         Assert.False(broadcast.DeliveredTo(4));
@@ -118,7 +118,7 @@ public sealed class TrackedBroadcastTests
         var since = Stopwatch.GetTimestamp() - Stopwatch.Frequency;
         broadcast.DeliveredTo(3);
         broadcast.DeliveredTo(1);
-        broadcast.Published(since, expected: 3);
+        broadcast.OnPublished(since, expected: 3);
 
         var latencies = broadcast.LatenciesMs();
 
@@ -134,18 +134,18 @@ public sealed class TrackedBroadcastTests
         var broadcast = new TrackedBroadcast(Peers);
         await Parallel.ForAsync(0, Peers, (peer, _) =>
         {
-            broadcast.Sent();
-            broadcast.Sent();
+            broadcast.OnSent();
+            broadcast.OnSent();
             broadcast.DeliveredTo(peer);
-            broadcast.CountCopy();
-            broadcast.CountCopy();
+            broadcast.OnReceived();
+            broadcast.OnReceived();
             return ValueTask.CompletedTask;
         });
 
-        broadcast.Published(Stopwatch.GetTimestamp(), Peers);
+        broadcast.OnPublished(Stopwatch.GetTimestamp(), Peers);
 
         Assert.True(broadcast.IsQuiet);
-        Assert.True(broadcast.Everywhere.IsCompleted);
+        Assert.True(broadcast.AllDelivered.IsCompleted);
         Assert.Equal(2 * Peers, broadcast.PayloadsReceived);
     }
 }

@@ -5,7 +5,7 @@ namespace HyperToken.Node.Tests;
 /// <summary>Keeps what is written, and tells when it holds a text.</summary>
 internal sealed class WatchedWriter : TextWriter
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly StringBuilder _written = new();
     private readonly Lock _lock = new();
     private readonly List<(string Text, TaskCompletionSource Written)> _awaited = [];
@@ -50,11 +50,11 @@ internal sealed class WatchedWriter : TextWriter
 
         try
         {
-            await written.Task.WaitAsync(Patience);
+            await written.Task.WaitAsync(WaitTimeout);
         }
         catch (TimeoutException)
         {
-            throw new TimeoutException($"'{text}' was not written within {Patience.TotalSeconds} s, but this:\n{this}");
+            throw new TimeoutException($"'{text}' was not written within {WaitTimeout.TotalSeconds} s, but this:\n{this}");
         }
     }
 

@@ -30,10 +30,10 @@ public sealed class PackedFolder : IAsyncLifetime, ICollectionFixture<PackedFold
     }
 
     /// <summary>Runs a command in a folder of this one.</summary>
-    internal Task<Finished> RunAsync(string folder, string program, IEnumerable<string> arguments, string input = "")
+    internal Task<ProcessResult> RunAsync(string folder, string program, IEnumerable<string> arguments, string input = "")
     {
         Directory.CreateDirectory(PathOf(folder));
-        return Finished.RunAsync(
+        return ProcessResult.RunAsync(
             new(program, arguments)
             {
                 WorkingDirectory = PathOf(folder),

@@ -29,8 +29,8 @@ public sealed class LogTests : TestKit
             .ExpectOneAsync(async () =>
             {
                 var hasJoined = false;
-                await using var keeper = await JoinAsync(peer, bootstrap.Address, happened => hasJoined |= happened is SeedJoined);
-                await Patience.UntilAsync(() => Volatile.Read(ref hasJoined), "it has joined");
+                await using var keeper = await JoinAsync(peer, bootstrap.Address, seedEvent => hasJoined |= seedEvent is SeedJoined);
+                await Poll.UntilAsync(() => Volatile.Read(ref hasJoined), "it has joined");
             });
     }
 
@@ -45,7 +45,7 @@ public sealed class LogTests : TestKit
         await EventFilter.Warning(contains: $"cannot use a bootstrap peer: {gone.Address} cannot be reached").ExpectOneAsync(async () =>
         {
             await using var keeper = await JoinAsync(peer, gone.Address, _ => failures++);
-            await Patience.UntilAsync(() => Volatile.Read(ref failures) > 1, "it is tried again");
+            await Poll.UntilAsync(() => Volatile.Read(ref failures) > 1, "it is tried again");
         });
     }
 
@@ -62,7 +62,7 @@ public sealed class LogTests : TestKit
         var joining = peer.JoinAsync(gone.Peer.Contact);
 
         var why = $"{gone.Peer.Contact} could not be dialled: {gone.Address} cannot be reached";
-        await FishForMessageAsync<Debug>(debug => $"{debug.Message}".StartsWith(why, StringComparison.Ordinal), Patience.Limit);
+        await FishForMessageAsync<Debug>(debug => $"{debug.Message}".StartsWith(why, StringComparison.Ordinal), Poll.Timeout);
         await peer.KillAsync();
         await Assert.ThrowsAsync<PeerUnavailableException>(() => joining);
     }
@@ -90,7 +90,7 @@ public sealed class LogTests : TestKit
 
         var joining = peer.JoinAsync(new Contact(PeerId.Derive(1, 1), $"wss://{server.Endpoint}/overlay"));
 
-        await FishForMessageAsync<Warning>(warning => $"{warning.Message}".Contains("certificate is invalid", StringComparison.Ordinal), Patience.Limit);
+        await FishForMessageAsync<Warning>(warning => $"{warning.Message}".Contains("certificate is invalid", StringComparison.Ordinal), Poll.Timeout);
         await peer.KillAsync();
         await Assert.ThrowsAsync<PeerUnavailableException>(() => joining);
     }
@@ -135,7 +135,7 @@ public sealed class LogTests : TestKit
     private static async Task<SeedKeeper> JoinAsync(HyperTokenPeer peer, string address, Action<ISeedEvent> report)
     {
         var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [SeedSource.Parse(address)], Report = report });
-        await keeper.Tried.WaitAsync(Patience.Limit);
+        await keeper.Tried.WaitAsync(Poll.Timeout);
         return keeper;
     }
 }

@@ -34,7 +34,7 @@ public sealed class SerializationTests
         await second.JoinAsync(first);
         using var client = await RawClient.ConnectAsync(server.Endpoint);
         await client.SendAsync("{\"type\":\"hello\"}");
-        await Patience.UntilAsync(() => !first.Received.IsEmpty, "a peer hears the client of the other");
+        await Poll.UntilAsync(() => !first.Received.IsEmpty, "a peer hears the client of the other");
 
         await second.Peer.LeaveAsync();
 

@@ -28,7 +28,7 @@ public sealed class ShutdownTests
 
         Assert.Equal((GoodbyeFrame.Instance, LinkCloseReason.Leaving), await neighbour.ReadToEndAsync());
         await neighbour.DisposeAsync();
-        await terminating.WaitAsync(Patience.Limit);
+        await terminating.WaitAsync(Poll.Timeout);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ShutdownTests
 
         Assert.Equal((1012, "Relay is stopping"), await client.ReadCloseAsync());
         frozen.Dispose();
-        await terminating.WaitAsync(Patience.Limit);
+        await terminating.WaitAsync(Poll.Timeout);
     }
 
     [Fact]

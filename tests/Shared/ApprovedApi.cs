@@ -24,17 +24,17 @@ internal static class ApprovedApi
     private static void Check(string package, string surface)
     {
         var name = $"PublicApi.{package}.txt";
-        var agreedFile = Path.Combine(AppContext.BaseDirectory, name);
-        var receivedFile = Path.ChangeExtension(agreedFile, ".received.txt");
+        var approvedFile = Path.Combine(AppContext.BaseDirectory, name);
+        var receivedFile = Path.ChangeExtension(approvedFile, ".received.txt");
 
-        var agreed = Lines(File.ReadAllText(agreedFile));
+        var approved = Lines(File.ReadAllText(approvedFile));
         var found = Lines(surface);
         File.Delete(receivedFile);
-        if (agreed.SequenceEqual(found))
+        if (approved.SequenceEqual(found))
             return;
 
         File.WriteAllLines(receivedFile, found);
-        var changes = agreed.Except(found).Select(line => $"- {line.Trim()}").Concat(found.Except(agreed).Select(line => $"+ {line.Trim()}"));
+        var changes = approved.Except(found).Select(line => $"- {line.Trim()}").Concat(found.Except(approved).Select(line => $"+ {line.Trim()}"));
         Assert.Fail($"""
             {string.Join('\n', changes)}
             The public API differs from the approved one. If the change is intended: cp '{receivedFile}' '{Path.Combine(ProjectFolder(), name)}'

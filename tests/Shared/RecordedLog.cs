@@ -22,8 +22,8 @@ internal sealed class RecordedLog : MinimalLogger
         return log;
     }
 
-    public Task SaysAsync(string text) =>
-        Patience.UntilAsync(() => _events.Any(logged => $"{logged.Message}".Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
+    public Task WaitForTextAsync(string text) =>
+        Poll.UntilAsync(() => _events.Any(logged => $"{logged.Message}".Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
 
     protected override void Log(object message)
     {

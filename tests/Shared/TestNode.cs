@@ -26,12 +26,12 @@ internal static class TestNode
     public static Task ThrottleAsync(ActorSystem node, ActorSystem other, ThrottleMode mode) =>
         ((IRemoteActorRefProvider)((ExtendedActorSystem)node).Provider).Transport
             .ManagementCommand(new SetThrottle(Cluster.Get(other).SelfAddress, ThrottleTransportAdapter.Direction.Both, mode))
-            .WaitAsync(Patience.Limit);
+            .WaitAsync(Poll.Timeout);
 
     /// <summary>Stops a node as a crash would, because a graceful shutdown takes seconds.</summary>
     public static async Task KillAsync(ActorSystem node)
     {
         await ClusterPeer.Of(node).Peer.KillAsync();
-        await node.Terminate().WaitAsync(Patience.Limit);
+        await node.Terminate().WaitAsync(Poll.Timeout);
     }
 }

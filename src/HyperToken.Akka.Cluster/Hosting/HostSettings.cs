@@ -27,7 +27,7 @@ internal sealed class HostSettings
         Role = options.Role ?? TextOf(section?.GetSection(nameof(Role)));
         Address = options.Address ?? TextOf(section?.GetSection(nameof(Address)));
         if (section is not null)
-            ReadSection(section, KnownSettings(), Root, others: [nameof(Role), nameof(Address)]);
+            ReadSection(section, KnownSettings(), Root, ignoredKeys: [nameof(Role), nameof(Address)]);
 
         SetOption("network-secret", nameof(options.NetworkSecret), options.NetworkSecret);
         SetOption("link.cluster-port", nameof(options.ClusterPort), options.ClusterPort);
@@ -43,21 +43,21 @@ internal sealed class HostSettings
     public string? Address { get; }
 
     /// <summary>Returns the settings as HOCON.</summary>
-    /// <param name="below">The service's HOCON, because the range of a setting may depend on another.</param>
+    /// <param name="fallback">The service's HOCON, because the range of a setting may depend on another.</param>
     /// <exception cref="HyperTokenConfigurationException">A value is invalid. The message spells the setting as the user did.</exception>
-    public Config ToHocon(Config below)
+    public Config ToHocon(Config fallback)
     {
         // HOCON accepts JSON strings and arrays.
         var config = ConfigurationFactory.ParseString(
             string.Join('\n', _settings.Select(setting => $"{setting.Key} = {JsonSerializer.Serialize(setting.Value.Value)}")));
         try
         {
-            HyperTokenSettings.Create(config.WithFallback(below));
+            HyperTokenSettings.Create(config.WithFallback(fallback));
             return config;
         }
-        catch (HyperTokenConfigurationException wrong) when (_settings.TryGetValue(wrong.Path, out var setting))
+        catch (HyperTokenConfigurationException invalid) when (_settings.TryGetValue(invalid.Path, out var setting))
         {
-            throw new HyperTokenConfigurationException(setting.Source, wrong.Found, wrong.Allowed);
+            throw new HyperTokenConfigurationException(setting.Source, invalid.Found, invalid.Allowed);
         }
     }
 
@@ -98,10 +98,10 @@ internal sealed class HostSettings
         ? throw new HyperTokenConfigurationException(setting.Path, "a list or a section", "one value")
         : setting?.Value is { Length: > 0 } text ? text : null;
 
-    private static object? ValueOf(IConfigurationSection setting, string name, HoconValue byDefault)
+    private static object? ValueOf(IConfigurationSection setting, string name, HoconValue defaultValue)
     {
         // During a rotation, the setting lists both the new and the old secret.
-        var mayBeList = !byDefault.IsString() || name is "network-secret" or "client-token";
+        var mayBeList = !defaultValue.IsString() || name is "network-secret" or "client-token";
         if (mayBeList && setting.GetChildren().ToArray() is [_, ..] entries)
         {
             return entries.All(entry => entry.Key.All(char.IsAsciiDigit)) && string.IsNullOrEmpty(setting.Value)
@@ -110,44 +110,44 @@ internal sealed class HostSettings
         }
 
         // Settings without a default are paths, names and secrets, which have to stay as they are.
-        return TextOf(setting) is { } text && byDefault.IsString() && byDefault.GetString() is { Length: > 0 } usual
-            ? Respell(setting.Path, text, usual)
+        return TextOf(setting) is { } text && defaultValue.IsString() && defaultValue.GetString() is { Length: > 0 } defaultText
+            ? ToHoconValue(setting.Path, text, defaultText)
             : setting.Value;
     }
 
-    private static string Respell(string source, string text, string byDefault)
+    private static string ToHoconValue(string source, string text, string defaultValue)
     {
         // "30" is 30 days to .NET and 30 ms to HOCON.
-        if (Units.ReadTime(byDefault) is not null && text != "0" && double.TryParse(text, CultureInfo.InvariantCulture, out _))
+        if (Units.ParseDuration(defaultValue) is not null && text != "0" && double.TryParse(text, CultureInfo.InvariantCulture, out _))
             throw new HyperTokenConfigurationException(source, $"'{text}', without a unit", "a duration such as 00:00:30 or 30 s");
-        if (TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var time) && text.Count(mark => mark == ':') == 2)
+        if (TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var time) && text.Count(character => character == ':') == 2)
             return HoconOf(time)!;
         if (bool.TryParse(text, out var isOn))
             return isOn ? "on" : "off";
 
-        return text.All(char.IsAsciiLetter) && !byDefault.Any(char.IsAsciiLetterUpper) ? text.ToLowerInvariant() : text;
+        return text.All(char.IsAsciiLetter) && !defaultValue.Any(char.IsAsciiLetterUpper) ? text.ToLowerInvariant() : text;
     }
 
-    private void ReadSection(IConfigurationSection section, Dictionary<string, HoconValue> known, string path, string[] others)
+    private void ReadSection(IConfigurationSection section, Dictionary<string, HoconValue> known, string path, string[] ignoredKeys)
     {
         if (!string.IsNullOrEmpty(section.Value))
             throw new HyperTokenConfigurationException(section.Path, "one value", $"a section with {Names()}");
 
-        foreach (var child in section.GetChildren().Where(child => !others.Contains(child.Key, StringComparer.OrdinalIgnoreCase)))
+        foreach (var child in section.GetChildren().Where(child => !ignoredKeys.Contains(child.Key, StringComparer.OrdinalIgnoreCase)))
         {
             var name = known.Keys.FirstOrDefault(name => IsSame(child.Key, name))
                 ?? throw new HyperTokenConfigurationException(
-                    child.Path, "no setting", string.Join(", ", Meant(child.Key).DefaultIfEmpty(Names())));
+                    child.Path, "no setting", string.Join(", ", SuggestionsFor(child.Key).DefaultIfEmpty(Names())));
             if (known[name].GetObject() is { } inner)
-                ReadSection(child, inner.Items, $"{path}.{name}", others: []);
+                ReadSection(child, inner.Items, $"{path}.{name}", ignoredKeys: []);
             else if (ValueOf(child, name, known[name]) is { } value && !_settings.TryAdd($"{path}.{name}", (child.Path, value)))
                 throw new HyperTokenConfigurationException(child.Path, $"the same as {_settings[$"{path}.{name}"].Source}", "one spelling");
         }
 
-        string Names() => string.Join(", ", known.Keys.Select(PascalCase).Concat(others).Order(StringComparer.Ordinal));
+        string Names() => string.Join(", ", known.Keys.Select(PascalCase).Concat(ignoredKeys).Order(StringComparer.Ordinal));
 
         // Suggests the right path for a setting that was written one level too high.
-        IEnumerable<string> Meant(string written) =>
+        IEnumerable<string> SuggestionsFor(string written) =>
             from inner in known
             from name in inner.Value.GetObject()?.Items.Keys.AsEnumerable() ?? []
             where IsSame(written, name)

@@ -12,8 +12,8 @@ internal static class HostedPeer
     /// <summary>Returns the options for the peer of an actor system; null unless its host starts one.</summary>
     public static ClusterPeerOptions? OptionsOf(ActorSystem system)
     {
-        var given = system.Settings.Setup.Get<Given>().GetOrElse(null!)?.Options;
-        if (system.Settings.Setup.Get<Configured>().GetOrElse(null!) is not { } configured)
+        var given = system.Settings.Setup.Get<ExplicitSetup>().GetOrElse(null!)?.Options;
+        if (system.Settings.Setup.Get<ConfiguredSetup>().GetOrElse(null!) is not { } configured)
             return given;
 
         given ??= new ClusterPeerOptions();
@@ -21,13 +21,13 @@ internal static class HostedPeer
     }
 
     /// <summary>The argument of <c>WithHyperToken</c>.</summary>
-    internal sealed class Given(ClusterPeerOptions options) : Setup
+    internal sealed class ExplicitSetup(ClusterPeerOptions options) : Setup
     {
         public ClusterPeerOptions Options => options;
     }
 
     /// <summary>The values that <c>AddHyperToken</c> read from its options and the host's configuration.</summary>
-    internal sealed class Configured(string? role, string? address) : Setup
+    internal sealed class ConfiguredSetup(string? role, string? address) : Setup
     {
         public string? Role => role;
 

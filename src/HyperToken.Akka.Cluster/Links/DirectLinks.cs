@@ -21,10 +21,10 @@ internal sealed class DirectLinks(ActorSystem system)
     private const int MaxNodes = 4096;
 
     /// <summary>The first attempts may fail only because the other node does not yet know that this node is a member.</summary>
-    private const int SilentAttempts = 4;
+    private const int UnloggedAttempts = 4;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(DirectLinks));
     private readonly Lock _lock = new();
@@ -43,7 +43,7 @@ internal sealed class DirectLinks(ActorSystem system)
             var listener = await DirectListener.OpenAsync(system, port, _log).ConfigureAwait(false);
             Port = listener.Endpoint.Port;
             peer.Stopped.Register(listener.Dispose);
-            _ = listener.RunAsync(GreetAsync);
+            _ = listener.RunAsync(HandshakeAsync);
             _log.Info("Members link directly at {Endpoint}", listener.Endpoint);
         }
         catch (SocketException unusable)
@@ -56,7 +56,7 @@ internal sealed class DirectLinks(ActorSystem system)
     public async Task InviteAsync(RemoteChannel remote, PeerId key)
     {
         // The Akka.Remote link must be up on this side first, or it would later replace the direct link.
-        await remote.Greeted.WaitAsync(remote.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await remote.HelloReceived.WaitAsync(remote.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (remote.Ended.IsCancellationRequested)
             return;
 
@@ -67,24 +67,24 @@ internal sealed class DirectLinks(ActorSystem system)
     }
 
     /// <summary>Migrates a link that this node has dialled. Retries with back-off while the link is open.</summary>
-    public async Task MoveAsync(RemoteChannel remote, PeerId key)
+    public async Task MigrateAsync(RemoteChannel remote, PeerId key)
     {
         try
         {
-            await remote.Greeted.WaitAsync(remote.Ended).ConfigureAwait(false);
+            await remote.HelloReceived.WaitAsync(remote.Ended).ConfigureAwait(false);
             if (await remote.DirectPort.WaitAsync(remote.Ended).ConfigureAwait(false) is not { } port)
             {
                 ReportWithoutPort(remote.Node);
                 return;
             }
 
-            for (var (attempts, pause) = (1, FirstPause); await DialAsync(remote, port, key).ConfigureAwait(false) is { } failure; attempts++)
+            for (var (attempts, backoff) = (1, MinBackoff); await DialAsync(remote, port, key).ConfigureAwait(false) is { } failure; attempts++)
             {
-                if (attempts > SilentAttempts)
+                if (attempts > UnloggedAttempts)
                     Report(remote.Node, LogLevel.WarningLevel, $"its port {port} cannot be used: {failure}");
 
-                await Task.Delay(pause, remote.Ended).ConfigureAwait(false);
-                pause = 2 * pause < MaxPause ? 2 * pause : MaxPause;
+                await Task.Delay(backoff, remote.Ended).ConfigureAwait(false);
+                backoff = 2 * backoff < MaxBackoff ? 2 * backoff : MaxBackoff;
             }
         }
         catch (OperationCanceledException)
@@ -108,21 +108,21 @@ internal sealed class DirectLinks(ActorSystem system)
         await Task.Delay(grace, _peer.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // The node may have restarted and linked again. Abort that link too, so that it reconnects and its key is admitted again.
-        node.Invited?.Link.Cut();
-        node.Channels.ForEach(channel => channel.Cut());
+        node.Invited?.Link.Abort();
+        node.Channels.ForEach(channel => channel.Abort());
     }
 
     /// <summary>Returns the reason for a failure, or null on success.</summary>
     private async Task<string?> DialAsync(RemoteChannel remote, int port, PeerId key)
     {
         var timeout = _peer.Settings.Link.HandshakeTimeout;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(remote.Ended);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(remote.Ended);
         try
         {
-            var connection = await new TcpDialler(timeout).OpenAsync(new DnsEndPoint(remote.Node.Host!.Trim('[', ']'), port), limit).ConfigureAwait(false);
+            var connection = await new TcpDialler(timeout).OpenAsync(new DnsEndPoint(remote.Node.Host!.Trim('[', ']'), port), deadline).ConfigureAwait(false);
             var channel = await _peer.Authentication.Tls
-                .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, limit.Token).ConfigureAwait(false);
-            await _peer.Authentication.RunAsync(channel, isDialler: true, key, limit.Token).ConfigureAwait(false);
+                .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, deadline.Token).ConfigureAwait(false);
+            await _peer.Authentication.RunAsync(channel, isDialler: true, key, deadline.Token).ConfigureAwait(false);
             if (!TryAdd(channel, remote.Node))
                 return "it is no longer a member.";
 
@@ -139,16 +139,16 @@ internal sealed class DirectLinks(ActorSystem system)
         }
     }
 
-    private async Task GreetAsync(Stream connection, string remoteName)
+    private async Task HandshakeAsync(Stream connection, string remoteName)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
-        limit.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        var channel = await _peer.AcceptTlsAsync(new BufferedConnection(connection), remoteName, limit.Token).ConfigureAwait(false);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
+        deadline.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
+        var channel = await _peer.AcceptTlsAsync(new BufferedConnection(connection), remoteName, deadline.Token).ConfigureAwait(false);
         if (channel is null)
             return;
 
         if (TryAdd(channel, address: null))
-            await _peer.AcceptAsync(channel, limit.Token).ConfigureAwait(false);
+            await _peer.AcceptAsync(channel, deadline.Token).ConfigureAwait(false);
         else
             _log.Debug("{Remote} is refused at the port for direct links: no member has announced its key {Peer}", remoteName, channel.Remote.ShortId);
     }
@@ -166,7 +166,7 @@ internal sealed class DirectLinks(ActorSystem system)
                 var node = NodeAt(member);
                 node.Channels.RemoveAll(each => each.Ended.IsCompleted);
                 node.Channels.Add(channel);
-                (channel.IsOfMember, node.IsReported) = (true, false);
+                (channel.IsClusterMember, node.IsReported) = (true, false);
                 return true;
             }
         }
@@ -191,8 +191,8 @@ internal sealed class DirectLinks(ActorSystem system)
     {
         if (_nodes.Count >= MaxNodes)
         {
-            foreach (var stranger in _nodes.Keys.Where(each => !MemberAddress.IsMember(system, each)))
-                _nodes.Remove(stranger);
+            foreach (var nonMember in _nodes.Keys.Where(each => !MemberAddress.IsMember(system, each)))
+                _nodes.Remove(nonMember);
         }
 
         return _nodes.GetValueOrDefault(address) ?? (_nodes[address] = new Node());

@@ -10,7 +10,7 @@ namespace HyperToken.Clustering.Links;
 internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisposable
 {
     private const int MaxHandshakes = 64;
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromSeconds(1);
 
     public IPEndPoint Endpoint { get; } = (IPEndPoint)socket.LocalEndPoint!;
 
@@ -39,15 +39,15 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
     /// <summary>
     /// Accepts connections until disposed. While too many handshakes are running, new connections wait in the socket's backlog.
     /// </summary>
-    public async Task RunAsync(Func<Stream, string, Task> greet)
+    public async Task RunAsync(Func<Stream, string, Task> handshake)
     {
-        var room = new SemaphoreSlim(MaxHandshakes);
+        var handshakeSlots = new SemaphoreSlim(MaxHandshakes);
         while (true)
         {
-            await room.WaitAsync().ConfigureAwait(false);
+            await handshakeSlots.WaitAsync().ConfigureAwait(false);
             try
             {
-                _ = GreetAsync(await socket.AcceptAsync().ConfigureAwait(false));
+                _ = HandshakeAsync(await socket.AcceptAsync().ConfigureAwait(false));
             }
             catch (Exception closed) when (closed is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
             {
@@ -56,17 +56,17 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
             catch (SocketException failure)
             {
                 log.Debug("The port for direct links cannot accept a connection: {Cause}", failure.Message);
-                room.Release();
-                await Task.Delay(PauseAfterFailure).ConfigureAwait(false);
+                handshakeSlots.Release();
+                await Task.Delay(AcceptRetryDelay).ConfigureAwait(false);
             }
         }
 
-        async Task GreetAsync(Socket connection)
+        async Task HandshakeAsync(Socket connection)
         {
             try
             {
                 connection.NoDelay = true;
-                await greet(new NetworkStream(connection, ownsSocket: true), $"{connection.RemoteEndPoint}").ConfigureAwait(false);
+                await handshake(new NetworkStream(connection, ownsSocket: true), $"{connection.RemoteEndPoint}").ConfigureAwait(false);
             }
             catch (Exception lost) when (lost is SocketException or IOException)
             {
@@ -74,7 +74,7 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
             }
             finally
             {
-                room.Release();
+                handshakeSlots.Release();
             }
         }
     }

@@ -17,26 +17,26 @@ internal sealed class RemoteChannel : IByteChannel
 {
     private const int MaxSegments = 1024;
 
-    private const int ReportAfterSegments = MaxSegments / 4;
-    private static readonly TimeSpan LastSends = TimeSpan.FromSeconds(2);
+    private const int AckAfterSegments = MaxSegments / 4;
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
     private readonly Pipe _in;
     private readonly Pipe _out;
     private readonly int _bytes;
     private readonly Channel<ReadOnlyMemory<byte>> _arrived = Channel.CreateUnbounded<ReadOnlyMemory<byte>>(
         new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _helloReceived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<int?> _directPort = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _ended = new();
     private readonly Task _sending;
-    private IActorRef _near = ActorRefs.Nobody;
-    private IActorRef _far = ActorRefs.Nobody;
+    private IActorRef _localActor = ActorRefs.Nobody;
+    private IActorRef _remoteActor = ActorRefs.Nobody;
     private long _sent;
     private long _received;
-    private bool _knowsSums;
+    private bool _acceptsBatchedAcks;
     private SegmentLimits _limits = SegmentLimits.Narrow;
-    private volatile ReadCredit? _underWay;
-    private volatile bool _isCut;
+    private volatile ReadCredit? _sendWindow;
+    private volatile bool _isAborted;
 
     /// <param name="node">The other side.</param>
     /// <param name="bytes">The approximate buffer size for each direction, and the minimum size of the send window.</param>
@@ -71,7 +71,7 @@ internal sealed class RemoteChannel : IByteChannel
     public Task Opened => _opened.Task;
 
     /// <summary>Completes when the link on this channel is up. It may never complete.</summary>
-    public Task Greeted => _greeted.Task;
+    public Task HelloReceived => _helloReceived.Task;
 
     /// <summary>Completes with the other side's port for direct links, or with null if it has none. It may never complete.</summary>
     public Task<int?> DirectPort => _directPort.Task;
@@ -79,29 +79,29 @@ internal sealed class RemoteChannel : IByteChannel
     /// <summary>Cancelled when the channel is aborted.</summary>
     public CancellationToken Ended => _ended.Token;
 
-    public void OnGreeted() => _greeted.TrySetResult();
+    public void OnHelloReceived() => _helloReceived.TrySetResult();
 
     public void OnDirectPort(int? port) => _directPort.TrySetResult(port);
 
-    public void AnnounceDirectPort(int port) => _far.Tell(new DirectPort(port), _near);
+    public void AnnounceDirectPort(int port) => _remoteActor.Tell(new DirectPort(port), _localActor);
 
     /// <summary>Sets the local actor that carries the messages. The actor stops with the channel.</summary>
-    public void Begin(IActorRef near)
+    public void Attach(IActorRef localActor)
     {
-        _near = near;
-        if (_isCut)
-            near.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+        _localActor = localActor;
+        if (_isAborted)
+            localActor.Tell(PoisonPill.Instance, ActorRefs.NoSender);
     }
 
     /// <summary>Sets the remote actor once it has responded, and starts sending.</summary>
-    /// <param name="far">The actor.</param>
-    /// <param name="knowsSums">Whether it understands a <see cref="Consumed"/> for several segments.</param>
+    /// <param name="remoteActor">The actor.</param>
+    /// <param name="acceptsBatchedAcks">Whether it understands a <see cref="Consumed"/> for several segments.</param>
     /// <param name="limits">The limits that both sides accept.</param>
-    public void Open(IActorRef far, bool knowsSums, SegmentLimits limits)
+    public void Open(IActorRef remoteActor, bool acceptsBatchedAcks, SegmentLimits limits)
     {
-        (_knowsSums, _limits) = (knowsSums, limits);
-        _underWay ??= new ReadCredit(MaxSegments, Math.Max(_bytes, limits.UnderWayBytes));
-        _far = far;
+        (_acceptsBatchedAcks, _limits) = (acceptsBatchedAcks, limits);
+        _sendWindow ??= new ReadCredit(MaxSegments, Math.Max(_bytes, limits.WindowBytes));
+        _remoteActor = remoteActor;
         _opened.TrySetResult();
     }
 
@@ -109,7 +109,7 @@ internal sealed class RemoteChannel : IByteChannel
     {
         if (segment.Number != _received + 1)
         {
-            Cut();
+            Abort();
             return;
         }
 
@@ -118,38 +118,38 @@ internal sealed class RemoteChannel : IByteChannel
     }
 
     /// <summary>Frees the acknowledged bytes in the send window.</summary>
-    public void OnConsumed(Consumed consumed) => _underWay?.Release(consumed.Bytes, consumed.Segments);
+    public void OnConsumed(Consumed consumed) => _sendWindow?.Release(consumed.Bytes, consumed.Segments);
 
-    public void Beat() => _far.Tell(new Beat(Volatile.Read(ref _sent)), _near);
+    public void SendHeartbeat() => _remoteActor.Tell(new Beat(Volatile.Read(ref _sent)), _localActor);
 
     /// <summary>Aborts the channel if fewer segments have arrived than the other side has sent.</summary>
-    public void Check(long sent)
+    public void CheckForLoss(long sent)
     {
         if (sent > _received)
-            Cut();
+            Abort();
     }
 
     /// <summary>Ends the incoming stream gracefully, unless a segment is missing.</summary>
     public void End(long sent)
     {
-        Check(sent);
+        CheckForLoss(sent);
         _arrived.Writer.TryComplete();
     }
 
     /// <summary>Ends both directions immediately. The reader sees the stream end without a close frame.</summary>
-    public void Cut()
+    public void Abort()
     {
-        if (_isCut)
+        if (_isAborted)
             return;
 
-        _isCut = true;
-        _far.Tell(Links.Cut.Instance, _near);
+        _isAborted = true;
+        _remoteActor.Tell(Links.Cut.Instance, _localActor);
         _opened.TrySetResult();
         _ = _ended.CancelAsync();
-        _underWay?.Abort();
+        _sendWindow?.Abort();
         _arrived.Writer.TryComplete();
         _out.Reader.CancelPendingRead();
-        _near.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+        _localActor.Tell(PoisonPill.Instance, ActorRefs.NoSender);
     }
 
     public void Finish() => _ = FinishAsync();
@@ -164,15 +164,15 @@ internal sealed class RemoteChannel : IByteChannel
 
     private async Task FinishAsync()
     {
-        await Task.WhenAny(_sending, Task.Delay(LastSends)).ConfigureAwait(false);
-        Cut();
+        await Task.WhenAny(_sending, Task.Delay(FlushTimeout)).ConfigureAwait(false);
+        Abort();
     }
 
     private async Task SendAsync()
     {
         await _opened.Task.ConfigureAwait(false);
         var isLast = false;
-        while (!isLast && !_isCut)
+        while (!isLast && !_isAborted)
         {
             var read = await _out.Reader.ReadAsync().ConfigureAwait(false);
             isLast = read.IsCompleted;
@@ -180,20 +180,20 @@ internal sealed class RemoteChannel : IByteChannel
             _out.Reader.AdvanceTo(read.Buffer.End);
         }
 
-        if (!_isCut)
-            _far.Tell(new Links.Ended(_sent), _near);
+        if (!_isAborted)
+            _remoteActor.Tell(new Links.Ended(_sent), _localActor);
 
         await _out.Reader.CompleteAsync().ConfigureAwait(false);
     }
 
     private async Task SendAsync(ReadOnlySequence<byte> rest)
     {
-        while (!rest.IsEmpty && !_isCut)
+        while (!rest.IsEmpty && !_isAborted)
         {
             var piece = rest.Slice(0, Math.Min(_limits.SegmentBytes, rest.Length));
-            await _underWay!.AcquireAsync((int)piece.Length).ConfigureAwait(false);
-            if (!_isCut)
-                _far.Tell(Segment.Of(_sent + 1, piece), ActorRefs.NoSender);
+            await _sendWindow!.AcquireAsync((int)piece.Length).ConfigureAwait(false);
+            if (!_isAborted)
+                _remoteActor.Tell(Segment.Of(_sent + 1, piece), ActorRefs.NoSender);
 
             // Count the segment only after sending it, so that a heartbeat never reports a segment that follows the heartbeat.
             Volatile.Write(ref _sent, _sent + 1);
@@ -211,10 +211,10 @@ internal sealed class RemoteChannel : IByteChannel
                 break;
 
             read = new Consumed(read.Bytes + bytes.Length, read.Segments + 1);
-            if (_knowsSums && read.Bytes < _limits.ReportAfterBytes && read.Segments < ReportAfterSegments)
+            if (_acceptsBatchedAcks && read.Bytes < _limits.AckAfterBytes && read.Segments < AckAfterSegments)
                 continue;
 
-            _far.Tell(read, ActorRefs.NoSender);
+            _remoteActor.Tell(read, ActorRefs.NoSender);
             read = new Consumed(0, 0);
         }
 

@@ -9,43 +9,43 @@ namespace HyperToken.Clustering.Links;
 internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
 {
     /// <summary>More than one, because both sides tick at the same interval but not in phase.</summary>
-    private const int MaxSilentLooks = 2;
+    private const int MaxSilentTicks = 2;
 
     private readonly RemoteChannel _channel;
     private readonly TimeSpan _keepAlive;
-    private readonly bool _takesMore = SegmentLimits.MayBeWide(Context.System);
-    private int _silentLooks;
+    private readonly bool _acceptsWideSegments = SegmentLimits.MayBeWide(Context.System);
+    private int _silentTicks;
 
     /// <param name="channel">The channel.</param>
     /// <param name="other">The listener of the node to connect to, or the other end if that node has connected.</param>
-    /// <param name="asked">The other node's request if it has connected, otherwise null.</param>
+    /// <param name="openRequest">The other node's request if it has connected, otherwise null.</param>
     /// <param name="linksDirectly">Whether this side can migrate the link to a direct port.</param>
     /// <param name="keepAlive">The heartbeat interval. The other side counts as dead after two silent intervals.</param>
-    public RemoteChannelActor(RemoteChannel channel, IActorRef other, Open? asked, bool linksDirectly, TimeSpan keepAlive)
+    public RemoteChannelActor(RemoteChannel channel, IActorRef other, Open? openRequest, bool linksDirectly, TimeSpan keepAlive)
     {
         _channel = channel;
         _keepAlive = keepAlive;
-        channel.Begin(Self);
+        channel.Attach(Self);
         other.Tell(
-            asked is null ? new Open(KnowsSums: true, linksDirectly, _takesMore) : new Opened(KnowsSums: true, linksDirectly, _takesMore),
+            openRequest is null ? new Open(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments) : new Opened(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments),
             Self);
-        if (asked is not null)
-            channel.Open(other, asked.KnowsSums, LimitsWith(asked.TakesMore));
+        if (openRequest is not null)
+            channel.Open(other, openRequest.AcceptsBatchedAcks, LimitsWith(openRequest.AcceptsWideSegments));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _keepAlive);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(HeartbeatTick), HeartbeatTick.Instance, _keepAlive);
 
     /// <summary>Stops instead of restarting, because the other side's channel is bound to this instance of the actor.</summary>
     protected override void PreRestart(Exception reason, object message) => Context.Stop(Self);
 
-    protected override void PostStop() => _channel.Cut();
+    protected override void PostStop() => _channel.Abort();
 
     protected override void OnReceive(object message)
     {
         if (message is IRemoteLinkMessage)
-            _silentLooks = 0;
+            _silentTicks = 0;
 
         switch (message)
         {
@@ -56,7 +56,7 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
                 _channel.OnConsumed(consumed);
                 break;
             case Opened opened:
-                _channel.Open(Sender, opened.KnowsSums, LimitsWith(opened.TakesMore));
+                _channel.Open(Sender, opened.AcceptsBatchedAcks, LimitsWith(opened.AcceptsWideSegments));
                 if (!opened.LinksDirectly)
                     _channel.OnDirectPort(null);
                 break;
@@ -64,19 +64,19 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
                 _channel.OnDirectPort(port.Number);
                 break;
             case Beat beat:
-                _channel.Check(beat.Sent);
+                _channel.CheckForLoss(beat.Sent);
                 break;
             case Ended ended:
                 _channel.End(ended.Sent);
                 break;
             case Cut:
-                _channel.Cut();
+                _channel.Abort();
                 break;
-            case Look when ++_silentLooks > MaxSilentLooks:
-                _channel.Cut();
+            case HeartbeatTick when ++_silentTicks > MaxSilentTicks:
+                _channel.Abort();
                 break;
-            case Look:
-                _channel.Beat();
+            case HeartbeatTick:
+                _channel.SendHeartbeat();
                 break;
             default:
                 Unhandled(message);
@@ -84,11 +84,11 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
         }
     }
 
-    private SegmentLimits LimitsWith(bool otherTakesMore) => _takesMore && otherTakesMore ? SegmentLimits.Wide : SegmentLimits.Narrow;
+    private SegmentLimits LimitsWith(bool remoteAcceptsWideSegments) => _acceptsWideSegments && remoteAcceptsWideSegments ? SegmentLimits.Wide : SegmentLimits.Narrow;
 
     /// <summary>Triggers a heartbeat and the check for the other side's heartbeats.</summary>
-    private sealed class Look : IInternalMessage
+    private sealed class HeartbeatTick : IInternalMessage
     {
-        public static readonly Look Instance = new();
+        public static readonly HeartbeatTick Instance = new();
     }
 }

@@ -14,7 +14,7 @@ namespace HyperToken.Clustering.Links;
 internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthentication authentication, LinkSettings settings, DirectLinks? direct) : IDialler
 {
     /// <remarks>The address of a node in another cluster may have a public part. Other diallers handle such addresses.</remarks>
-    public bool Reaches(string address) => MemberAddress.NodeIn(address) is { } node && (IsMember(node) || address == node.ToString());
+    public bool CanDial(string address) => MemberAddress.NodeIn(address) is { } node && (IsMember(node) || address == node.ToString());
 
     public async Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
     {
@@ -23,30 +23,30 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthenticati
         if (!IsMember(node))
             throw new DialException($"{node} is not a member of this cluster.");
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(settings.HandshakeTimeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        deadline.CancelAfter(settings.HandshakeTimeout);
         try
         {
-            var remote = await OpenAsync(node, limit.Token).ConfigureAwait(false);
-            var (channel, id) = await authentication.RunAsync(remote, isDialler: true, expected, limit.Token).ConfigureAwait(false);
-            _ = direct?.MoveAsync(remote, id);
+            var remote = await OpenAsync(node, deadline.Token).ConfigureAwait(false);
+            var (channel, id) = await authentication.RunAsync(remote, isDialler: true, expected, deadline.Token).ConfigureAwait(false);
+            _ = direct?.MigrateAsync(remote, id);
             return (channel, id);
         }
-        catch (OperationCanceledException late)
+        catch (OperationCanceledException timedOut)
         {
-            throw new DialException($"{node} cannot be reached: it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s.", late);
+            throw new DialException($"{node} cannot be reached: it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s.", timedOut);
         }
     }
 
-    private async Task<RemoteChannel> OpenAsync(Address node, CancellationToken limit)
+    private async Task<RemoteChannel> OpenAsync(Address node, CancellationToken deadline)
     {
-        var listener = await FindListenerAsync(node).WaitAsync(limit).ConfigureAwait(false)
-            ?? throw new DialException($"No HyperToken peer runs on {node} yet.") { IsVacant = true };
+        var listener = await FindListenerAsync(node).WaitAsync(deadline).ConfigureAwait(false)
+            ?? throw new DialException($"No HyperToken peer runs on {node} yet.") { IsMemberWithoutPeer = true };
         var channel = new RemoteChannel(node, settings.PipeBytes);
         try
         {
             system.SystemActorOf(Props.Create<RemoteChannelActor>(channel, listener, null, direct is not null, settings.KeepAlive).WithDeploy(Deploy.Local));
-            await channel.Opened.WaitAsync(limit).ConfigureAwait(false);
+            await channel.Opened.WaitAsync(deadline).ConfigureAwait(false);
             return channel;
         }
         catch
@@ -61,8 +61,8 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthenticati
     /// </summary>
     private async Task<IActorRef?> FindListenerAsync(Address node)
     {
-        using var limit = new CancellationTokenSource(2 * settings.HandshakeTimeout);
-        return await RemoteListener.FindAsync(system, node, Timeout.InfiniteTimeSpan, limit.Token).ConfigureAwait(false);
+        using var deadline = new CancellationTokenSource(2 * settings.HandshakeTimeout);
+        return await RemoteListener.FindAsync(system, node, Timeout.InfiniteTimeSpan, deadline.Token).ConfigureAwait(false);
     }
 
     private bool IsMember(Address node) => MemberAddress.IsMember(system, node);

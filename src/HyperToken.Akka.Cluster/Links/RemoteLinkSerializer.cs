@@ -34,8 +34,8 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     public override byte[] ToBinary(object obj) => obj switch
     {
-        Open open => Write(open.KnowsSums, open.LinksDirectly, open.TakesMore),
-        Opened opened => Write(opened.KnowsSums, opened.LinksDirectly, opened.TakesMore),
+        Open open => Write(open.AcceptsBatchedAcks, open.LinksDirectly, open.AcceptsWideSegments),
+        Opened opened => Write(opened.AcceptsBatchedAcks, opened.LinksDirectly, opened.AcceptsWideSegments),
         DirectPort port => Write(port.Number),
         Segment segment => segment.Encoded,
         Consumed { Segments: 1 } consumed => Write(consumed.Bytes),
@@ -47,8 +47,8 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     public override object FromBinary(byte[] bytes, string manifest) => manifest switch
     {
-        "O" => new Open(KnowsSums: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], TakesMore: bytes is [1, _, 1, ..]),
-        "A" => new Opened(KnowsSums: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], TakesMore: bytes is [1, _, 1, ..]),
+        "O" => new Open(AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
+        "A" => new Opened(AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
         "D" => new DirectPort((ushort)Read(bytes)),
         "S" => new Segment(Checked(bytes)),
         "T" => new Consumed((int)Read(bytes), bytes.Length < SumBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),

@@ -17,8 +17,8 @@ internal sealed class RemoteListener : UntypedActor
     /// <summary>Returns the listener of a node, or null if no peer runs there.</summary>
     /// <remarks>Uses <c>Identify</c>, because a node without HyperToken would log a warning for any HyperToken message.</remarks>
     /// <exception cref="AskTimeoutException">The node did not answer within the limit.</exception>
-    public static async Task<IActorRef?> FindAsync(ActorSystem system, Address node, TimeSpan limit, CancellationToken stop) =>
-        (await system.ActorSelection($"{node}/user/{Name}").Ask<ActorIdentity>(new Identify(null), limit, stop).ConfigureAwait(false)).Subject;
+    public static async Task<IActorRef?> FindAsync(ActorSystem system, Address node, TimeSpan timeout, CancellationToken stop) =>
+        (await system.ActorSelection($"{node}/user/{Name}").Ask<ActorIdentity>(new Identify(null), timeout, stop).ConfigureAwait(false)).Subject;
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
 
@@ -65,9 +65,9 @@ internal sealed class RemoteListener : UntypedActor
 
     private async Task AcceptAsync(RemoteChannel channel, bool linksDirectly)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
-        limit.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        if (await _peer.AcceptAsync(channel, limit.Token).ConfigureAwait(false) is (_, var remote) && linksDirectly)
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
+        timeout.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
+        if (await _peer.AcceptAsync(channel, timeout.Token).ConfigureAwait(false) is (_, var remote) && linksDirectly)
             await _direct!.InviteAsync(channel, remote).ConfigureAwait(false);
     }
 }

@@ -11,16 +11,16 @@ namespace HyperToken.Clustering.Links;
 internal interface IRemoteLinkMessage : IDeadLetterSuppression;
 
 /// <summary>Requests a link to the receiving node's peer.</summary>
-/// <param name="KnowsSums">Whether the sender understands a <see cref="Consumed"/> for several segments.</param>
+/// <param name="AcceptsBatchedAcks">Whether the sender understands a <see cref="Consumed"/> for several segments.</param>
 /// <param name="LinksDirectly">Whether the sender can migrate the link to a <see cref="DirectPort"/>.</param>
-/// <param name="TakesMore">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
-internal sealed record Open(bool KnowsSums, bool LinksDirectly = false, bool TakesMore = false) : IRemoteLinkMessage;
+/// <param name="AcceptsWideSegments">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
+internal sealed record Open(bool AcceptsBatchedAcks, bool LinksDirectly = false, bool AcceptsWideSegments = false) : IRemoteLinkMessage;
 
 /// <summary>Accepts a link. The sender of this message is the link's other end.</summary>
-/// <param name="KnowsSums">Whether the sender understands a <see cref="Consumed"/> for several segments.</param>
+/// <param name="AcceptsBatchedAcks">Whether the sender understands a <see cref="Consumed"/> for several segments.</param>
 /// <param name="LinksDirectly">Whether the sender will announce a <see cref="DirectPort"/> when the link is up.</param>
-/// <param name="TakesMore">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
-internal sealed record Opened(bool KnowsSums, bool LinksDirectly = false, bool TakesMore = false) : IRemoteLinkMessage;
+/// <param name="AcceptsWideSegments">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
+internal sealed record Opened(bool AcceptsBatchedAcks, bool LinksDirectly = false, bool AcceptsWideSegments = false) : IRemoteLinkMessage;
 
 /// <summary>Announces the sender's port for direct links, which now admits the key that the receiver proved on this link.</summary>
 internal sealed record DirectPort(int Number) : IRemoteLinkMessage;

@@ -4,20 +4,20 @@ namespace HyperToken.Clustering.Links;
 
 /// <summary>Limits the data in flight on a link over Akka.Remote, because Akka.Remote's heartbeats queue behind that data.</summary>
 /// <param name="SegmentBytes">The maximum size of a segment.</param>
-/// <param name="UnderWayBytes">The maximum number of unacknowledged bytes.</param>
-internal sealed record SegmentLimits(int SegmentBytes, int UnderWayBytes)
+/// <param name="WindowBytes">The maximum number of unacknowledged bytes.</param>
+internal sealed record SegmentLimits(int SegmentBytes, int WindowBytes)
 {
     /// <summary>The limits of released versions.</summary>
-    public static readonly SegmentLimits Narrow = new(SegmentBytes: 32 << 10, UnderWayBytes: 256 << 10);
+    public static readonly SegmentLimits Narrow = new(SegmentBytes: 32 << 10, WindowBytes: 256 << 10);
 
     /// <summary>Akka.Remote copies each segment several times, and the copies of a longer one would go to the large object heap.</summary>
-    public static readonly SegmentLimits Wide = new(SegmentBytes: 80 << 10, UnderWayBytes: 2 << 20);
+    public static readonly SegmentLimits Wide = new(SegmentBytes: 80 << 10, WindowBytes: 2 << 20);
 
     /// <summary>
     /// The number of bytes read after which the receiver sends an acknowledgement, which costs a message. This value plus one segment must
     /// not exceed half of the window, or the sender would deadlock.
     /// </summary>
-    public int ReportAfterBytes => (UnderWayBytes / 2) - SegmentBytes;
+    public int AckAfterBytes => (WindowBytes / 2) - SegmentBytes;
 
     /// <summary>
     /// Whether a wide segment and its headers fit into a frame of the node's transport. DotNetty's default is large enough; the limits of

@@ -29,12 +29,12 @@ public sealed class HyperTokenPubSub : IExtension
             return;
 
         var peer = ClusterPeer.FindOrStartAsync(system, new ClusterPeerOptions { Role = role });
-        var theirUse = system.HyperToken().Settings.DistributedPubSub;
-        var props = Props.Create<Mediator>(peer, settings, theirUse).WithDeploy(Deploy.Local);
+        var migrationStep = system.HyperToken().Settings.DistributedPubSub;
+        var props = Props.Create<Mediator>(peer, settings, migrationStep).WithDeploy(Deploy.Local);
         if (system.Settings.Config.GetString("akka.cluster.pub-sub.use-dispatcher") is { Length: > 0 } dispatcher)
             props = props.WithDispatcher(dispatcher);
 
-        _mediator = system.SystemActorOf(props, NameOf(system, theirUse));
+        _mediator = system.SystemActorOf(props, NameOf(system, migrationStep));
     }
 
     /// <summary>The actor that takes <see cref="Publish"/>, <see cref="Subscribe"/>, <see cref="Send"/> and the other messages of DistributedPubSub.</summary>
@@ -56,11 +56,11 @@ public sealed class HyperTokenPubSub : IExtension
     /// Uses the configured name unless Akka's own mediator needs it. Avoids the default name, because other libraries may start Akka's
     /// mediator.
     /// </summary>
-    private static string NameOf(ActorSystem system, PubSubUse theirUse)
+    private static string NameOf(ActorSystem system, PubSubMigrationStep migrationStep)
     {
         const string Setting = "akka.cluster.pub-sub.name";
         var name = system.Settings.Config.GetString(Setting);
-        return theirUse == PubSubUse.Off && name != DistributedPubSub.DefaultConfig().GetString(Setting) ? name : "hypertoken-mediator";
+        return migrationStep == PubSubMigrationStep.Off && name != DistributedPubSub.DefaultConfig().GetString(Setting) ? name : "hypertoken-mediator";
     }
 }
 

@@ -17,15 +17,15 @@ namespace HyperToken.Clustering;
 /// Translates DistributedPubSub messages into calls to the topics. <c>Tell</c> has no back-pressure, so messages queue in the mailbox while
 /// the topics are at capacity, as in Akka.NET's own mediator. The actor stops with its peer.
 /// </summary>
-internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPubSubSettings settings, PubSubUse use) : UntypedActor
+internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPubSubSettings settings, PubSubMigrationStep migrationStep) : UntypedActor
 {
-    private const int MaxOpen = 512;
+    private const int MaxPendingSends = 512;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly IActorRef _original = use == PubSubUse.Off ? ActorRefs.Nobody : DistributedPubSub.Get(Context.System).Mediator;
-    private readonly Dictionary<string, IActorRef> _put = [];
-    private readonly Queue<Task> _open = [];
-    private PatientPublisher _patient = null!;
+    private readonly IActorRef _akkaMediator = migrationStep == PubSubMigrationStep.Off ? ActorRefs.Nobody : DistributedPubSub.Get(Context.System).Mediator;
+    private readonly Dictionary<string, IActorRef> _registered = [];
+    private readonly Queue<Task> _pendingSends = [];
+    private AckPublisher _ackPublisher = null!;
     private MediatorRoutes _routes = null!;
     private HyperTokenTopics _topics = null!;
 
@@ -45,8 +45,8 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
         if (_topics is null || IsMalformed(message))
             Context.System.DeadLetters.Tell(new DeadLetter(message, Sender, Self));
-        else if (use == PubSubUse.Publish && message is IDistributedPubSubMessage or GetTopics or CountSubscribers)
-            _original.Forward(message);
+        else if (migrationStep == PubSubMigrationStep.Publish && message is IDistributedPubSubMessage or GetTopics or CountSubscribers)
+            _akkaMediator.Forward(message);
         else
             Translate(message, Sender);
     }
@@ -71,7 +71,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         try
         {
             if (_topics is null)
-                Use((await starting).Topics);
+                Initialize((await starting).Topics);
         }
         catch (Exception failure)
         {
@@ -82,11 +82,11 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
             OnReceive(first);
     }
 
-    private void Use(HyperTokenTopics topics)
+    private void Initialize(HyperTokenTopics topics)
     {
         _topics = topics;
         _routes = new MediatorRoutes(topics, settings, Self);
-        _patient = new PatientPublisher(settings.MaxBufferedMessagePerTopic, _routes);
+        _ackPublisher = new AckPublisher(settings.MaxBufferedMessagePerTopic, _routes);
         topics.Handle.Mediator = Self;
         topics.Actor.Tell(new NodeMessage(new StartRouter()), ActorRefs.Nobody);
         Context.Watch(topics.Peer.Actor);
@@ -96,8 +96,8 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     {
         if (CommandOf(message, sender) is { } command)
             Send(command);
-        else if (_open.Count > 0 && message is Subscribe or Unsubscribe or Put or Remove or TopicsHandle.DrainMediator)
-            ActorTaskScheduler.RunTask(() => TranslateAfterOpenAsync(message, sender));
+        else if (_pendingSends.Count > 0 && message is Subscribe or Unsubscribe or Put or Remove or TopicsHandle.DrainMediator)
+            ActorTaskScheduler.RunTask(() => TranslateAfterPendingAsync(message, sender));
         else
             Manage(message, sender);
     }
@@ -105,8 +105,8 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     private MediatorCommand? CommandOf(object message, IActorRef sender) => message switch
     {
         Publish publish => new(publish, publish.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.Topic, publish.Topic, sender),
-        PublishWithAck patient =>
-            new(patient, patient.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.TopicIfHeard, patient.Topic, sender),
+        PublishWithAck withAck =>
+            new(withAck, withAck.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.TopicIfSubscribed, withAck.Topic, sender),
         Send { LocalAffinity: true } send =>
             new(send, RoutesToAll ? TopicRoute.OwnActorOrAll : TopicRoute.OwnActorOrOne, send.Path, sender),
         Send send => new(send, RoutesToAll ? TopicRoute.AllActors : TopicRoute.OneActor, send.Path, sender),
@@ -116,32 +116,32 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private void Send(MediatorCommand command)
     {
-        if (_routes.IsEarly)
+        if (_routes.IsJoining)
         {
             ActorTaskScheduler.RunTask(() => SendAsync(command));
             return;
         }
 
-        _open.Enqueue(SendAsync(command));
-        while (_open.TryPeek(out var oldest) && oldest.IsCompleted)
-            _open.Dequeue();
+        _pendingSends.Enqueue(SendAsync(command));
+        while (_pendingSends.TryPeek(out var oldest) && oldest.IsCompleted)
+            _pendingSends.Dequeue();
 
         // Further sends would be rejected as busy. Tasks complete in any order, so wait for every task in the older half.
-        if (_open.Count >= Math.Clamp(_topics.Peer.Settings.Publish.MaxWaiting, 1, MaxOpen))
+        if (_pendingSends.Count >= Math.Clamp(_topics.Peer.Settings.Publish.MaxWaiting, 1, MaxPendingSends))
         {
-            var older = Task.WhenAll(Enumerable.Range(0, (_open.Count + 1) / 2).Select(_ => _open.Dequeue()));
+            var older = Task.WhenAll(Enumerable.Range(0, (_pendingSends.Count + 1) / 2).Select(_ => _pendingSends.Dequeue()));
             ActorTaskScheduler.RunTask(() => older);
         }
     }
 
     private Task SendAsync(MediatorCommand command) =>
-        command.Original is PublishWithAck ? _patient.PublishAsync(command) : _routes.SendAsync(command);
+        command.Original is PublishWithAck ? _ackPublisher.PublishAsync(command) : _routes.SendAsync(command);
 
     /// <summary>Finishes pending sends first, so that a change of subscribers does not affect earlier messages.</summary>
-    private async Task TranslateAfterOpenAsync(object message, IActorRef sender)
+    private async Task TranslateAfterPendingAsync(object message, IActorRef sender)
     {
-        await Task.WhenAll(_open);
-        _open.Clear();
+        await Task.WhenAll(_pendingSends);
+        _pendingSends.Clear();
         Translate(message, sender);
     }
 
@@ -152,10 +152,10 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
             case Subscribe subscribe:
                 var request = _topics.Handle.Subscription(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref);
                 _topics.Actor.Tell(new TopicHost.AcknowledgedRequest(request, new SubscribeAck(subscribe), sender, Self));
-                _original.Tell(subscribe, ActorRefs.Nobody);
+                _akkaMediator.Tell(subscribe, ActorRefs.Nobody);
                 break;
             case Unsubscribe unsubscribe:
-                _original.Tell(unsubscribe, ActorRefs.Nobody);
+                _akkaMediator.Tell(unsubscribe, ActorRefs.Nobody);
                 _ = _topics.RemoveAsync(RegistrationOf(unsubscribe.Topic, unsubscribe.Group), unsubscribe.Ref)
                     .PipeTo(sender, Self, success: () => new UnsubscribeAck(unsubscribe));
                 break;
@@ -163,19 +163,19 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
                 _log.Warning("A registered actor must be local: {Actor}", put.Ref);
                 break;
             case Put put:
-                _original.Tell(put);
+                _akkaMediator.Tell(put);
                 Register(PathOf(put.Ref), put.Ref);
                 break;
             case Remove remove:
-                _original.Tell(remove);
+                _akkaMediator.Tell(remove);
                 Unregister(remove.Path);
                 break;
             case Terminated { ActorRef: var gone } when gone.Equals(_topics.Peer.Actor):
                 Context.Stop(Self);
                 break;
             case Terminated { ActorRef: var gone }:
-                if (gone.Equals(_put.GetValueOrDefault(PathOf(gone))))
-                    _put.Remove(PathOf(gone));
+                if (gone.Equals(_registered.GetValueOrDefault(PathOf(gone))))
+                    _registered.Remove(PathOf(gone));
                 break;
             case GetTopics:
                 _ = ListTopicsAsync().PipeTo(sender, Self);
@@ -194,22 +194,22 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private void Register(string path, IActorRef actor)
     {
-        if (!actor.Equals(_put.GetValueOrDefault(path)))
+        if (!actor.Equals(_registered.GetValueOrDefault(path)))
             Unregister(path);
 
-        _topics.Register(path, _put[path] = Context.Watch(actor));
+        _topics.Register(path, _registered[path] = Context.Watch(actor));
     }
 
     private void Unregister(string path)
     {
-        if (_put.Remove(path, out var removed))
+        if (_registered.Remove(path, out var removed))
             _ = _topics.UnregisterAsync(path, Context.Unwatch(removed));
     }
 
     private async Task<CurrentTopics> ListTopicsAsync()
     {
-        var which = new ListListeners(Topic: null, IsOfThisNode: _routes.IsOutsideCluster);
-        var registrations = (await _topics.ListenersAsync(which).ConfigureAwait(false)).Select(each => each.Registration);
+        var query = new ListListeners(Topic: null, IsOfThisNode: _routes.IsOutsideCluster);
+        var registrations = (await _topics.ListenersAsync(query).ConfigureAwait(false)).Select(each => each.Registration);
         return new(registrations.Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue)
             .Select(each => each.Name).ToImmutableHashSet());
     }

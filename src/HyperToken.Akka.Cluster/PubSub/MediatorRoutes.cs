@@ -15,12 +15,12 @@ namespace HyperToken.Clustering;
 internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubSettings settings, IActorRef mediator)
 {
     /// <summary>The maximum number of messages queued while the node joins. Further messages stay in the mediator's mailbox.</summary>
-    private const int MaxEarly = 16_384;
+    private const int MaxQueuedWhileJoining = 16_384;
 
     private readonly ActorSystem _system = topics.Peer.Extension.System;
 
     /// <summary>Whether the node does not know the remote subscribers yet. Until it does, calls must not overlap.</summary>
-    public bool IsEarly => topics.Handle.Queue.IsPaused;
+    public bool IsJoining => topics.Handle.Queue.IsPaused;
 
     /// <summary>Whether the node is in no cluster, and so knows all subscribers.</summary>
     public bool IsOutsideCluster => Cluster.Get(_system).State.Members.IsEmpty;
@@ -29,41 +29,41 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     public async Task SendAsync(MediatorCommand command) => Report(command, await TrySendAsync(command).ConfigureAwait(false));
 
     public Task<SendOutcome> TrySendAsync(MediatorCommand command) =>
-        string.IsNullOrEmpty(command.Name) || command.Original.Message is null ? Task.FromResult(SendOutcome.NobodyListens)
-        : IsEarly ? SendEarlyAsync(command)
+        string.IsNullOrEmpty(command.Name) || command.Original.Message is null ? Task.FromResult(SendOutcome.NoSubscribers)
+        : IsJoining ? SendWhileJoiningAsync(command)
         : OutcomeOfAsync(command, RouteAsync(command, part: null));
 
     public void Report(MediatorCommand command, SendOutcome outcome)
     {
-        if (outcome != SendOutcome.Sent && (outcome != SendOutcome.NobodyListens || settings.SendToDeadLettersWhenNoSubscribers))
+        if (outcome != SendOutcome.Sent && (outcome != SendOutcome.NoSubscribers || settings.SendToDeadLettersWhenNoSubscribers))
             _system.DeadLetters.Tell(new DeadLetter(command.Original, command.Sender, mediator), command.Sender);
     }
 
     /// <summary>Delivers to local receivers now, and to remote receivers once they are known.</summary>
-    private async Task<SendOutcome> SendEarlyAsync(MediatorCommand command)
+    private async Task<SendOutcome> SendWhileJoiningAsync(MediatorCommand command)
     {
         var part = new RoutePart(IsThisNode: true);
         var publication = ForThisNode(command, part);
         topics.Actor.Tell(publication, ActorRefs.NoSender);
-        var here = await OutcomeOfAsync(command, publication.Task.WaitAsync(topics.Peer.Stopped)).ConfigureAwait(false);
+        var localOutcome = await OutcomeOfAsync(command, publication.Task.WaitAsync(topics.Peer.Stopped)).ConfigureAwait(false);
 
         // A PublishWithAck is retried by its publisher, so do not queue it here.
-        if (here != SendOutcome.Sent && command.Original is PublishWithAck)
-            return here;
+        if (localOutcome != SendOutcome.Sent && command.Original is PublishWithAck)
+            return localOutcome;
 
         // A node without seed nodes may never join, as in a test.
-        var isSettled = here == SendOutcome.Sent || (IsOutsideCluster && Cluster.Get(_system).Settings.SeedNodes.IsEmpty);
-        var rest = SendRestAsync(command, part with { IsThisNode = false }, isSettled);
-        if (topics.Handle.Queue.Count >= MaxEarly)
+        var isOutcomeFinal = localOutcome == SendOutcome.Sent || (IsOutsideCluster && Cluster.Get(_system).Settings.SeedNodes.IsEmpty);
+        var rest = SendToOtherNodesAsync(command, part with { IsThisNode = false }, isOutcomeFinal);
+        if (topics.Handle.Queue.Count >= MaxQueuedWhileJoining)
             await rest.ConfigureAwait(false);
 
-        return isSettled ? here : SendOutcome.Sent;
+        return isOutcomeFinal ? localOutcome : SendOutcome.Sent;
     }
 
-    private async Task SendRestAsync(MediatorCommand command, RoutePart others, bool isSettled)
+    private async Task SendToOtherNodesAsync(MediatorCommand command, RoutePart others, bool isOutcomeFinal)
     {
         var outcome = await OutcomeOfAsync(command, RouteAsync(command, others)).ConfigureAwait(false);
-        if (!isSettled)
+        if (!isOutcomeFinal)
             Report(command, outcome);
     }
 
@@ -77,7 +77,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         catch (Exception unsendable) when (unsendable is not (PeerBusyException or PeerUnavailableException or LogFileException))
         {
             var cause = $"A {command.Original.Message.GetType()} for '{command.Name}' cannot leave this node: {unsendable.Message}";
-            var publication = ForThisNode(command, (part ?? new RoutePart(IsThisNode: true)) with { Obstacle = cause });
+            var publication = ForThisNode(command, (part ?? new RoutePart(IsThisNode: true)) with { LocalOnlyReason = cause });
             topics.Handle.Queue.Add(publication);
             return await publication.Task.ConfigureAwait(false);
         }
@@ -87,7 +87,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     {
         try
         {
-            return await routing.ConfigureAwait(false) > 0 ? SendOutcome.Sent : SendOutcome.NobodyListens;
+            return await routing.ConfigureAwait(false) > 0 ? SendOutcome.Sent : SendOutcome.NoSubscribers;
         }
         catch (Exception failure) when (failure is PeerUnavailableException or OperationCanceledException)
         {
@@ -120,7 +120,7 @@ internal sealed record MediatorCommand(IWrappedMessage Original, TopicRoute Rout
 internal enum SendOutcome
 {
     Sent,
-    NobodyListens,
+    NoSubscribers,
     Busy,
     Stopped,
 }

@@ -13,12 +13,12 @@ internal sealed class BootstrapActor : UntypedActor
     /// How long a vote is binding. A node with all votes forms the cluster immediately, so after this time either the cluster exists or its
     /// founder has given up or died.
     /// </summary>
-    public static readonly TimeSpan VoteFor = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan VoteLifetime = TimeSpan.FromSeconds(10);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly TimeProvider _time;
-    private readonly HashSet<Address> _askers = [];
-    private NodeKnows _seen = new([], []);
+    private readonly HashSet<Address> _requesters = [];
+    private KnownNodes _seen = new([], []);
     private (Address Founder, long At)? _vote;
 
     public BootstrapActor(TimeProvider time) => _time = time;
@@ -27,24 +27,24 @@ internal sealed class BootstrapActor : UntypedActor
     {
         switch (message)
         {
-            case AskNode when Members is { Count: > 0 } members:
-                Sender.Tell(new NodeKnows(members, []));
+            case KnownNodesRequest when Members is { Count: > 0 } members:
+                Sender.Tell(new KnownNodes(members, []));
                 break;
-            case AskNode when IsLeaving:
+            case KnownNodesRequest when IsLeaving:
                 // A leaving node does not respond: it can neither form a cluster nor be joined.
                 break;
-            case AskNode ask:
-                if (_askers.Count < NodeKnows.MaxAddresses)
-                    _askers.Add(ask.From);
+            case KnownNodesRequest ask:
+                if (_requesters.Count < KnownNodes.MaxAddresses)
+                    _requesters.Add(ask.From);
 
-                Sender.Tell(_seen.Members.Count > 0 ? _seen : new NodeKnows([], [.. _seen.Candidates.Union(_askers)]));
+                Sender.Tell(_seen.Members.Count > 0 ? _seen : new KnownNodes([], [.. _seen.Candidates.Union(_requesters)]));
                 break;
-            case AskVote ask:
-                Sender.Tell(new Vote(Grants(ask.Founder)));
+            case VoteRequest ask:
+                Sender.Tell(new Vote(TryGrantVote(ask.Founder)));
                 break;
-            case NodeKnows seen:
+            case KnownNodes seen:
                 _seen = seen;
-                _askers.Clear();
+                _requesters.Clear();
                 break;
             default:
                 Unhandled(message);
@@ -62,11 +62,11 @@ internal sealed class BootstrapActor : UntypedActor
     /// <summary>
     /// A node votes only for the lowest address that it knows, for one founder at a time, and never if it knows of a cluster.
     /// </summary>
-    private bool Grants(Address founder)
+    private bool TryGrantVote(Address founder)
     {
         if (!_cluster.State.Members.IsEmpty || _seen.Members.Count > 0 || _seen.Candidates.Any(other => Member.AddressOrdering.Compare(other, founder) < 0))
             return false;
-        if (_vote is { } vote && vote.Founder != founder && _time.GetElapsedTime(vote.At) < VoteFor)
+        if (_vote is { } vote && vote.Founder != founder && _time.GetElapsedTime(vote.At) < VoteLifetime)
             return false;
 
         _vote = (founder, _time.GetTimestamp());

@@ -13,19 +13,19 @@ internal interface IBootstrapMessage : IDeadLetterSuppression;
 
 /// <summary>Requests the nodes that the receiver knows.</summary>
 /// <param name="From">The requesting node, which the receiver adds to its candidates.</param>
-internal sealed record AskNode(Address From) : IBootstrapMessage;
+internal sealed record KnownNodesRequest(Address From) : IBootstrapMessage;
 
 /// <summary>The nodes that a node knows.</summary>
 /// <param name="Members">The members through which a cluster can be joined; empty if the node knows of no cluster.</param>
 /// <param name="Candidates">If the node knows of no cluster: the nodes that it recently exchanged requests with, including itself.</param>
-internal sealed record NodeKnows(IReadOnlyList<Address> Members, IReadOnlyList<Address> Candidates) : IBootstrapMessage
+internal sealed record KnownNodes(IReadOnlyList<Address> Members, IReadOnlyList<Address> Candidates) : IBootstrapMessage
 {
     /// <summary>The maximum length of each list. Partial lists are enough, because every node is queried.</summary>
     public const int MaxAddresses = ServiceKeys.Slots;
 }
 
 /// <summary>Requests the receiver's vote for a founder of the cluster.</summary>
-internal sealed record AskVote(Address Founder) : IBootstrapMessage;
+internal sealed record VoteRequest(Address Founder) : IBootstrapMessage;
 
 /// <summary>The response to a vote request. A node that grants its vote denies it to other founders until the vote expires.</summary>
 internal sealed record Vote(bool IsGranted) : IBootstrapMessage;
@@ -38,18 +38,18 @@ internal sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializ
 
     public override string Manifest(object o) => o switch
     {
-        AskNode => "A",
-        NodeKnows => "K",
-        AskVote => "F",
+        KnownNodesRequest => "A",
+        KnownNodes => "K",
+        VoteRequest => "F",
         Vote => "V",
         _ => throw new SerializationException($"{o.GetType()} is not a bootstrap message."),
     };
 
     public override byte[] ToBinary(object obj) => Encoding.UTF8.GetBytes(obj switch
     {
-        AskNode ask => ask.From.ToString(),
-        NodeKnows knows => $"{Write(knows.Members)}\n\n{Write(knows.Candidates)}",
-        AskVote vote => vote.Founder.ToString(),
+        KnownNodesRequest ask => ask.From.ToString(),
+        KnownNodes known => $"{Write(known.Members)}\n\n{Write(known.Candidates)}",
+        VoteRequest vote => vote.Founder.ToString(),
         Vote vote => vote.IsGranted ? "yes" : "no",
         _ => "",
     });
@@ -59,17 +59,17 @@ internal sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializ
         var text = Encoding.UTF8.GetString(bytes);
         return manifest switch
         {
-            "A" when Read(text) is [var asker] => new AskNode(asker),
-            "K" when text.Split("\n\n") is [var members, var candidates] => new NodeKnows(Read(members), Read(candidates)),
-            "F" when Read(text) is [var founder] => new AskVote(founder),
+            "A" when Read(text) is [var requester] => new KnownNodesRequest(requester),
+            "K" when text.Split("\n\n") is [var members, var candidates] => new KnownNodes(Read(members), Read(candidates)),
+            "F" when Read(text) is [var founder] => new VoteRequest(founder),
             "V" => new Vote(text == "yes"),
             _ => throw new SerializationException($"'{manifest}' is not a valid bootstrap message."),
         };
     }
 
-    private static string Write(IEnumerable<Address> addresses) => string.Join('\n', addresses.Take(NodeKnows.MaxAddresses));
+    private static string Write(IEnumerable<Address> addresses) => string.Join('\n', addresses.Take(KnownNodes.MaxAddresses));
 
     private static Address[] Read(string lines) =>
-        [.. lines.Split('\n', NodeKnows.MaxAddresses + 1, StringSplitOptions.RemoveEmptyEntries).Take(NodeKnows.MaxAddresses)
+        [.. lines.Split('\n', KnownNodes.MaxAddresses + 1, StringSplitOptions.RemoveEmptyEntries).Take(KnownNodes.MaxAddresses)
             .Select(line => Address.TryParse(line, out var address) ? address : throw new SerializationException($"'{line}' is not a node address."))];
 }

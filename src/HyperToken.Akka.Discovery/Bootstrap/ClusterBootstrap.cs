@@ -17,18 +17,18 @@ namespace HyperToken.Discovery;
 /// </summary>
 public sealed class ClusterBootstrap
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The interval after nothing has changed for a while, because a node may wait for days.</summary>
-    private static readonly TimeSpan LookLaterEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan IdleProbeInterval = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan LookLaterAfter = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan FindLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>A member looks for other clusters of the same name this often.</summary>
-    private static readonly TimeSpan CompareEvery = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SplitCheckInterval = TimeSpan.FromSeconds(30);
 
     private readonly Cluster _cluster;
     private readonly ServiceDirectory _directory;
@@ -38,7 +38,7 @@ public sealed class ClusterBootstrap
     private readonly IActorRef _actor;
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<Address, long> _silentSince = [];
-    private HashSet<Address> _logged = [];
+    private HashSet<Address> _reportedNodes = [];
     private HashSet<Address> _candidates = [];
     private HashSet<Address> _joining = [];
     private long _stableSince;
@@ -59,7 +59,7 @@ public sealed class ClusterBootstrap
     public string? Obstacle { get; private set; } = "It has just started.";
 
     /// <summary>A busy or starting node responds late, so wait longer for a registered node than for new nodes to appear.</summary>
-    private TimeSpan SilentFor => 4 * _settings.StableFor;
+    private TimeSpan SilenceTimeout => 4 * _settings.StableFor;
 
     /// <summary>Starts to look for the cluster of a node. <c>Cluster.Get(system).RegisterOnMemberUp</c> reports when the node has joined.</summary>
     /// <param name="system">The node. <c>akka.discovery.hypertoken</c> has the settings.</param>
@@ -99,7 +99,7 @@ public sealed class ClusterBootstrap
             var isMember = !_cluster.State.Members.IsEmpty;
             try
             {
-                await (isMember ? CompareAsync() : LookAsync()).ConfigureAwait(false);
+                await (isMember ? CheckForSplitAsync() : ProbeAsync()).ConfigureAwait(false);
             }
             catch (Exception failure) when (isMember)
             {
@@ -110,50 +110,50 @@ public sealed class ClusterBootstrap
             {
                 // The set of nodes is unknown, so restart the wait for a stable set.
                 _stableSince = _time.GetTimestamp();
-                Wait($"It cannot look for other nodes: {failure.Message}");
+                ReportWaiting($"It cannot look for other nodes: {failure.Message}");
             }
 
-            var pause = isMember ? CompareEvery : _time.GetElapsedTime(_stableSince) < LookLaterAfter + _settings.StableFor ? LookEvery : LookLaterEvery;
+            var pause = isMember ? SplitCheckInterval : _time.GetElapsedTime(_stableSince) < IdleAfter + _settings.StableFor ? ProbeInterval : IdleProbeInterval;
             await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>Runs one round: queries all nodes, then joins a cluster, forms one, or keeps waiting.</summary>
-    private async Task LookAsync()
+    private async Task ProbeAsync()
     {
-        var (answers, silent) = await AskAllAsync().ConfigureAwait(false);
+        var (responses, silent) = await AskAllAsync().ConfigureAwait(false);
         foreach (var node in _silentSince.Keys.Except(silent).ToArray())
             _silentSince.Remove(node);
         foreach (var node in silent)
             _silentSince.TryAdd(node, _time.GetTimestamp());
 
-        var members = MembersIn(answers);
-        var candidates = answers.Keys.ToHashSet();
+        var members = MembersIn(responses);
+        var candidates = responses.Keys.ToHashSet();
         if (!candidates.SetEquals(_candidates))
             (_candidates, _stableSince) = (candidates, _time.GetTimestamp());
 
         // Share only nodes that have just responded. Otherwise the addresses of dead nodes would circulate indefinitely.
-        _actor.Tell(new NodeKnows([.. members.Intersect(candidates)], members.Count > 0 ? [] : [.. candidates]));
-        _logged = [.. answers.Values.SelectMany(answer => answer.Members.Concat(answer.Candidates))];
+        _actor.Tell(new KnownNodes([.. members.Intersect(candidates)], members.Count > 0 ? [] : [.. candidates]));
+        _reportedNodes = [.. responses.Values.SelectMany(response => response.Members.Concat(response.Candidates))];
         if (members.Count > 0)
         {
             Join(members);
         }
         else if (candidates.Count < _settings.RequiredNodes)
         {
-            Wait($"It waits until there are {_settings.RequiredNodes} nodes (akka.discovery.hypertoken.bootstrap.required-nodes), and sees {candidates.Count}.");
+            ReportWaiting($"It waits until there are {_settings.RequiredNodes} nodes (akka.discovery.hypertoken.bootstrap.required-nodes), and sees {candidates.Count}.");
         }
         else if (candidates.Min(Member.AddressOrdering) is { } founder && founder != _cluster.SelfAddress)
         {
-            Wait($"{founder} is to form the cluster.");
+            ReportWaiting($"{founder} is to form the cluster.");
         }
         else if (_time.GetElapsedTime(_stableSince) < _settings.StableFor)
         {
-            Wait($"It will form the cluster when the set of nodes has been stable for {_settings.StableFor.TotalSeconds:0.#} s.");
+            ReportWaiting($"It will form the cluster when the set of nodes has been stable for {_settings.StableFor.TotalSeconds:0.#} s.");
         }
-        else if (_silentSince.FirstOrDefault(node => _time.GetElapsedTime(node.Value) < SilentFor) is { Key: { } node })
+        else if (_silentSince.FirstOrDefault(node => _time.GetElapsedTime(node.Value) < SilenceTimeout) is { Key: { } node })
         {
-            Wait($"{node} does not answer, and may be in a cluster. If it is silent for {SilentFor.TotalSeconds:0.#} s, it no longer counts.");
+            ReportWaiting($"{node} does not answer, and may be in a cluster. If it is silent for {SilenceTimeout.TotalSeconds:0.#} s, it no longer counts.");
         }
         else
         {
@@ -166,17 +166,17 @@ public sealed class ClusterBootstrap
     /// non-members are ignored, because they may describe a cluster that is gone. This node is excluded: after a crash, it may still be
     /// listed as a member.
     /// </summary>
-    private HashSet<Address> MembersIn(Dictionary<Address, NodeKnows> answers) => answers
-        .Where(answer => answer.Key != _cluster.SelfAddress && answer.Value.Members.Contains(answer.Key))
-        .OrderByDescending(answer => answer.Value.Members.Count)
-        .ThenBy(answer => answer.Value.Members.Min(Member.AddressOrdering), Member.AddressOrdering)
-        .Select(answer => answer.Value.Members.Where(member => member != _cluster.SelfAddress).ToHashSet())
+    private HashSet<Address> MembersIn(Dictionary<Address, KnownNodes> responses) => responses
+        .Where(response => response.Key != _cluster.SelfAddress && response.Value.Members.Contains(response.Key))
+        .OrderByDescending(response => response.Value.Members.Count)
+        .ThenBy(response => response.Value.Members.Min(Member.AddressOrdering), Member.AddressOrdering)
+        .Select(response => response.Value.Members.Where(member => member != _cluster.SelfAddress).ToHashSet())
         .FirstOrDefault([]);
 
     private void Join(HashSet<Address> members)
     {
         // Akka.Cluster retries by itself, so give it new seed nodes only if none of the previous ones is still a member.
-        Wait("It is joining one.");
+        ReportWaiting("It is joining one.");
         if (_joining.Overlaps(members))
             return;
 
@@ -187,16 +187,16 @@ public sealed class ClusterBootstrap
 
     private async Task FormAsync(HashSet<Address> candidates)
     {
-        var asked = _time.GetTimestamp();
-        var votes = await Task.WhenAll(candidates.Select(node => AskAsync<Vote>(node, new AskVote(_cluster.SelfAddress)))).ConfigureAwait(false);
+        var requestedAt = _time.GetTimestamp();
+        var votes = await Task.WhenAll(candidates.Select(node => AskAsync<Vote>(node, new VoteRequest(_cluster.SelfAddress)))).ConfigureAwait(false);
         if (!votes.All(vote => vote is { IsGranted: true }))
         {
-            Wait("Not all nodes agree yet that it forms the cluster.");
+            ReportWaiting("Not all nodes agree yet that it forms the cluster.");
             return;
         }
 
         // The votes may have expired if the process was suspended in the meantime.
-        if (_time.GetElapsedTime(asked) > BootstrapActor.VoteFor / 2)
+        if (_time.GetElapsedTime(requestedAt) > BootstrapActor.VoteLifetime / 2)
             return;
 
         _log.Info("{Node} forms a new cluster. Nodes that will join it: {Candidates}", _cluster.SelfAddress, string.Join(", ", candidates.Where(node => node != _cluster.SelfAddress)));
@@ -204,12 +204,12 @@ public sealed class ClusterBootstrap
     }
 
     /// <summary>Looks for members of another cluster with the same name: a network partition can produce two.</summary>
-    private async Task CompareAsync()
+    private async Task CheckForSplitAsync()
     {
-        _logged = [];
-        var (answers, _) = await AskAllAsync().ConfigureAwait(false);
+        _reportedNodes = [];
+        var (responses, _) = await AskAllAsync().ConfigureAwait(false);
         var own = _cluster.State.Members.Select(member => member.Address).ToHashSet();
-        if (answers.FirstOrDefault(answer => answer.Value.Members.Count > 0 && !own.Overlaps(answer.Value.Members)) is not { Key: { } other })
+        if (responses.FirstOrDefault(response => response.Value.Members.Count > 0 && !own.Overlaps(response.Value.Members)) is not { Key: { } other })
         {
             Obstacle = null;
             return;
@@ -222,33 +222,33 @@ public sealed class ClusterBootstrap
     /// <summary>
     /// Queries all registered nodes and those that other nodes reported. Returns the responses and the unresponsive nodes.
     /// </summary>
-    private async Task<(Dictionary<Address, NodeKnows> Answers, Address[] Silent)> AskAllAsync()
+    private async Task<(Dictionary<Address, KnownNodes> Answers, Address[] Silent)> AskAllAsync()
     {
-        var found = await _directory.FindAsync(new Lookup(_settings.Service), FindLimit).ConfigureAwait(false);
+        var found = await _directory.FindAsync(new Lookup(_settings.Service), LookupTimeout).ConfigureAwait(false);
         var self = _cluster.SelfAddress;
         var nodes = found.Where(node => node.Port is not null).Take(ServiceKeys.Slots).Select(node => new Address(self.Protocol, self.System, node.Host, node.Port))
-            .Concat(_logged).Append(self).Distinct().Take(2 * ServiceKeys.Slots);
-        var answers = await Task.WhenAll(nodes.Select(async node => (Node: node, Knows: await AskAsync<NodeKnows>(node, new AskNode(self)).ConfigureAwait(false)))).ConfigureAwait(false);
-        return (answers.Where(answer => answer.Knows is not null).ToDictionary(answer => answer.Node, answer => answer.Knows!),
-            [.. answers.Where(answer => answer.Knows is null).Select(answer => answer.Node)]);
+            .Concat(_reportedNodes).Append(self).Distinct().Take(2 * ServiceKeys.Slots);
+        var responses = await Task.WhenAll(nodes.Select(async node => (Node: node, Knows: await AskAsync<KnownNodes>(node, new KnownNodesRequest(self)).ConfigureAwait(false)))).ConfigureAwait(false);
+        return (responses.Where(response => response.Knows is not null).ToDictionary(response => response.Node, response => response.Knows!),
+            [.. responses.Where(response => response.Knows is null).Select(response => response.Node)]);
     }
 
     /// <summary>Returns null if the node does not respond in time.</summary>
-    private async Task<TAnswer?> AskAsync<TAnswer>(Address node, IBootstrapMessage question)
-        where TAnswer : class
+    private async Task<TResponse?> AskAsync<TResponse>(Address node, IBootstrapMessage request)
+        where TResponse : class
     {
         try
         {
-            return await _cluster.System.ActorSelection($"{node}/user/{BootstrapActor.Name}").Ask<TAnswer>(question, AnswerLimit, _stop.Token).ConfigureAwait(false);
+            return await _cluster.System.ActorSelection($"{node}/user/{BootstrapActor.Name}").Ask<TResponse>(request, ResponseTimeout, _stop.Token).ConfigureAwait(false);
         }
-        catch (Exception silence) when (silence is AskTimeoutException or OperationCanceledException)
+        catch (Exception timedOut) when (timedOut is AskTimeoutException or OperationCanceledException)
         {
             return null;
         }
     }
 
     /// <summary>Records why the node is waiting, and logs the reason when it changes.</summary>
-    private void Wait(string obstacle)
+    private void ReportWaiting(string obstacle)
     {
         if (Obstacle != obstacle)
             _log.Info("{Node} is not in a cluster yet. {Obstacle}", _cluster.SelfAddress, obstacle);

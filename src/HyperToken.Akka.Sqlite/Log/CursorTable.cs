@@ -22,7 +22,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
         );
         """;
 
-    private const string OfKey = "WHERE topic = ?1 AND name = ?2";
+    private const string WhereKey = "WHERE topic = ?1 AND name = ?2";
 
     /// <summary>Whether the table has a cursor of this node. Group cursors do not count, because they may come from other nodes.</summary>
     public bool HasOwn() => sql["SELECT count(*) FROM cursors WHERE substr(name, 1, 1) <> char(10)"].Scalar() > 0;
@@ -32,7 +32,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
     /// <inheritdoc cref="ILogStore.ReadCursor"/>
     public byte[]? Read(SubscriptionKey key)
     {
-        using var rows = For(key, $"SELECT cursor, checksum FROM cursors {OfKey}").Read();
+        using var rows = For(key, $"SELECT cursor, checksum FROM cursors {WhereKey}").Read();
         if (!rows.Next())
             return null;
         if (Checksum.Of(rows.Bytes(0)) == rows.Integer(1))
@@ -63,7 +63,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
     /// <summary>Saves a cursor. Returns true if the least recently saved cursor was evicted for it.</summary>
     public bool Save(SubscriptionKey key, byte[] cursor, Instant now)
     {
-        if (Run($"UPDATE cursors SET saved_at = ?3, checksum = ?4, cursor = ?5 {OfKey}") > 0)
+        if (Run($"UPDATE cursors SET saved_at = ?3, checksum = ?4, cursor = ?5 {WhereKey}") > 0)
             return false;
 
         var isFull = IsFull();

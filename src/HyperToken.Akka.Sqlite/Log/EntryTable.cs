@@ -71,16 +71,16 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// each probe looks at 256 entries. Only a longer run of late entries can make the result too early, and then a reader gets extra
     /// messages.
     /// </summary>
-    public DatedNumber LastBefore(StreamId stream, Instant time)
+    public TimestampedSequence LastBefore(StreamId stream, Instant time)
     {
         var probe = sql["SELECT max(last), at FROM (SELECT last, at FROM entries WHERE stream = ? AND last >= ? ORDER BY last LIMIT 256) WHERE at < ?"];
-        DatedNumber found = default;
+        TimestampedSequence found = default;
         for (var high = ReadEnd(stream); found.Number < high;)
         {
             var middle = high - ((high - found.Number) / 2);
             using var rows = probe.With(stream).With(middle).With(time).Read();
             if (rows.Next() && rows.Number(0) >= middle)
-                found = new DatedNumber(rows.Number(0), rows.Time(1));
+                found = new TimestampedSequence(rows.Number(0), rows.Time(1));
             else
                 high = middle - 1;
         }
@@ -92,7 +92,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// Seeds the ids of new rows, before this process deletes any row. SQLite would reuse the ids of deleted rows. A program that follows
     /// the file would then miss the new rows, and retention would treat them as old.
     /// </summary>
-    public void BeginIds(Instant now) => _lastId = Math.Max(_lastId, Math.Max(now.Micros, ReadLastId()));
+    public void SeedIds(Instant now) => _lastId = Math.Max(_lastId, Math.Max(now.Micros, ReadLastId()));
 
     public void Add(LogEntry entry)
     {

@@ -39,7 +39,7 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
 
         try
         {
-            using var connection = Connections.To(_path, SqliteOpenMode.ReadOnly);
+            using var connection = Connections.Create(_path, SqliteOpenMode.ReadOnly);
             using var sql = new Statements(connection);
             Open(connection, follows);
             var entries = new EntryTable(sql, row => warn($"The log file {_path} has a damaged row ({row}), which is left out."));
@@ -65,7 +65,7 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
         connection.Open();
         try
         {
-            connection.Run($"PRAGMA busy_timeout = {FileKind.LockSeconds * 1000}; PRAGMA user_version");
+            connection.Run($"PRAGMA busy_timeout = {FileKind.LockTimeoutSeconds * 1000}; PRAGMA user_version");
         }
         catch (SqliteException failure) when (failure.SqliteErrorCode is SQLITE_CANTOPEN or SQLITE_READONLY && !follows && !File.Exists($"{connection.DataSource}-wal"))
         {

@@ -42,7 +42,7 @@ internal sealed class LogTables
         _facts = new FactTable(sql, OnDamage);
         _ages = new EntryAges(new RunningTimeTable(sql, OnDamage), Entries, settings.KeepFor);
         _retention = new Retention(Entries, _ages, settings);
-        _hasAddedTables = connection.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'running_time'") > 0;
+        _hasAddedTables = connection.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'running_time'") > 0;
         if (_hasAddedTables)
             _ages.Load();
 
@@ -72,7 +72,7 @@ internal sealed class LogTables
     public void Commit(LogBatch batch, Instant now, long stepBytes)
     {
         if (!_hasCommitted)
-            Entries.BeginIds(now);
+            Entries.SeedIds(now);
 
         var limits = Transact(() =>
         {
@@ -136,7 +136,7 @@ internal sealed class LogTables
             _ends.Remove(stream);
         }
 
-        _retention.MakeRoom(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : _space.ReadSize().Used, stepBytes);
+        _retention.EvictToFit(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : _space.ReadSize().Used, stepBytes);
         foreach (var entry in batch.Entries)
             Entries.Add(entry);
         foreach (var head in batch.Heads)

@@ -21,12 +21,12 @@ internal sealed class MemberCursorTable(Statements sql, Action<string> onDamage)
         );
         """;
 
-    private const string OfKey = "WHERE node = ? AND topic = ? AND name = ?";
+    private const string WhereKey = "WHERE node = ? AND topic = ? AND name = ?";
 
     /// <inheritdoc cref="ILogStore.ReadMemberCursor"/>
     public byte[]? Read(MemberCursorKey key)
     {
-        using var rows = For(key, $"SELECT cursor, checksum FROM member_cursors {OfKey}").Read();
+        using var rows = For(key, $"SELECT cursor, checksum FROM member_cursors {WhereKey}").Read();
         if (!rows.Next())
             return null;
         if (Checksum.Of(rows.Bytes(0)) == rows.Integer(1))
@@ -42,7 +42,7 @@ internal sealed class MemberCursorTable(Statements sql, Action<string> onDamage)
     /// <summary>Saves a cursor. Returns true if the least recently saved cursor was evicted for it.</summary>
     public bool Save(MemberCursorKey key, byte[] cursor)
     {
-        var isNew = For(key, $"DELETE FROM member_cursors {OfKey}").Run() == 0;
+        var isNew = For(key, $"DELETE FROM member_cursors {WhereKey}").Run() == 0;
         var isFull = isNew && sql["SELECT count(*) FROM member_cursors"].Scalar() >= MaxCursors;
         if (isFull)
             sql["DELETE FROM member_cursors WHERE id = (SELECT min(id) FROM member_cursors)"].Run();

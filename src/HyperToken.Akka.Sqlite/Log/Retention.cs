@@ -18,9 +18,9 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
     private TimeSpan _dueAt;
 
     /// <summary>Frees space before entries are added, so that they reuse the freed pages and their own commit never removes them.</summary>
-    public void MakeRoom(IReadOnlyList<LogEntry> coming, long usedBytes, long stepBytes)
+    public void EvictToFit(IReadOnlyList<LogEntry> incoming, long usedBytes, long stepBytes)
     {
-        var needed = coming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
+        var needed = incoming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
         var excess = usedBytes + needed - settings.KeepBytes;
         if (excess <= 0 && ages.Running < _dueAt)
             return;

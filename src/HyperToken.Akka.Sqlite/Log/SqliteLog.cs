@@ -29,7 +29,7 @@ internal sealed class SqliteLog : ILogStore
     public SqliteLog(LogSettings settings, StoreWarning warn)
     {
         (_path, _warn, _walBytes) = (Path.GetFullPath(settings.Path!), warn, Math.Min(settings.KeepBytes / 4, MaxWalBytes));
-        Connection = Connections.To(_path);
+        Connection = Connections.Create(_path);
         _sql = new Statements(Connection);
         try
         {
@@ -71,7 +71,7 @@ internal sealed class SqliteLog : ILogStore
 
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) => Use(() => _tables.Entries.Read(stream, from, bytes));
 
-    public DatedNumber LastBefore(StreamId stream, Instant time) => Use(() => _tables.Entries.LastBefore(stream, time));
+    public TimestampedSequence LastBefore(StreamId stream, Instant time) => Use(() => _tables.Entries.LastBefore(stream, time));
 
     public void Write(LogBatch batch, Instant now) => Use(() =>
     {
@@ -113,7 +113,7 @@ internal sealed class SqliteLog : ILogStore
 
         // The peer that held the lock may have created the tables meanwhile.
         if (isNew && FileKind.Log.IsNew(Connection, _path))
-            Connection.Run($"BEGIN; {FileKind.Log.Mark} {LogTables.Schema} COMMIT");
+            Connection.Run($"BEGIN; {FileKind.Log.MarkerSql} {LogTables.Schema} COMMIT");
     }
 
     private void CloseAndRescue()
@@ -141,5 +141,5 @@ internal sealed class SqliteLog : ILogStore
         }
     }
 
-    private void Warn(string kind, string predicate) => _warn(kind, $"The log file {_path} {predicate}");
+    private void Warn(string kind, string problem) => _warn(kind, $"The log file {_path} {problem}");
 }

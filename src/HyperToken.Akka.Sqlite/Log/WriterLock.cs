@@ -43,7 +43,7 @@ internal sealed class WriterLock : IDisposable
             }
             catch (IOException failure)
             {
-                if (waited.Elapsed.TotalSeconds >= FileKind.LockSeconds)
+                if (waited.Elapsed.TotalSeconds >= FileKind.LockTimeoutSeconds)
                     throw FileKind.Log.Unusable(_path, File.Exists(path) ? "it is in use. Give each peer a file of its own." : failure.Message, failure);
             }
         }

@@ -31,7 +31,7 @@ internal sealed class NodeParts
     private LinkBook _links = null!;
     private Action _onLogStarted = null!;
     private MembersChanged? _members;
-    private List<EnvelopeBody>? _heard;
+    private List<EnvelopeBody>? _receivedBroadcasts;
     private TopicCounters _topicCounters = new();
     private bool _isJoining;
 
@@ -105,7 +105,7 @@ internal sealed class NodeParts
     public bool OnMessage(EnvelopeBody message)
     {
         if (message.Target is null && Topics is not null)
-            (_heard ??= []).Add(message);
+            (_receivedBroadcasts ??= []).Add(message);
         if (message is not { Target: not null, Type: TopicMessage.MessageType, ClientId: null })
             return false;
 
@@ -116,9 +116,9 @@ internal sealed class NodeParts
     }
 
     /// <summary>Sends a signal to the topics, after the broadcasts that the peer has received so far.</summary>
-    public void TellTopics(NodeSignal signal)
+    public void SendToTopics(NodeSignal signal)
     {
-        FlushHeard();
+        FlushReceivedBroadcasts();
         _outbox.Signal(signal);
     }
 
@@ -128,7 +128,7 @@ internal sealed class NodeParts
         switch (signal)
         {
             // A peer of an earlier release closes the link when it receives an unknown frame.
-            case SendLogFrame send when _links.Find(send.To) is { KnowsLog: true }:
+            case SendLogFrame send when _links.Find(send.To) is { SupportsLog: true }:
                 _links.Send(send.To, send.Frame, now);
                 break;
             case Connect connect:
@@ -139,7 +139,7 @@ internal sealed class NodeParts
                 _outbox.Signal(new NodeMessage(request.Request).From(sender));
                 break;
             case RecallBroadcasts:
-                TellTopics(new BroadcastsRecalled(_blueprint.Memory.Messages.RecentInPacks()));
+                SendToTopics(new BroadcastsRecalled(_blueprint.Memory.Messages.RecentInPacks()));
                 break;
             case MembersChanged changed:
                 _outbox.Signal(_members = changed);
@@ -169,7 +169,7 @@ internal sealed class NodeParts
     /// </summary>
     public void SendSignals()
     {
-        FlushHeard();
+        FlushReceivedBroadcasts();
         _outbox.Flush();
     }
 
@@ -229,18 +229,18 @@ internal sealed class NodeParts
         _outbox.Signal(new PacketArrived(from, packet));
     }
 
-    private void FlushHeard()
+    private void FlushReceivedBroadcasts()
     {
-        if (_heard is not null)
-            _outbox.Signal(new BroadcastsHeard(_heard));
+        if (_receivedBroadcasts is not null)
+            _outbox.Signal(new BroadcastsReceived(_receivedBroadcasts));
 
-        _heard = null;
+        _receivedBroadcasts = null;
     }
 
     private NeighbourLinked Describe(ILink link) =>
         new(link.Remote, link.Trust == LinkTrust.Cluster ? _log.Cluster?.NodeIn(link.Remote.Address) : null, link.Abilities)
         {
-            Link = new HostRef(link.KnowsSessions && MayCarryPackets(link) ? link : null),
+            Link = new HostRef(link.SupportsSessions && MayCarryPackets(link) ? link : null),
         };
 
     /// <summary>Packets are not signed. They use a link only if nobody can alter it, or if signatures are off.</summary>

@@ -34,7 +34,7 @@ public sealed record HyperTokenSettings
 
     // Other components validate these sections: Akka (dispatcher), HyperToken.Relay (relay, listener), HyperToken.Akka.Cmd and
     // HyperToken.Akka.Hyperion.
-    private static readonly string[] OthersSections = ["dispatcher", "relay", "listener", "cmd", "hyperion"];
+    private static readonly string[] ExternalSections = ["dispatcher", "relay", "listener", "cmd", "hyperion"];
 
     /// <summary>The settings of the peer's protocol.</summary>
     public required PeerSettings Peer { get; init; }
@@ -78,13 +78,13 @@ public sealed record HyperTokenSettings
     internal IReadOnlyList<string> SelectiveTopics { get; init; } = [];
 
     /// <summary>The step of the migration from Akka.NET's mediator (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
-    internal PubSubUse DistributedPubSub { get; init; }
+    internal PubSubMigrationStep DistributedPubSub { get; init; }
 
     /// <summary>A copy for auxiliary peers and for groups of peers, because only the application's own peer may use the log file.</summary>
     internal HyperTokenSettings WithoutLogFile => this with { Log = Log with { Path = null } };
 
     /// <summary>Whether the configuration changes an obsolete setting.</summary>
-    internal bool HasOldSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
+    internal bool HasObsoleteSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
 
     internal SettingWarnings Warnings { get; init; } = SettingWarnings.None;
 
@@ -92,7 +92,7 @@ public sealed record HyperTokenSettings
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource<HyperTokenSettings>("HyperToken.reference.conf");
 
-    private static BareTimes Times { get; } = new(DefaultConfig);
+    private static UnitlessDurations Durations { get; } = new(DefaultConfig);
 
     /// <summary>Reads and validates the settings. Missing settings take their defaults.</summary>
     /// <remarks>In a process with less than 768 MiB of heap, the defaults of large memory budgets are lower.</remarks>
@@ -104,7 +104,7 @@ public sealed record HyperTokenSettings
     internal static HyperTokenSettings Create(Config config, long memory)
     {
         ArgumentNullException.ThrowIfNull(config);
-        UnknownSettings.Refuse(config, DefaultConfig, Root, OthersSections);
+        UnknownSettings.ThrowIfAny(config, DefaultConfig, Root, ExternalSections);
         var reader = new SettingsReader(config.WithFallback(DefaultConfig), Root);
         var broadcast = ReadBroadcast(reader.Section("broadcast"));
         var maxFrameBytes = reader.Size("max-frame", Math.Max(64 << 10, Math.Min(broadcast.MaxPayloadBytes, broadcast.MaxWholeBytes) + FrameOverhead), 64 << 20);
@@ -122,21 +122,21 @@ public sealed record HyperTokenSettings
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
             Log = LogSection.Read(reader.Section("log")),
             SelectiveTopics = ReadSelective(reader.Section("topics")),
-            DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubUse>()),
+            DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubMigrationStep>()),
             SupernodePreset = preset,
             RegionName = peer.Region.IsSet ? reader.Text("region")?.Trim() : null,
-            Warnings = new([.. Times.In(config)]),
-            Peer = Fit(peer, new MemoryBudgets(config, DefaultConfig, memory)) with { Supernode = supernode },
+            Warnings = new([.. Durations.FindIn(config)]),
+            Peer = FitToMemory(peer, new MemoryBudgets(config, DefaultConfig, memory)) with { Supernode = supernode },
         };
     }
 
     /// <summary>
     /// Scales the memory budgets. Repair must still hold the largest message with its headers, or it could not resend a lost chunk.
     /// </summary>
-    private static PeerSettings Fit(PeerSettings peer, MemoryBudgets budgets)
+    private static PeerSettings FitToMemory(PeerSettings peer, MemoryBudgets budgets)
     {
         var (repair, longest) = (peer.Broadcast.Repair, peer.Broadcast.MaxPayloadBytes);
-        var kept = budgets.Fit(MemoryBudgets.Repair, (int)repair.MaxBytes, least: longest + (longest / 8));
+        var kept = budgets.Fit(MemoryBudgets.Repair, (int)repair.MaxBytes, minimum: longest + (longest / 8));
         return peer with
         {
             Memory = budgets.Share,
@@ -314,13 +314,13 @@ public sealed record HyperTokenSettings
     {
         MaxWaiting = reader.Int("max-waiting", 0, 1_000_000),
         MaxWait = reader.Duration("max-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
-        ChosenUnacknowledged = reader.IntOrDefault("max-unacknowledged", 1, 1_000_000),
+        ConfiguredUnacknowledged = reader.IntOrDefault("max-unacknowledged", 1, 1_000_000),
         LeaveWait = reader.Duration("leave-wait", TimeSpan.Zero, TimeSpan.FromMinutes(5)),
     };
 }
 
 /// <summary>The steps of migrating a running cluster from DistributedPubSub, in reverse order.</summary>
-internal enum PubSubUse
+internal enum PubSubMigrationStep
 {
     Off,
     Listen,

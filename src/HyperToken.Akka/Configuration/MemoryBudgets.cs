@@ -23,21 +23,21 @@ internal sealed class MemoryBudgets(Config config, Config defaults, long availab
     public MemoryShare Share => MemoryShare.For(available);
 
     /// <summary>Returns a budget unchanged if the user has set it, and otherwise scaled to the available memory.</summary>
-    public int Fit(string path, int read, int least = 0) => IsSet(path) ? read : Math.Min(read, Math.Max(least, Share.Of(read)));
+    public int Fit(string path, int configured, int minimum = 0) => IsSet(path) ? configured : Math.Min(configured, Math.Max(minimum, Share.Of(configured)));
 
     /// <summary>
     /// Logs that budgets were lowered. A smaller repair budget can lose messages, so this is a warning unless the user set that budget.
     /// </summary>
-    public static void Announce(HyperTokenSettings settings, Config config, ILoggingAdapter log)
+    public static void LogIfLowered(HyperTokenSettings settings, Config config, ILoggingAdapter log)
     {
         if (settings.Peer.Memory == default)
             return;
 
-        var isChosen = new MemoryBudgets(config, HyperTokenSettings.DefaultConfig, Available).IsSet(Repair);
+        var isSetByUser = new MemoryBudgets(config, HyperTokenSettings.DefaultConfig, Available).IsSet(Repair);
         log.Log(
-            isChosen ? LogLevel.InfoLevel : LogLevel.WarningLevel,
+            isSetByUser ? LogLevel.InfoLevel : LogLevel.WarningLevel,
             $"The heap may take {Available >> 20} MiB, so large budgets that are not set are lowered to " +
-            $"{100 * Available / MemoryShare.Plenty} percent of their defaults. " +
+            $"{100 * Available / MemoryShare.ReferenceHeapBytes} percent of their defaults. " +
             $"{Repair} is {settings.Peer.Broadcast.Repair.MaxBytes >> 20} MiB. A container of 1 GiB is enough for all defaults");
     }
 

@@ -3,13 +3,13 @@ namespace HyperToken.Configuration;
 /// <summary>
 /// Holds warnings about settings until the settings are first used, because no logger is available while they are parsed.
 /// </summary>
-internal sealed record SettingWarnings(IReadOnlyList<BareTime> Times)
+internal sealed record SettingWarnings(IReadOnlyList<UnitlessDuration> Durations)
 {
     public static SettingWarnings None { get; } = new([]);
 
     public void WriteTo(LimitLog log)
     {
-        foreach (var time in Times)
+        foreach (var time in Durations)
             log.WarnOf(time.Path + time.WithUnit, time.Warning(time.Path));
     }
 

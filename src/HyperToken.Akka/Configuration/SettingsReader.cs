@@ -21,19 +21,19 @@ internal sealed class SettingsReader
 
     public SettingsReader Section(string name) => new(_config, $"{_root}.{name}");
 
-    public int Int(string name, int min, int max) => TryInt(name, min, max) ?? throw Wrong(name, $"a whole number from {min} to {max}");
+    public int Int(string name, int min, int max) => TryInt(name, min, max) ?? throw Invalid(name, $"a whole number from {min} to {max}");
 
     /// <summary>A number, or null for the word <c>off</c>.</summary>
     public int? IntOrOff(string name, int min, int max) =>
-        Text(name) == "off" ? null : TryInt(name, min, max) ?? throw Wrong(name, $"off, or a whole number from {min} to {max}");
+        Text(name) == "off" ? null : TryInt(name, min, max) ?? throw Invalid(name, $"off, or a whole number from {min} to {max}");
 
     public TimeSpan Duration(string name, TimeSpan min, TimeSpan max) =>
-        Quantity(name, Units.ReadTime, path => _config.GetTimeSpan(path, null, allowInfinite: false)) is { } value && value >= min && value <= max
+        Quantity(name, Units.ParseDuration, path => _config.GetTimeSpan(path, null, allowInfinite: false)) is { } value && value >= min && value <= max
             ? value
-            : throw Wrong(name, $"a duration from {Describe(min)} to {Describe(max)}");
+            : throw Invalid(name, $"a duration from {Describe(min)} to {Describe(max)}");
 
     /// <summary>A number, or the given fallback for the word <c>default</c>.</summary>
-    public int Int(string name, int min, int max, int byDefault) => IsDefault(name) ? byDefault : Int(name, min, max);
+    public int Int(string name, int min, int max, int defaultValue) => IsDefault(name) ? defaultValue : Int(name, min, max);
 
     /// <summary>A number, or null for the word <c>default</c>.</summary>
     public int? IntOrDefault(string name, int min, int max) => IsDefault(name) ? null : Int(name, min, max);
@@ -49,32 +49,32 @@ internal sealed class SettingsReader
         config.HasPath(path) && !ReferenceEquals(config.GetValue(path), defaults.GetValue(path));
 
     /// <summary>A duration, or the given fallback for the word <c>default</c>.</summary>
-    public TimeSpan Duration(string name, TimeSpan min, TimeSpan max, TimeSpan byDefault) =>
-        IsDefault(name) ? byDefault : Duration(name, min, max);
+    public TimeSpan Duration(string name, TimeSpan min, TimeSpan max, TimeSpan defaultValue) =>
+        IsDefault(name) ? defaultValue : Duration(name, min, max);
 
     /// <summary>A number, or the given fallback for the word <c>default</c>.</summary>
-    public double Number(string name, double min, double max, double byDefault) => NumberOrDefault(name, min, max) ?? byDefault;
+    public double Number(string name, double min, double max, double defaultValue) => NumberOrDefault(name, min, max) ?? defaultValue;
 
     /// <summary>Returns null for <c>default</c>.</summary>
     public double? NumberOrDefault(string name, double min, double max) => IsDefault(name) ? null : Number(name, min, max);
 
     /// <summary>One of the allowed words.</summary>
     public string Name(string name, params string[] allowed) =>
-        allowed.FirstOrDefault(known => known == Text(name)) ?? throw Wrong(name, string.Join(", ", allowed));
+        allowed.FirstOrDefault(known => known == Text(name)) ?? throw Invalid(name, string.Join(", ", allowed));
 
     public int Size(string name, int min, int max) => (int)LongSize(name, min, max);
 
     public long LongSize(string name, long min, long max) =>
-        Quantity(name, Units.ReadBytes, path => _config.GetByteSize(path)) is { } value && value >= min && value <= max
+        Quantity(name, Units.ParseBytes, path => _config.GetByteSize(path)) is { } value && value >= min && value <= max
             ? value
-            : throw Wrong(name, $"a size from {min} B to {max} B");
+            : throw Invalid(name, $"a size from {min} B to {max} B");
 
     public double Number(string name, double min, double max)
     {
         var text = Text(name);
         return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max
             ? value
-            : throw Wrong(name, string.Create(CultureInfo.InvariantCulture, $"a number from {min} to {max}"));
+            : throw Invalid(name, string.Create(CultureInfo.InvariantCulture, $"a number from {min} to {max}"));
     }
 
     /// <summary>A list. A single string counts as a list with one entry.</summary>
@@ -108,19 +108,19 @@ internal sealed class SettingsReader
     {
         "on" or "true" or "yes" => true,
         "off" or "false" or "no" => false,
-        _ => throw Wrong(name, "on, off"),
+        _ => throw Invalid(name, "on, off"),
     };
 
     public TChoice Choice<TChoice>(string name, params TChoice[] allowed)
         where TChoice : struct, Enum =>
-        TryChoose(Text(name), allowed) ?? throw Wrong(name, string.Join(", ", allowed).ToLowerInvariant());
+        TryChoose(Text(name), allowed) ?? throw Invalid(name, string.Join(", ", allowed).ToLowerInvariant());
 
     /// <summary>One of the values, or null for the word <c>default</c>.</summary>
     public TChoice? ChoiceOrDefault<TChoice>(string name, params TChoice[] allowed)
         where TChoice : struct, Enum =>
         Text(name) == "default"
             ? null
-            : TryChoose(Text(name), allowed) ?? throw Wrong(name, $"default, {string.Join(", ", allowed).ToLowerInvariant()}");
+            : TryChoose(Text(name), allowed) ?? throw Invalid(name, $"default, {string.Join(", ", allowed).ToLowerInvariant()}");
 
     private static TChoice? TryChoose<TChoice>(string? text, TChoice[] allowed)
         where TChoice : struct, Enum
@@ -142,7 +142,7 @@ internal sealed class SettingsReader
         {
             return Text(name) is { } text ? readText(text) ?? readPath(PathOf(name)) : null;
         }
-        catch (Exception wrong) when (wrong is FormatException or ConfigurationException or OverflowException or ArgumentException)
+        catch (Exception failure) when (failure is FormatException or ConfigurationException or OverflowException or ArgumentException)
         {
             return null;
         }
@@ -162,9 +162,9 @@ internal sealed class SettingsReader
     public string? Text(string name) => _config.GetString(PathOf(name), null);
 
     public string Text(string name, int maxLength) =>
-        (Text(name) ?? "") is var text && text.Length <= maxLength ? text : throw Wrong(name, $"at most {maxLength} characters");
+        (Text(name) ?? "") is var text && text.Length <= maxLength ? text : throw Invalid(name, $"at most {maxLength} characters");
 
-    private HyperTokenConfigurationException Wrong(string name, string allowed)
+    private HyperTokenConfigurationException Invalid(string name, string allowed)
     {
         if (Text(name) is { } text)
             return new(PathOf(name), $"'{text}'", allowed);

@@ -17,13 +17,13 @@ internal sealed class FacadeSettings
 
     private FacadeSettings(RoutedPeerManagerOptions options)
     {
-        Lay("strategy", nameof(options.RoutingStrategy), options.RoutingStrategy.ToString());
+        Apply("strategy", nameof(options.RoutingStrategy), options.RoutingStrategy.ToString());
         if (options.KademliaConfig is { } kademlia)
-            Lay(kademlia);
+            Apply(kademlia);
         if (options.SupernodeConfig is { } supernode)
-            Lay(supernode);
+            Apply(supernode);
         if (options.AutoThresholds is { } thresholds)
-            Lay(thresholds);
+            Apply(thresholds);
     }
 
     /// <summary>Returns the settings of a manager's peer.</summary>
@@ -32,48 +32,48 @@ internal sealed class FacadeSettings
     /// <exception cref="HyperTokenConfigurationException">A value is invalid. The message names the option, if the value comes from one.</exception>
     public static HyperTokenSettings Of(RoutedPeerManagerOptions options, Config config)
     {
-        var overlay = new FacadeSettings(options);
+        var overrides = new FacadeSettings(options);
         try
         {
-            return HyperTokenSettings.Create(ConfigurationFactory.ParseString(overlay._hocon.ToString()).WithFallback(config));
+            return HyperTokenSettings.Create(ConfigurationFactory.ParseString(overrides._hocon.ToString()).WithFallback(config));
         }
-        catch (HyperTokenConfigurationException wrong) when (overlay._options.TryGetValue(wrong.Path, out var option))
+        catch (HyperTokenConfigurationException invalid) when (overrides._options.TryGetValue(invalid.Path, out var option))
         {
-            throw new HyperTokenConfigurationException(option, wrong.Found, wrong.Allowed);
+            throw new HyperTokenConfigurationException(option, invalid.Found, invalid.Allowed);
         }
     }
 
-    private void Lay(KademliaConfig options)
+    private void Apply(KademliaConfig options)
     {
         const string group = nameof(RoutedPeerManagerOptions.KademliaConfig);
-        Lay("kademlia.k", $"{group}.{nameof(options.K)}", Text(options.ChosenK));
-        Lay("kademlia.alpha", $"{group}.{nameof(options.Alpha)}", Text(options.ChosenAlpha));
-        Lay("kademlia.bucket-refresh", $"{group}.{nameof(options.BucketRefreshInterval)}", Text(options.BucketRefreshInterval));
-        Lay("kademlia.replacement-cache", $"{group}.{nameof(options.ReplacementCacheSize)}", Text(options.ReplacementCacheSize));
+        Apply("kademlia.k", $"{group}.{nameof(options.K)}", Text(options.ChosenK));
+        Apply("kademlia.alpha", $"{group}.{nameof(options.Alpha)}", Text(options.ChosenAlpha));
+        Apply("kademlia.bucket-refresh", $"{group}.{nameof(options.BucketRefreshInterval)}", Text(options.BucketRefreshInterval));
+        Apply("kademlia.replacement-cache", $"{group}.{nameof(options.ReplacementCacheSize)}", Text(options.ReplacementCacheSize));
     }
 
-    private void Lay(SupernodeConfig options)
+    private void Apply(SupernodeConfig options)
     {
         const string group = nameof(RoutedPeerManagerOptions.SupernodeConfig);
-        Lay("supernode.min-uptime", $"{group}.{nameof(options.MinUptime)}", Text(options.MinUptime));
-        Lay("supernode.min-bandwidth", $"{group}.{nameof(options.MinBandwidth)}", Text(options.MinBandwidth));
-        Lay("supernode.min-connections", $"{group}.{nameof(options.MinConnections)}", Text(options.MinConnections));
-        Lay("supernode.max-leaves", $"{group}.{nameof(options.MaxLeavesPerSupernode)}", Text(options.MaxLeavesPerSupernode));
-        Lay("supernode.supernodes-per-leaf", $"{group}.{nameof(options.TargetSupernodeCount)}", Text(options.TargetSupernodeCount));
-        Lay("supernode.mesh-fan-out", $"{group}.{nameof(options.SupernodeGossipFanout)}", Text(options.SupernodeGossipFanout));
-        Lay("supernode.evaluation-interval", $"{group}.{nameof(options.EvaluationInterval)}", Text(options.EvaluationInterval));
-        Lay("supernode.min-score", $"{group}.{nameof(options.MinSupernodeScore)}", Text(options.MinSupernodeScore));
-        Lay("supernode.grace-period", $"{group}.{nameof(options.DemotionGracePeriod)}", Text(options.DemotionGracePeriod));
+        Apply("supernode.min-uptime", $"{group}.{nameof(options.MinUptime)}", Text(options.MinUptime));
+        Apply("supernode.min-bandwidth", $"{group}.{nameof(options.MinBandwidth)}", Text(options.MinBandwidth));
+        Apply("supernode.min-connections", $"{group}.{nameof(options.MinConnections)}", Text(options.MinConnections));
+        Apply("supernode.max-leaves", $"{group}.{nameof(options.MaxLeavesPerSupernode)}", Text(options.MaxLeavesPerSupernode));
+        Apply("supernode.supernodes-per-leaf", $"{group}.{nameof(options.TargetSupernodeCount)}", Text(options.TargetSupernodeCount));
+        Apply("supernode.mesh-fan-out", $"{group}.{nameof(options.SupernodeGossipFanout)}", Text(options.SupernodeGossipFanout));
+        Apply("supernode.evaluation-interval", $"{group}.{nameof(options.EvaluationInterval)}", Text(options.EvaluationInterval));
+        Apply("supernode.min-score", $"{group}.{nameof(options.MinSupernodeScore)}", Text(options.MinSupernodeScore));
+        Apply("supernode.grace-period", $"{group}.{nameof(options.DemotionGracePeriod)}", Text(options.DemotionGracePeriod));
     }
 
-    private void Lay(AutoRoutingThresholds options)
+    private void Apply(AutoRoutingThresholds options)
     {
         const string group = nameof(RoutedPeerManagerOptions.AutoThresholds);
-        Lay("auto.supernode-threshold", $"{group}.{nameof(options.SupernodeThreshold)}", Text(options.SupernodeThreshold));
-        Lay("auto.kademlia-threshold", $"{group}.{nameof(options.KademliaThreshold)}", Text(options.KademliaThreshold));
+        Apply("auto.supernode-threshold", $"{group}.{nameof(options.SupernodeThreshold)}", Text(options.SupernodeThreshold));
+        Apply("auto.kademlia-threshold", $"{group}.{nameof(options.KademliaThreshold)}", Text(options.KademliaThreshold));
     }
 
-    private void Lay(string setting, string option, string value)
+    private void Apply(string setting, string option, string value)
     {
         var path = $"hypertoken.{setting}";
         _options.Add(path, option);

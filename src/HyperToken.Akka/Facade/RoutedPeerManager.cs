@@ -131,7 +131,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     /// <exception cref="PeerBusyException">The message was not published, because too many earlier messages are queued.</exception>
     public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) =>
-        Connected().BroadcastAsync(type, payload);
+        RequirePeer().BroadcastAsync(type, payload);
 
     /// <summary>Sends a message to one peer. Other peers forward it if this peer does not know the receiver.</summary>
     /// <param name="target">The receiver.</param>
@@ -143,12 +143,12 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// </returns>
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     public Task<SendOutcome> SendToPeerAsync(PeerId target, string type, ReadOnlyMemory<byte> payload) =>
-        Connected().SendAsync(target, type, payload);
+        RequirePeer().SendAsync(target, type, payload);
 
     /// <summary>Sends a message to a client of a relay: see <see cref="HyperTokenPeer.SendToClientAsync"/>.</summary>
     /// <exception cref="ArgumentException">The id is not a client's, or type or payload is too long.</exception>
     public Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload) =>
-        Connected().SendToClientAsync(clientId, type, payload);
+        RequirePeer().SendToClientAsync(clientId, type, payload);
 
     /// <summary>Switches to another strategy until the next connection, without losing or repeating a message.</summary>
     /// <param name="strategy">The strategy. With <see cref="RoutingStrategy.Auto"/> the peer picks the strategy that suits the network's current size.</param>
@@ -159,12 +159,12 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         if (!Enum.IsDefined(strategy))
             throw new ArgumentOutOfRangeException(nameof(strategy), strategy, $"Allowed: {string.Join(", ", Enum.GetNames<RoutingStrategy>())}.");
 
-        return Connected().SwitchStrategyAsync(strategy);
+        return RequirePeer().SwitchStrategyAsync(strategy);
     }
 
     /// <summary>Returns the peer's statistics.</summary>
     public async Task<RoutingStats> GetRoutingStatsAsync() =>
-        RoutingStats.Of(await Connected().InspectAsync().ConfigureAwait(false));
+        RoutingStats.Of(await RequirePeer().InspectAsync().ConfigureAwait(false));
 
     /// <summary>Disconnects. The manager cannot be used afterwards.</summary>
     public async ValueTask DisposeAsync()
@@ -182,15 +182,15 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         Interlocked.CompareExchange(ref _session, null, session);
     }
 
-    private HyperTokenPeer Connected()
+    private HyperTokenPeer RequirePeer()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         return Peer ?? throw new InvalidOperationException("The manager is not connected.");
     }
 
-    private void Raise(IPeerEvent happened)
+    private void Raise(IPeerEvent peerEvent)
     {
-        switch (happened)
+        switch (peerEvent)
         {
             case MessageReceived message:
                 Raise(MessageReceived, message);

@@ -13,11 +13,11 @@ namespace HyperToken.Handlers;
 /// </remarks>
 internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
 {
-    private static readonly Identify Question = new(messageId: null);
+    private static readonly Identify ProbeRequest = new(messageId: null);
 
     /// <summary>Other references may never answer, or may show the probe to the application.</summary>
     private readonly bool _hasMailbox = actor is ActorRefWithCell;
-    private volatile Receipt? _begun;
+    private volatile Receipt? _inProgress;
     private int _calls;
 
     public Subscriber Subscriber => subscriber;
@@ -34,7 +34,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
 
         for (var calls = 1; calls > 0; calls = Interlocked.Add(ref _calls, -calls))
         {
-            while (subscriber.TryTake(passed: null) is { } receipt)
+            while (subscriber.TryTake(previous: null) is { } receipt)
                 Tell(receipt);
         }
     }
@@ -43,14 +43,14 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     public void OnSubscribedAgain()
     {
         const string Cause = "The actor has restarted, or has subscribed again, before it confirmed the message.";
-        subscriber.Do(static (worker, _, now) => worker.FailHeld(Cause, now), 0);
+        subscriber.UpdateWorker(static (worker, _, now) => worker.FailHeld(Cause, now), 0);
         if (actor.Equals(ActorCell.GetCurrentSelfOrNoSender()))
-            _begun?.Fail(Cause, pause: null);
+            _inProgress?.Fail(Cause, pause: null);
     }
 
     public void OnActorStopped()
     {
-        _begun?.Fail("The actor has stopped while it handled the message.", pause: null);
+        _inProgress?.Fail("The actor has stopped while it handled the message.", pause: null);
         subscriber.Abandon();
     }
 
@@ -58,7 +58,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     public void ProbeAgain(Receipt receipt)
     {
         if (receipt.Attempt.IsRunning && _hasMailbox)
-            actor.Tell(Question, new Probe(this, receipt, isLast: true));
+            actor.Tell(ProbeRequest, new Probe(this, receipt, isLast: true));
     }
 
     private void Tell(Receipt receipt)
@@ -70,16 +70,16 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         }
 
         if (_hasMailbox)
-            actor.Tell(Question, new Probe(this, receipt, isLast: false));
+            actor.Tell(ProbeRequest, new Probe(this, receipt, isLast: false));
 
         actor.Tell(Confirmable.Of(receipt), receipt.Incoming.Sender);
         if (_hasMailbox)
-            actor.Tell(Question, new Probe(this, receipt, isLast: true));
+            actor.Tell(ProbeRequest, new Probe(this, receipt, isLast: true));
         else
-            receipt.Pass();
+            receipt.MoveOn();
     }
 
-    private void OnAnswer(Receipt receipt, bool isLast, bool isAlive)
+    private void OnProbeReply(Receipt receipt, bool isLast, bool isAlive)
     {
         if (!isAlive)
         {
@@ -87,12 +87,12 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         }
         else if (isLast)
         {
-            Interlocked.CompareExchange(ref _begun, null, receipt);
-            receipt.Pass();
+            Interlocked.CompareExchange(ref _inProgress, null, receipt);
+            receipt.MoveOn();
         }
         else
         {
-            (_begun = receipt).Extend();
+            (_inProgress = receipt).RestartTimeout();
         }
     }
 
@@ -108,7 +108,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         protected override void TellInternal(object message, IActorRef sender)
         {
             if (message is ActorIdentity answer)
-                feeder.OnAnswer(receipt, isLast, isAlive: answer.Subject is not null);
+                feeder.OnProbeReply(receipt, isLast, isAlive: answer.Subject is not null);
         }
     }
 }

@@ -20,11 +20,11 @@ internal sealed class ActorFeeders
         ActorFeeder? known;
         lock (_lock)
         {
-            known = _feeders.GetValueOrDefault(PlaceOf(key, actor));
+            known = _feeders.GetValueOrDefault(KeyOf(key, actor));
             if (known is not { Subscriber.IsStopping: false } || !known.Actor.Equals(actor))
             {
                 var subscriber = create();
-                subscriber.Feeder = _feeders[PlaceOf(key, actor)] = new ActorFeeder(subscriber, actor);
+                subscriber.Feeder = _feeders[KeyOf(key, actor)] = new ActorFeeder(subscriber, actor);
                 subscriber.Start();
                 return subscriber;
             }
@@ -37,7 +37,7 @@ internal sealed class ActorFeeders
     public ActorFeeder? Find(SubscriptionKey key, IActorRef? actor)
     {
         lock (_lock)
-            return _feeders.GetValueOrDefault(PlaceOf(key, actor));
+            return _feeders.GetValueOrDefault(KeyOf(key, actor));
     }
 
     public void Remove(ActorFeeder? feeder)
@@ -45,7 +45,7 @@ internal sealed class ActorFeeders
         lock (_lock)
         {
             if (feeder is not null && Find(feeder.Subscriber.Key, feeder.Actor) == feeder)
-                _feeders.Remove(PlaceOf(feeder.Subscriber.Key, feeder.Actor));
+                _feeders.Remove(KeyOf(feeder.Subscriber.Key, feeder.Actor));
         }
     }
 
@@ -58,5 +58,5 @@ internal sealed class ActorFeeders
         Array.ForEach(stopped, feeder => feeder.OnActorStopped());
     }
 
-    private static (SubscriptionKey, IActorRef?) PlaceOf(SubscriptionKey key, IActorRef? actor) => (key, key.IsGroup ? actor : null);
+    private static (SubscriptionKey, IActorRef?) KeyOf(SubscriptionKey key, IActorRef? actor) => (key, key.IsGroup ? actor : null);
 }

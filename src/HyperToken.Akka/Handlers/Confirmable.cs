@@ -92,7 +92,7 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     }
 
     /// <summary>Restarts the time-out, because the handler is still working on the message.</summary>
-    public void InProgress() => Receipt?.Extend();
+    public void InProgress() => Receipt?.RestartTimeout();
 
     /// <inheritdoc />
     public override string ToString() => $"Confirmable({Message}{(MayBeRepeated ? ", may be repeated" : "")})";

@@ -19,7 +19,7 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
     public void Deliver(TopicMessage message, OpenTask task)
     {
         if (_registration != task.Member)
-            Do(static (worker, state, _) => state.Self.Introduce(state.Member, worker.Room), (Self: this, task.Member));
+            UpdateWorker(static (worker, state, _) => state.Self.SetRegistration(state.Member, worker.Capacity), (Self: this, task.Member));
 
         if (topics.Reader.Read(message) is not { } read)
         {
@@ -40,17 +40,17 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
     {
         if (job.Id.Target is OpenTask task)
             topics.Tell(new SettleTask(task, outcome));
-        else if (NamedJobs.SignalOf(Key, job, outcome) is { } heard)
-            TellLog(heard);
+        else if (NamedJobs.SignalOf(Key, job, outcome) is { } signal)
+            TellLog(signal);
     }
 
-    public override void OnRoom(int room) => topics.Tell(new SetRoom(_registration, room));
+    public override void OnCapacityChanged(int capacity) => topics.Tell(new SetCapacity(_registration, capacity));
 
     protected override void Subscribe()
     {
         var request = new AddSubscriber(_registration, new HostRef(this))
         {
-            Ago = Setup.AgoBy(Peer.Extension.Clock.Calendar),
+            Lookback = Setup.GetLookback(Peer.Extension.Clock.WallClock),
             IsOrdered = Setup.OrderBy is not null,
         };
         _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new NodeMessage(request), Timeout.InfiniteTimeSpan));
@@ -67,9 +67,9 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
         topics.GroupTypes.Remove(this);
     }
 
-    private void Introduce(Registration member, int room)
+    private void SetRegistration(Registration member, int capacity)
     {
         _registration = member;
-        OnRoom(room);
+        OnCapacityChanged(capacity);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class HandlerRunner<T>(
                 _ = Task.Run(RunAsync);
         }
 
-        await subscriber.BegunAsync().ConfigureAwait(false);
+        await subscriber.WaitUntilStartedAsync().ConfigureAwait(false);
         return this;
     }
 

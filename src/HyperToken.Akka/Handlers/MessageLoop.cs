@@ -25,7 +25,7 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
         public Enumerator(Subscriber subscriber, SubscriptionOptions<T> options, CancellationTokenSource stop)
         {
             (_subscriber, _stop, _stopped) = (subscriber, stop, new Lazy<Task>(subscriber.StopAsync));
-            _reader = new MessageReader<T>(subscriber, options.OnGap) { ConfirmsItself = !options.KeepsPlace };
+            _reader = new MessageReader<T>(subscriber, options.OnGap) { AutoConfirms = !options.IsDurable };
             subscriber.Start();
             stop.Token.Register(() => _ = _stopped.Value);
         }
@@ -50,12 +50,12 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
         {
             // If the message is unconfirmed, the loop body has most likely thrown. With a concurrency above 1, another task may still be
             // handling it.
-            if (_reader.ConfirmsItself)
+            if (_reader.AutoConfirms)
                 _current?.Confirm();
             else if (!_stop.IsCancellationRequested && _subscriber.Setup.Rules.MaxUnconfirmed == 1)
                 _current?.Receipt!.Fail("The loop has ended without confirming the message.", pause: null);
 
-            _current?.Receipt!.Pass();
+            _current?.Receipt!.MoveOn();
             EndSpan();
             _stop.Dispose();
             return new ValueTask(_stopped.Value);

@@ -13,12 +13,12 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
     private Receipt? _last;
 
     /// <summary>Whether asking for the next message confirms the previous one. True for a subscription without a name or a group.</summary>
-    public bool ConfirmsItself { get; init; }
+    public bool AutoConfirms { get; init; }
 
     /// <summary>Returns the next message, or null when the subscription has ended. Exceptions of the gap callback propagate.</summary>
     public async ValueTask<Confirmable<T>?> NextAsync()
     {
-        if (ConfirmsItself && _last is { Attempt.IsOpen: true })
+        if (AutoConfirms && _last is { Attempt.IsOpen: true })
             _last.Confirm();
 
         while ((_last = await subscriber.TakeAsync(_last).ConfigureAwait(false)) is { } receipt)

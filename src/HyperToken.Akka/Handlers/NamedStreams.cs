@@ -35,7 +35,7 @@ public static class NamedStreams
         NamedSubscriber.CheckName(topic, nameof(topic));
         topics.WarnIfPattern(topic, nameof(NamedSource));
         return SourceOf<T>(topics.Peer, topics.Handle, new SubscriptionKey(topic, name), start, onGap)
-            .MapMaterializedValue(subscriber => subscriber.BegunAsync());
+            .MapMaterializedValue(subscriber => subscriber.WaitUntilStartedAsync());
     }
 
     /// <summary>A source of the broadcasts since the last confirmation, the peer's own included.</summary>
@@ -50,7 +50,7 @@ public static class NamedStreams
     {
         ArgumentNullException.ThrowIfNull(peer);
         return SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), start, onGap)
-            .MapMaterializedValue(subscriber => subscriber.BegunAsync());
+            .MapMaterializedValue(subscriber => subscriber.WaitUntilStartedAsync());
     }
 
     /// <summary>A sink that confirms each element.</summary>

@@ -38,9 +38,9 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
                 $"The {parameter} of a named subscription or a group can have at most {MaxNameLength} characters.", parameter);
     }
 
-    public override async Task BegunAsync()
+    public override async Task WaitUntilStartedAsync()
     {
-        await base.BegunAsync().ConfigureAwait(false);
+        await base.WaitUntilStartedAsync().ConfigureAwait(false);
         await _registered.ConfigureAwait(false);
     }
 
@@ -59,8 +59,8 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
             case DeliveryWithdrawn withdrawn:
                 Withdraw(new HostRef(withdrawn.Delivery));
                 break;
-            case DeliveryHurried hurried:
-                Do(static (worker, id, _) => worker.Hurry(id), new HostRef(hurried.Delivery));
+            case RetryRequested retry:
+                UpdateWorker(static (worker, id, _) => worker.RetryNow(id), new HostRef(retry.Delivery));
                 break;
             case SubscriptionBegun begun:
                 HadCursor = begun.HadCursor;
@@ -98,7 +98,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         if (topics is not null)
             _registered = Peer.AskUnlessStoppedAsync(topics.Actor, new AddSubscriber(Registration, self));
 
-        TellLog(new StartSubscription(Key, self, clock.Now, Setup.AgoBy(clock.Calendar))
+        TellLog(new StartSubscription(Key, self, clock.Now, Setup.GetLookback(clock.WallClock))
         {
             Window = Setup.Window,
             Timeout = Setup.Rules.Timeout,

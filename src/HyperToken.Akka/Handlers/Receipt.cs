@@ -25,18 +25,18 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 
     private CancellationTokenSource Source => LazyInitializer.EnsureInitialized(ref _cancellation);
 
-    public void Confirm() => subscriber.Do(static (worker, attempt, now) => worker.Confirm(attempt, now), attempt);
+    public void Confirm() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.Confirm(attempt, now), attempt);
 
-    /// <inheritdoc cref="Worker.Pass"/>
-    public void Pass() => subscriber.Do(static (worker, attempt, now) => worker.Pass(attempt, now), attempt);
+    /// <inheritdoc cref="Worker.MoveOn"/>
+    public void MoveOn() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.MoveOn(attempt, now), attempt);
 
-    public void Extend() => subscriber.Do(static (_, attempt, now) => Worker.Extend(attempt, now), attempt);
+    public void RestartTimeout() => subscriber.UpdateWorker(static (_, attempt, now) => Worker.RestartTimeout(attempt, now), attempt);
 
     public void Fail(string cause, TimeSpan? pause) =>
-        subscriber.Do(static (worker, state, now) => worker.Fail(state.attempt, state.cause, state.pause, now), (attempt, cause, pause));
+        subscriber.UpdateWorker(static (worker, state, now) => worker.Fail(state.attempt, state.cause, state.pause, now), (attempt, cause, pause));
 
     public void Park(string cause) =>
-        subscriber.Do(static (worker, state, now) => worker.Park(state.attempt, state.cause, now), (attempt, cause));
+        subscriber.UpdateWorker(static (worker, state, now) => worker.Park(state.attempt, state.cause, now), (attempt, cause));
 
     public void Cancel()
     {

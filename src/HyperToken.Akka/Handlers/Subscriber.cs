@@ -30,7 +30,7 @@ internal abstract class Subscriber : IWorkerOutput
     }
 
     /// <summary>Changes the worker, under the lock.</summary>
-    public delegate void Change<in TState>(Worker worker, TState state, Instant now);
+    public delegate void WorkerUpdate<in TState>(Worker worker, TState state, Instant now);
 
     public HyperTokenPeer Peer { get; }
 
@@ -55,7 +55,7 @@ internal abstract class Subscriber : IWorkerOutput
     }
 
     /// <summary>Completes once the subscription can no longer miss a message. In a cluster, the node must have joined first.</summary>
-    public virtual async Task BegunAsync()
+    public virtual async Task WaitUntilStartedAsync()
     {
         if (await _begun.Task.ConfigureAwait(false) is { } failure)
             throw failure;
@@ -76,12 +76,12 @@ internal abstract class Subscriber : IWorkerOutput
         OnAbandoned();
     }
 
-    public void Stop() => Do(static (worker, _, _) => worker.Stop(), 0);
+    public void Stop() => UpdateWorker(static (worker, _, _) => worker.Stop(), 0);
 
     /// <summary>Returns all messages to the subscription, and delivers no more.</summary>
     public void Close()
     {
-        Do(static (worker, _, _) => worker.Close(), 0);
+        UpdateWorker(static (worker, _, _) => worker.Close(), 0);
         lock (_lock)
         {
             if (_isClosed)
@@ -99,15 +99,15 @@ internal abstract class Subscriber : IWorkerOutput
         OnClosed();
     }
 
-    public void Withdraw(HostRef id) => Do(static (worker, id, _) => worker.Withdraw(id), id);
+    public void Withdraw(HostRef id) => UpdateWorker(static (worker, id, _) => worker.Withdraw(id), id);
 
-    public void Do<TState>(Change<TState> change, TState state)
+    public void UpdateWorker<TState>(WorkerUpdate<TState> change, TState state)
     {
         bool hasWork;
         lock (_lock)
         {
             change(_worker, state, Peer.Extension.Clock.Now);
-            hasWork = EndChange();
+            hasWork = AfterUpdate();
         }
 
         if (hasWork)
@@ -115,23 +115,23 @@ internal abstract class Subscriber : IWorkerOutput
     }
 
     /// <summary>Returns the next message, or null if there is none at the moment.</summary>
-    /// <param name="passed">The message that the application has moved on from, or null.</param>
-    public Receipt? TryTake(Receipt? passed)
+    /// <param name="previous">The message that the application has moved on from, or null.</param>
+    public Receipt? TryTake(Receipt? previous)
     {
         lock (_lock)
-            return Take(passed);
+            return Take(previous);
     }
 
     /// <summary>Waits for the next message. Returns null when the subscription has ended.</summary>
     /// <inheritdoc cref="TryTake" path="/param"/>
-    public async ValueTask<Receipt?> TakeAsync(Receipt? passed)
+    public async ValueTask<Receipt?> TakeAsync(Receipt? previous)
     {
-        for (; ; passed = null)
+        for (; ; previous = null)
         {
             TaskCompletionSource waiting;
             lock (_lock)
             {
-                if (Take(passed) is var next && (next is not null || _isClosed))
+                if (Take(previous) is var next && (next is not null || _isClosed))
                     return next;
 
                 _waiting.Enqueue(waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -143,7 +143,7 @@ internal abstract class Subscriber : IWorkerOutput
 
     public abstract void Settle(Job job, Outcome outcome);
 
-    public virtual void OnRoom(int room)
+    public virtual void OnCapacityChanged(int capacity)
     {
     }
 
@@ -161,7 +161,7 @@ internal abstract class Subscriber : IWorkerOutput
     {
     }
 
-    protected void Add(Job job) => Do(static (worker, job, now) => worker.Add(job, now), job);
+    protected void Add(Job job) => UpdateWorker(static (worker, job, now) => worker.Add(job, now), job);
 
     protected void TellLog(NodeSignal request) => Peer.Actor.Tell(new NodeMessage(new LogRequest(request)), ActorRefs.NoSender);
 
@@ -193,21 +193,21 @@ internal abstract class Subscriber : IWorkerOutput
         }
     }
 
-    private Receipt? Take(Receipt? passed)
+    private Receipt? Take(Receipt? previous)
     {
         var now = Peer.Extension.Clock.Now;
-        if (passed is not null)
-            _worker.Pass(passed.Attempt, now);
+        if (previous is not null)
+            _worker.MoveOn(previous.Attempt, now);
 
         var attempt = _worker.Take(now);
         var receipt = attempt is null ? null : new Receipt(this, attempt);
         attempt?.Delivered = new HostRef(receipt);
-        EndChange();
+        AfterUpdate();
         return receipt;
     }
 
     /// <summary>Sets the timer, and wakes a reader if there is work. Returns whether there is.</summary>
-    private bool EndChange()
+    private bool AfterUpdate()
     {
         if (_worker.NextDeadline < _armedAt && !_isClosed)
         {
@@ -222,7 +222,7 @@ internal abstract class Subscriber : IWorkerOutput
         return _worker.HasWork;
     }
 
-    private void OnTimer() => Do(static (worker, self, now) =>
+    private void OnTimer() => UpdateWorker(static (worker, self, now) =>
     {
         self._armedAt = Instant.Never;
         worker.Advance(now);
@@ -235,7 +235,7 @@ internal abstract class Subscriber : IWorkerOutput
 internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
 {
     /// <summary>The key that all messages share when the order is strict.</summary>
-    private static readonly object OnlyKey = new();
+    private static readonly object StrictOrderKey = new();
 
     public SubscriptionStart Start { get; init; }
 
@@ -248,7 +248,7 @@ internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
     public static SubscriberSetup OfActor(LogSettings settings) => new(HandlerRules.OfActor(settings), settings.SubscriberWindow);
 
     /// <summary>The key of a gap, or of an object.</summary>
-    public object? KeyOf(object content) => IsStrict ? OnlyKey : OrderBy?.Invoke(content);
+    public object? KeyOf(object content) => IsStrict ? StrictOrderKey : OrderBy?.Invoke(content);
 
-    public TimeSpan AgoBy(TimeProvider calendar) => calendar.GetUtcNow() - Start.Time ?? TimeSpan.Zero;
+    public TimeSpan GetLookback(TimeProvider calendar) => calendar.GetUtcNow() - Start.Time ?? TimeSpan.Zero;
 }

@@ -35,20 +35,20 @@ internal sealed class SubscriberFactory<T>
         CheckRange(options.Concurrency, 1, MaxConcurrency, nameof(options.Concurrency));
         CheckRange(options.MaxAttempts ?? 1, 1, int.MaxValue, nameof(options.MaxAttempts));
         CheckRange(options.BufferSize, 1, int.MaxValue, nameof(options.BufferSize));
-        CheckRange(options.Backoff, TimeSpan.FromMilliseconds(1), Outcome.MaxPause, nameof(options.Backoff));
-        CheckRange(options.MaxBackoff, TimeSpan.FromMilliseconds(1), Outcome.MaxPause, nameof(options.MaxBackoff));
+        CheckRange(options.Backoff, TimeSpan.FromMilliseconds(1), Outcome.MaxRetryDelay, nameof(options.Backoff));
+        CheckRange(options.MaxBackoff, TimeSpan.FromMilliseconds(1), Outcome.MaxRetryDelay, nameof(options.MaxBackoff));
         if (options.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
             CheckRange(timeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(365), nameof(options.Timeout));
     }
 
-    private bool IsPlain => !_options.KeepsPlace && _options.Start.Time is null;
+    private bool IsPlain => !_options.IsDurable && _options.Start.Time is null;
 
     private string LoggedName => LoggedTopic.HasWildcard(_topic) ? LoggedTopic.OfPattern(_topic) : _topic;
 
-    /// <param name="runsSideBySide">Whether handlers run concurrently. A loop always takes one message at a time.</param>
-    public Subscriber Create(bool runsSideBySide)
+    /// <param name="runsConcurrently">Whether handlers run concurrently. A loop always takes one message at a time.</param>
+    public Subscriber Create(bool runsConcurrently)
     {
-        var (peer, handle, setup) = (_topics.Peer, _topics.Handle, SetupOf(runsSideBySide));
+        var (peer, handle, setup) = (_topics.Peer, _topics.Handle, SetupOf(runsConcurrently));
         var plain = new Registration(LoggedTopic.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
         return _options switch
         {
@@ -69,16 +69,16 @@ internal sealed class SubscriberFactory<T>
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value, max, option);
     }
 
-    private SubscriberSetup SetupOf(bool runsSideBySide)
+    private SubscriberSetup SetupOf(bool runsConcurrently)
     {
         var settings = _topics.Peer.Log.Settings;
-        var timeout = _options.Timeout ?? (_options.KeepsPlace ? settings.ConfirmTimeout : Timeout.InfiniteTimeSpan);
+        var timeout = _options.Timeout ?? (_options.IsDurable ? settings.ConfirmTimeout : Timeout.InfiniteTimeSpan);
         var rules = new HandlerRules
         {
-            MaxRunning = runsSideBySide ? _options.Concurrency : 1,
+            MaxRunning = runsConcurrently ? _options.Concurrency : 1,
             MaxUnconfirmed = _options.Concurrency,
             NeedsOrder = _options.OrderBy is not null,
-            MaxAttempts = _options.MaxAttempts ?? (_options.KeepsPlace ? int.MaxValue : UnnamedAttempts),
+            MaxAttempts = _options.MaxAttempts ?? (_options.IsDurable ? int.MaxValue : UnnamedAttempts),
             Backoff = _options.Backoff,
             MaxBackoff = _options.MaxBackoff,
             Timeout = timeout == Timeout.InfiniteTimeSpan ? null : timeout,

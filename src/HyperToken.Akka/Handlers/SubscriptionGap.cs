@@ -35,7 +35,7 @@ public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publishe
     /// <inheritdoc />
     public override int GetHashCode() => HashCode.Combine(Topic, Name, Publisher, Count, IsUnreadable);
 
-    internal static SubscriptionGap Of(SubscriptionKey key, LogGap gap) => new(key.ShownTopic, key.Name, gap.Publisher, gap.Count)
+    internal static SubscriptionGap Of(SubscriptionKey key, LogGap gap) => new(key.DisplayTopic, key.Name, gap.Publisher, gap.Count)
     {
         IsUnreadable = gap.IsUnreadable,
         MessageId = gap.Message is null ? null : ObjectStamp.Of(gap.Message, arrivedAt: default).ToString(),

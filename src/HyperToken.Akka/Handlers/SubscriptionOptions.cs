@@ -58,5 +58,5 @@ public sealed record SubscriptionOptions<T>
     public Action<SubscriptionGap>? OnGap { get; init; }
 
     /// <summary>Whether the subscription has a cursor.</summary>
-    internal bool KeepsPlace => Name is not null || Group is not null;
+    internal bool IsDurable => Name is not null || Group is not null;
 }

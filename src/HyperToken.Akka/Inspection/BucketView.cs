@@ -16,7 +16,7 @@ public sealed record BucketView(int Bucket, IReadOnlyList<string> Contacts)
         for (var bucket = PeerId.Bits - 1; bucket >= table.LowestBucket; bucket--)
         {
             if (table.Bucket(bucket) is { Length: > 0 } entries)
-                buckets.Add(new BucketView(bucket, Words.Ids(entries.ToArray().Select(entry => entry.Contact))));
+                buckets.Add(new BucketView(bucket, ViewFormat.Ids(entries.ToArray().Select(entry => entry.Contact))));
         }
 
         return buckets;

@@ -39,7 +39,7 @@ public sealed record EntryView(string Id, int Bucket, int Failures, double SeenM
     private static EntryView Of(in TableEntry entry, int bucket, Instant now) => new(
         entry.Contact.Id.ToString(), bucket, entry.Failures, SeenMsOf(now - entry.LastSeen))
     {
-        Address = Words.AddressOf(entry.Contact),
-        RoundTripMs = entry.RoundTrip is { } roundTrip ? Words.Milliseconds(roundTrip) : null,
+        Address = ViewFormat.AddressOf(entry.Contact),
+        RoundTripMs = entry.RoundTrip is { } roundTrip ? ViewFormat.Milliseconds(roundTrip) : null,
     };
 }

@@ -10,7 +10,7 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
 {
     private const int MaxSilent = 16;
     private const long LowDiskBytes = 64 << 20;
-    private const double MostFiles = 0.75;
+    private const double OpenFilesThreshold = 0.75;
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(14);
 
     public ClaimFileState? ClaimFile => Peer.Settings.ClaimsFile is { } path ? Peer.Extension.ClaimFiles.StateOf(path) : null;
@@ -36,7 +36,7 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
     }
 
     /// <summary>Describes each problem that needs an operator, with its remedy.</summary>
-    public IEnumerable<string> Troubles()
+    public IEnumerable<string> Problems()
     {
         if (Report.Log.FileFailure is { } logFailure)
             yield return $"Its message log cannot be written, so publishing fails. Free space on its disk; no restart is needed. {logFailure}";
@@ -46,19 +46,19 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
         foreach (var (_, path, free) in Disks().Where(disk => disk.FreeBytes < LowDiskBytes))
             yield return Text($"The disk under {path} has {free >> 20} MiB left. Free space there.");
 
-        if (Peer.Certificate?.Invoke() is { } certificate && TroubleOf(certificate, DateTimeOffset.UtcNow) is { } trouble)
-            yield return trouble;
-        if (OpenFiles.Limit() is { } limit && OpenFiles.Count() is { } open && open > MostFiles * limit)
+        if (Peer.Certificate?.Invoke() is { } certificate && ProblemOf(certificate, DateTimeOffset.UtcNow) is { } problem)
+            yield return problem;
+        if (OpenFiles.Limit() is { } limit && OpenFiles.Count() is { } open && open > OpenFilesThreshold * limit)
             yield return Text($"It has {open} of {limit} files open, and refuses connections near the limit. Raise ulimit -n or LimitNOFILE.");
-        if (Peer.Memory.Authentication?.Admission.RecentOtherSecret is { } stranger)
+        if (Peer.Memory.Authentication?.Admission.RecentMismatchAddress is { } stranger)
             yield return $"It has refused {stranger}, which uses another network secret. If that is one of yours, give both the same secrets and run 'hypertoken reload'.";
 
-        foreach (var sentence in SubscriptionTroubles.Of(Report.Log, Peer.WhyStuck?.Invoke()))
+        foreach (var sentence in SubscriptionTroubles.Of(Report.Log, Peer.StallReason?.Invoke()))
             yield return sentence;
     }
 
     /// <summary>A short-lived certificate causes no warning until the last quarter of its validity.</summary>
-    internal static string? TroubleOf(CertificateDates certificate, DateTimeOffset now)
+    internal static string? ProblemOf(CertificateDates certificate, DateTimeOffset now)
     {
         var left = certificate.NotAfter - now;
         var state = left <= TimeSpan.Zero ? $"has expired at {certificate.NotAfter:u}, so clients and peers refuse it"

@@ -44,7 +44,7 @@ public sealed record LinkView(
             link.QueuedBytes,
             link.Traffic.Dropped)
         {
-            Address = Words.AddressOf(link.Contact),
+            Address = ViewFormat.AddressOf(link.Contact),
             Transport = link.Carrier?.Transport,
             Encryption = link.Carrier?.Encryption,
         };

@@ -13,7 +13,7 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
     public string Does => "how far its named subscriptions are behind, and the state of its log file";
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings, peer.WhyStuck?.Invoke())
+        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings, peer.StallReason?.Invoke())
         : throw new InspectionException($"'{Name}' takes no argument, but '{argument}' was given.");
 }
 
@@ -34,12 +34,12 @@ internal sealed record LogView(
     {
         var (log, nodeName) = (report.Log, settings.NodeName);
         return new LogView(
-            report.Self.Id.ToString(), nodeName.Length > 0 ? nodeName : null, log.HasTwin, log.FileBytes, log.FileFailure,
+            report.Self.Id.ToString(), nodeName.Length > 0 ? nodeName : null, log.HasDuplicateName, log.FileBytes, log.FileFailure,
             [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters)
         {
             Unattended = [.. log.Unattended.Select(UnattendedView.Of)],
             Troubles = SubscriptionTroubles.Of(log, whyStuck),
-            KeepForMs = settings.Path is null ? null : Words.Milliseconds(settings.KeepFor),
+            KeepForMs = settings.Path is null ? null : ViewFormat.Milliseconds(settings.KeepFor),
             KeepBytes = settings.Path is null ? null : settings.KeepBytes,
         };
     }
@@ -69,7 +69,7 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
     public string? Cause { get; init; }
 
     public static SubscriptionView Of(SubscriptionReport report) => new(
-        report.Name, report.Topic.Length > 0 ? report.Topic : null, Words.Of(report.State), report.Behind, Math.Round(report.Delay.TotalMilliseconds),
+        report.Name, report.Topic.Length > 0 ? report.Topic : null, ViewFormat.Of(report.State), report.Behind, Math.Round(report.Delay.TotalMilliseconds),
         report.Unconfirmed, report.Gaps)
     {
         MayHaveLostCursor = report.MayHaveLostCursor,

@@ -27,18 +27,18 @@ public sealed class NetworkStatus
     internal static readonly string Version =
         typeof(NetworkStatus).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
-    private const int MaxAskers = 8;
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+    private const int MaxRequesters = 8;
+    private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>Expires only if a receiver of the goodbye is itself unreachable.</summary>
-    private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly HyperTokenPeer _peer;
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _requestLock = new(1);
     private readonly MissingPeers _missing = new();
     private readonly Lock _missingLock = new();
     private readonly PeerClock _clock = new();
-    private volatile PeerId[] _askers = [];
+    private volatile PeerId[] _requesters = [];
     private IActorRef _actor = ActorRefs.Nobody;
     private (NetworkView View, long At)? _latest;
 
@@ -48,10 +48,10 @@ public sealed class NetworkStatus
     internal string Name { get; }
 
     /// <summary>How long a status request waits for the count of the peers that it has reached.</summary>
-    internal TimeSpan CountLimit { get; set; } = TimeSpan.FromSeconds(3);
+    internal TimeSpan CountTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>How long it then waits for their responses.</summary>
-    internal TimeSpan AnswerLimit { get; set; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan ResponseTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Starts to exchange status requests with other peers, until the peer stops. Further calls return the same instance.
@@ -65,7 +65,7 @@ public sealed class NetworkStatus
             return running;
 
         var status = new NetworkStatus(peer, name ?? Environment.MachineName);
-        var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.Note).WithDeploy(Deploy.Local);
+        var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.OnPeerEvent).WithDeploy(Deploy.Local);
         status._actor = await peer.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType)).ConfigureAwait(false);
         return peer.Status = status;
     }
@@ -74,27 +74,27 @@ public sealed class NetworkStatus
     /// <exception cref="PeerUnavailableException">The peer has stopped.</exception>
     public async Task<NetworkView> AskAsync(CancellationToken stop = default)
     {
-        await _turn.WaitAsync(stop).ConfigureAwait(false);
+        await _requestLock.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            if (_latest is not { } latest || Stopwatch.GetElapsedTime(latest.At) > Fresh)
+            if (_latest is not { } latest || Stopwatch.GetElapsedTime(latest.At) > CacheDuration)
                 _latest = latest = (await AskAllAsync().ConfigureAwait(false), Stopwatch.GetTimestamp());
 
             return latest.View;
         }
         finally
         {
-            _turn.Release();
+            _requestLock.Release();
         }
     }
 
     /// <summary>Notes a peer that now knows this one by its name. Only the actor calls it.</summary>
-    internal void OnAsked(PeerId asker) => _askers = [asker, .. _askers.Where(other => other != asker).Take(MaxAskers - 1)];
+    internal void OnAsked(PeerId requester) => _requesters = [requester, .. _requesters.Where(other => other != requester).Take(MaxRequesters - 1)];
 
     /// <summary>Notifies recent requesters of this peer's graceful shutdown. Otherwise only its neighbours would know.</summary>
     internal async Task SayGoodbyeAsync() =>
-        await Task.WhenAll(_askers.Select(Task (asker) => _peer.SendAsync(asker, StatusQuestion.MessageType, NodeStatus.Goodbye)))
-            .WaitAsync(GoodbyeLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_requesters.Select(Task (requester) => _peer.SendAsync(requester, StatusQuestion.MessageType, NodeStatus.Goodbye)))
+            .WaitAsync(GoodbyeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <inheritdoc cref="MissingPeers.Vanished"/>
     internal MissingPeer[] Vanished()
@@ -115,17 +115,17 @@ public sealed class NetworkStatus
         _actor.Tell(new StatusActor.Listen(question.Number, Add));
         try
         {
-            var reach = await _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.ReachLimit(CountLimit)).ConfigureAwait(false);
+            var reach = await _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.CapReachTimeout(CountTimeout)).ConfigureAwait(false);
             var counted = Stopwatch.GetTimestamp();
-            while (answers.Count < reach.Reached && Stopwatch.GetElapsedTime(counted) < AnswerLimit)
-                await arrived.WaitAsync(AnswerLimit - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero).ConfigureAwait(false);
+            while (answers.Count < reach.Reached && Stopwatch.GetElapsedTime(counted) < ResponseTimeout)
+                await arrived.WaitAsync(ResponseTimeout - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero).ConfigureAwait(false);
 
             // Responses may still arrive. Take a snapshot, so that the list and the missing peers are consistent.
             var inTime = answers.ToArray();
             var nodes = inTime.Select(answer => answer.Value.View);
             var isSample = question.Share < 1;
             var (missing, left) = isSample ? ([], []) : FindMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
-            var whyAlone = reach.Reached == 0 ? _peer.WhyAlone ?? _peer.Obstacle : null;
+            var whyAlone = reach.Reached == 0 ? _peer.WhyAlone ?? _peer.NotReadyReason : null;
             var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
             return new NetworkView(
                 _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && whyAlone is null, isSample,
@@ -165,11 +165,11 @@ public sealed class NetworkStatus
         static MissingNode ViewOf(MissingPeer gone) => new(gone.Id.ToString(), gone.Name, Math.Round(gone.Silence.TotalSeconds, 1));
     }
 
-    private void Note(IPeerEvent happened)
+    private void OnPeerEvent(IPeerEvent peerEvent)
     {
         lock (_missingLock)
         {
-            switch (happened)
+            switch (peerEvent)
             {
                 case MembershipChanged { Change: MembershipChange.LinkOpened } linked:
                     _missing.Linked(linked.Contact);
@@ -201,10 +201,10 @@ public sealed class NetworkStatus
                 .ConfigureAwait(false)
             : [];
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
-            .AggregateBy(each => LoggedTopic.Show(each.Registration.Name), 0, (sum, each) => sum + each.Count)
+            .AggregateBy(each => LoggedTopic.ToDisplayName(each.Registration.Name), 0, (sum, each) => sum + each.Count)
             .OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;
-        return new NodeStatus(Name, Version, report.Role is { } role ? Words.Of(role.Snapshot.Role) : Words.Of(report.Self.Mode))
+        return new NodeStatus(Name, Version, report.Role is { } role ? ViewFormat.Of(role.Snapshot.Role) : ViewFormat.Of(report.Self.Mode))
         {
             IsRelay = _peer.CountClients is not null,
             Uptime = report.Uptime,
@@ -227,7 +227,7 @@ public sealed class NetworkStatus
             UnattendedCount = report.Log.Unattended.Count,
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
-            Troubles = [.. new HostState(_peer, report).Troubles()],
+            Troubles = [.. new HostState(_peer, report).Problems()],
             Secrets = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
         };
     }

@@ -5,8 +5,8 @@ namespace HyperToken.Inspection;
 /// <summary>Asks the system about the file descriptors of this process.</summary>
 internal static class OpenFiles
 {
-    private const int OnLinux = 7;
-    private const int OnMacOS = 8;
+    private const int RlimitNofileLinux = 7;
+    private const int RlimitNofileMacOS = 8;
 
     /// <summary>The number that are open; null where the system does not list them, or has no descriptor left for that.</summary>
     public static int? Count()
@@ -27,7 +27,7 @@ internal static class OpenFiles
         if (!Environment.Is64BitProcess || !(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()))
             return null;
 
-        return GetLimits(OperatingSystem.IsLinux() ? OnLinux : OnMacOS, out var limits) == 0 ? limits.Soft : null;
+        return GetLimits(OperatingSystem.IsLinux() ? RlimitNofileLinux : RlimitNofileMacOS, out var limits) == 0 ? limits.Soft : null;
     }
 
     [DllImport("libc", EntryPoint = "getrlimit")]

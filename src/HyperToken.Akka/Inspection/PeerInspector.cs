@@ -48,11 +48,11 @@ public sealed class PeerInspector
             result.Rounds,
             result.Failures,
             result.Exhausted,
-            Words.Milliseconds(Stopwatch.GetElapsedTime(start)),
-            Words.Ids(result.Closest))
+            ViewFormat.Milliseconds(Stopwatch.GetElapsedTime(start)),
+            ViewFormat.Ids(result.Closest))
         {
-            Address = result.Found ? Words.AddressOf(result.Closest[0]) : null,
-            Supernodes = located is { Found: true } ? Words.Ids(located.Supernodes) : null,
+            Address = result.Found ? ViewFormat.AddressOf(result.Closest[0]) : null,
+            Supernodes = located is { Found: true } ? ViewFormat.Ids(located.Supernodes) : null,
         };
     }
 }

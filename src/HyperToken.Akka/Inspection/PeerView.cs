@@ -41,16 +41,16 @@ public sealed record PeerView(
         return new PeerView(
             report.Self.Id.ToString(),
             report.Self.Address,
-            Words.Of(report.Self.Mode),
-            Words.Of(report.Strategy),
+            ViewFormat.Of(report.Self.Mode),
+            ViewFormat.Of(report.Strategy),
             report.EstimatedPeers,
             report.Table.Count,
             report.Links.Count,
             report.RunningLookups,
             report.WaitingBroadcasts,
-            Words.Milliseconds(report.Uptime))
+            ViewFormat.Milliseconds(report.Uptime))
         {
-            Role = report.Role is { } role ? Words.Of(role.Snapshot.Role) : null,
+            Role = report.Role is { } role ? ViewFormat.Of(role.Snapshot.Role) : null,
             Region = report.Region,
         };
     }

@@ -26,11 +26,11 @@ public sealed record RoleView(
         var role = report.Role?.Snapshot;
         return new RoleView(
             report.Self.Id.ToString(),
-            role is null ? null : Words.Of(role.Role),
+            role is null ? null : ViewFormat.Of(role.Role),
             Math.Round(report.Role?.Score ?? 0, 3),
             report.EstimatedPeers,
-            role is { IsLeaf: true } ? Words.Ids(role.Supernodes) : [],
-            role is null ? [] : Words.Ids(role.PrimaryLeaves),
-            role is null ? [] : Words.Ids(role.StandbyLeaves));
+            role is { IsLeaf: true } ? ViewFormat.Ids(role.Supernodes) : [],
+            role is null ? [] : ViewFormat.Ids(role.PrimaryLeaves),
+            role is null ? [] : ViewFormat.Ids(role.StandbyLeaves));
     }
 }

@@ -38,9 +38,9 @@ public sealed record StatsView(
             PeerCounterInstrument.Sum([report.Counters]),
             LinkSums.Of([report]),
             report.FrameErrors.Values.Sum(),
-            report.FrameErrors.Where(error => error.Key != FrameError.None).ToDictionary(error => Words.Of(error.Key), error => error.Value),
-            Words.Milliseconds(report.Uptime),
+            report.FrameErrors.Where(error => error.Key != FrameError.None).ToDictionary(error => ViewFormat.Of(error.Key), error => error.Value),
+            ViewFormat.Milliseconds(report.Uptime),
             Environment.WorkingSet >> 20,
-            Words.Milliseconds(GC.GetTotalPauseDuration()));
+            ViewFormat.Milliseconds(GC.GetTotalPauseDuration()));
     }
 }

@@ -12,14 +12,14 @@ internal sealed class StatusActor : UntypedActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HyperTokenPeer _peer;
     private readonly Func<Task<NodeStatus>> _describe;
-    private readonly Action<IPeerEvent> _note;
-    private readonly Dictionary<ulong, Action<Answer>> _asked = [];
-    private int _answering;
+    private readonly Action<IPeerEvent> _onPeerEvent;
+    private readonly Dictionary<ulong, Action<Answer>> _pendingRequests = [];
+    private int _responsesInFlight;
 
     /// <param name="peer">The peer.</param>
     /// <param name="describe">Returns the peer's status.</param>
-    /// <param name="note">Called when neighbours connect or disconnect, and with the goodbyes of other peers.</param>
-    public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> note) => (_peer, _describe, _note) = (peer, describe, note);
+    /// <param name="onPeerEvent">Called when neighbours connect or disconnect, and with the goodbyes of other peers.</param>
+    public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> onPeerEvent) => (_peer, _describe, _onPeerEvent) = (peer, describe, onPeerEvent);
 
     protected override void PreStart() => Context.Watch(_peer.Actor);
 
@@ -28,34 +28,34 @@ internal sealed class StatusActor : UntypedActor
         message = CompanionEvent.Unwrap(message);
         switch (message)
         {
-            case MessageReceived { Body: { Target: null } body } heard when StatusQuestion.TryRead(body) is { } question:
+            case MessageReceived { Body: { Target: null } body } received when StatusQuestion.TryRead(body) is { } question:
                 if (!question.IsFor(_peer.Id))
                     break;
-                if (_answering < StatusQuestion.MaxAtOnce)
-                    Begin(question, body.Origin, heard.Hops);
+                if (_responsesInFlight < StatusQuestion.MaxAtOnce)
+                    Begin(question, body.Origin, received.Hops);
                 else
                     _peer.Extension.Limits.WarnOf(nameof(StatusActor), $"Peer {_peer.Id.ShortId} is asked for its status too often, and answers only some.");
 
                 break;
             case MessageReceived { Body: { Target: not null } body } when NodeStatus.TryRead(body, out var number) is { } status:
-                if (_asked.TryGetValue(number, out var onAnswer))
+                if (_pendingRequests.TryGetValue(number, out var onAnswer))
                     onAnswer(new Answer(body.Origin, status));
 
                 break;
             case MembershipChanged or LinkBroken or NeighbourLeft:
-                _note((IPeerEvent)message);
+                _onPeerEvent((IPeerEvent)message);
                 break;
-            case MessageReceived { Body: { Target: not null } body } heard when NodeStatus.IsGoodbye(body):
-                _note(heard);
+            case MessageReceived { Body: { Target: not null } body } received when NodeStatus.IsGoodbye(body):
+                _onPeerEvent(received);
                 break;
             case Answered:
-                _answering--;
+                _responsesInFlight--;
                 break;
             case Listen listen:
-                _asked[listen.Question] = listen.OnAnswer;
+                _pendingRequests[listen.Question] = listen.OnAnswer;
                 break;
             case Forget forget:
-                _asked.Remove(forget.Question);
+                _pendingRequests.Remove(forget.Question);
                 break;
             case Terminated:
                 Context.Stop(Self);
@@ -71,7 +71,7 @@ internal sealed class StatusActor : UntypedActor
 
     private void Begin(StatusQuestion question, PeerId from, int hops)
     {
-        _answering++;
+        _responsesInFlight++;
         _peer.Status?.OnAsked(from);
         AnswerAsync(question, from, hops).PipeTo(Self, success: static () => Answered.Instance, failure: cause =>
         {

@@ -47,8 +47,8 @@ internal sealed record ListenerView(string Topic, string Kind, string? Name, str
     {
         var (kind, topic, label, _) = listener.Registration;
         return new ListenerView(
-            LoggedTopic.Show(topic), kind is RegistrationKind.Member or RegistrationKind.Queue
+            LoggedTopic.ToDisplayName(topic), kind is RegistrationKind.Member or RegistrationKind.Queue
                 ? "group"
-                : Words.Of(kind), label.Length > 0 ? label : null, listener.Node, listener.Count);
+                : ViewFormat.Of(kind), label.Length > 0 ? label : null, listener.Node, listener.Count);
     }
 }

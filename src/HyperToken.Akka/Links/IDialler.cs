@@ -7,7 +7,7 @@ namespace HyperToken.Links;
 internal interface IDialler
 {
     /// <summary>Whether this dialler supports the address.</summary>
-    bool Reaches(string address);
+    bool CanDial(string address);
 
     /// <summary>Connects to a peer and checks its id.</summary>
     /// <param name="address">Where the peer listens.</param>

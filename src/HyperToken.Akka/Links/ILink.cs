@@ -9,7 +9,7 @@ namespace HyperToken.Links;
 /// An open channel to one contact. It is thread-safe, bounded, and never blocks. When its queue is full, the link drops and counts payload
 /// frames; an overflow of control frames fails the link.
 /// </summary>
-internal interface ILink : IAttachment
+internal interface ILink : IPeerConnection
 {
     /// <summary>The peer at the other end.</summary>
     Contact Remote { get; }
@@ -28,9 +28,9 @@ internal interface ILink : IAttachment
     /// <summary>The frames that the other side accepts beyond those of version 1. Peers of this process accept all.</summary>
     LinkAbilities Abilities => LinkAbilities.All;
 
-    bool KnowsLog => Abilities.HasFlag(LinkAbilities.Log);
+    bool SupportsLog => Abilities.HasFlag(LinkAbilities.Log);
 
-    bool KnowsSessions => Abilities.HasFlag(LinkAbilities.Sessions);
+    bool SupportsSessions => Abilities.HasFlag(LinkAbilities.Sessions);
 
     /// <summary>Whether this side has dialled.</summary>
     bool IsDialled { get; }
@@ -45,18 +45,18 @@ internal interface ILink : IAttachment
     /// Like <see cref="TrySend"/>, for a frame that is not part of a burst. The caller's thread may write it, which is faster than waking
     /// the writer.
     /// </summary>
-    bool TrySendAlone(in EncodedFrame frame, Instant now) => TrySend(frame, now);
+    bool TrySendInline(in EncodedFrame frame, Instant now) => TrySend(frame, now);
 
     /// <summary>
-    /// Whether the publisher may continue. If not, the link calls <paramref name="onRoom"/> when it has capacity again or closes.
+    /// Whether the publisher may continue. If not, the link calls <paramref name="onCapacity"/> when it has capacity again or closes.
     /// </summary>
-    bool HasRoom(Action onRoom);
+    bool HasCapacity(Action onCapacity);
 
     /// <summary>Updates <see cref="LastUsed"/>.</summary>
-    void Used(Instant now);
+    void MarkUsed(Instant now);
 
     /// <summary>Called when the peer has taken a frame from its mailbox, so that the link may deliver another.</summary>
-    void Consumed(in EncodedFrame frame, Instant now);
+    void OnConsumed(in EncodedFrame frame, Instant now);
 
     /// <summary>Updates the other side's contact record.</summary>
     void RemoteChanged(Contact contact);

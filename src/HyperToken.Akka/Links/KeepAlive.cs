@@ -9,13 +9,13 @@ namespace HyperToken.Links;
 internal sealed class KeepAlive
 {
     /// <summary>The number of checks per <c>hypertoken.link.keep-alive</c>.</summary>
-    public const int LooksPerInterval = 2;
+    public const int ChecksPerInterval = 2;
 
     public static readonly EncodedFrame Probe = new(new byte[] { FrameCodec.Version, 37 }, default);
-    public static readonly EncodedFrame Answer = new(new byte[] { FrameCodec.Version, 38 }, default);
+    public static readonly EncodedFrame Response = new(new byte[] { FrameCodec.Version, 38 }, default);
 
-    private long _signsOfLife;
-    private int _silentLooks;
+    private long _bytesReceived;
+    private int _silentChecks;
 
     public enum Verdict
     {
@@ -26,10 +26,10 @@ internal sealed class KeepAlive
 
     public static bool Is(in EncodedFrame frame, in EncodedFrame kind) => frame.Head.Span.SequenceEqual(kind.Head.Span);
 
-    /// <param name="signsOfLife">The total number of bytes received on the connection.</param>
-    public Verdict Look(long signsOfLife)
+    /// <param name="bytesReceived">The total number of bytes received on the connection.</param>
+    public Verdict Check(long bytesReceived)
     {
-        (_silentLooks, _signsOfLife) = (signsOfLife == _signsOfLife ? _silentLooks + 1 : 0, signsOfLife);
-        return _silentLooks >= 2 * LooksPerInterval ? Verdict.Gone : _silentLooks == LooksPerInterval ? Verdict.Probe : Verdict.Wait;
+        (_silentChecks, _bytesReceived) = (bytesReceived == _bytesReceived ? _silentChecks + 1 : 0, bytesReceived);
+        return _silentChecks >= 2 * ChecksPerInterval ? Verdict.Gone : _silentChecks == ChecksPerInterval ? Verdict.Probe : Verdict.Wait;
     }
 }

@@ -12,15 +12,15 @@ namespace HyperToken.Links;
 /// </summary>
 internal sealed class LinkActor : UntypedActor, IWithTimers
 {
-    private const string Timer = "late";
+    private const string TimeoutTimer = "late";
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly LimitLog _limits = HyperTokenExtension.For(Context.System).Limits;
     private readonly StreamLink _link;
     private readonly LinkSettings _settings;
     private readonly IActorRef _peer;
-    private long? _bytesAtDoubt;
-    private bool _isRead;
-    private bool _isWritten;
+    private long? _bytesAtPing;
+    private bool _hasReadEnded;
+    private bool _hasWriteEnded;
 
     public LinkActor(StreamLink link, LinkSettings settings, IActorRef peer)
     {
@@ -40,14 +40,14 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        Timers.StartSingleTimer(Timer, new Late(IsForHello: true), _settings.HandshakeTimeout);
+        Timers.StartSingleTimer(TimeoutTimer, new TimedOut(IsForHello: true), _settings.HandshakeTimeout);
         if (_link.NeedsKeepAlive)
-            Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _settings.KeepAlive / KeepAlive.LooksPerInterval);
+            Timers.StartPeriodicTimer(nameof(KeepAliveTick), KeepAliveTick.Instance, _settings.KeepAlive / KeepAlive.ChecksPerInterval);
 
-        _link.Written.PipeTo(Self, success: () => Written.Instance);
-        _link.StartAsync(Self).PipeTo(Self, success: end => new Read(end), failure: _ => new Read(StreamEnd.Gone));
+        _link.Written.PipeTo(Self, success: () => WriteEnded.Instance);
+        _link.StartAsync(Self).PipeTo(Self, success: end => new ReadEnded(end), failure: _ => new ReadEnded(StreamEnd.Gone));
         if (!_link.IsOpen)
-            LimitClosing();
+            StartCloseTimer();
     }
 
     protected override void PostStop()
@@ -61,59 +61,59 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Closed closed:
-                LimitClosing();
+                StartCloseTimer();
                 if (closed.Reason == LinkCloseReason.Overflow)
                     _limits.Warn("hypertoken.link.control-frames or link.control", "links to peers that do not keep up are closed");
                 break;
-            case Late { IsForHello: true } when _link.IsGreeted:
+            case TimedOut { IsForHello: true } when _link.HasReceivedHello:
                 break;
-            case Late:
+            case TimedOut:
                 _log.Debug("The other side timed out in the handshake, or while closing the link");
                 _link.Close(LinkCloseReason.Gone);
                 break;
-            case Look when _link.LookForLife():
+            case KeepAliveTick when _link.CheckKeepAlive():
                 break;
-            case Look:
+            case KeepAliveTick:
                 _log.Debug("The other side has been silent, and has not answered a probe");
                 _link.Close(LinkCloseReason.Gone);
                 break;
-            case Doubted:
-                AskForSignOfLife();
+            case CheckLiveness:
+                SendLivenessPing();
                 break;
-            case AnswerDue:
+            case PingDeadline:
                 CloseIfSilent();
                 break;
-            case Read read:
-                _isRead = true;
+            case ReadEnded read:
+                _hasReadEnded = true;
                 OnStreamEnd(read.End);
                 break;
-            case Written:
-                _isWritten = true;
+            case WriteEnded:
+                _hasWriteEnded = true;
                 break;
             default:
                 Unhandled(message);
                 break;
         }
 
-        if (_isRead && _isWritten)
+        if (_hasReadEnded && _hasWriteEnded)
             Context.Stop(Self);
     }
 
     /// <summary>Sends a ping and not a probe, because only some kinds of link answer probes.</summary>
-    private void AskForSignOfLife()
+    private void SendLivenessPing()
     {
-        if (_bytesAtDoubt is not null)
+        if (_bytesAtPing is not null)
             return;
 
-        _bytesAtDoubt = _link.Report().Traffic.BytesIn;
+        _bytesAtPing = _link.Report().Traffic.BytesIn;
         _link.TrySend(FrameCodec.Encode(new PingFrame(Request: 0)), _link.LastUsed);
-        Timers.StartSingleTimer(nameof(AnswerDue), new AnswerDue(), _settings.HandshakeTimeout);
+        Timers.StartSingleTimer(nameof(PingDeadline), new PingDeadline(), _settings.HandshakeTimeout);
     }
 
     private void CloseIfSilent()
     {
-        var isSilent = _link.Report().Traffic.BytesIn == _bytesAtDoubt;
-        _bytesAtDoubt = null;
+        var isSilent = _link.Report().Traffic.BytesIn == _bytesAtPing;
+        _bytesAtPing = null;
         _log.Debug("Another process has connected with the key of the other side, which {Outcome}", isSilent ? "is gone" : "is still there");
         if (isSilent && _link.IsOpen)
             _link.Close(LinkCloseReason.Gone);
@@ -129,47 +129,47 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
         else if (end.Reason == LinkCloseReason.Gone)
             _link.Close(LinkCloseReason.Gone);
         else
-            OnLastWord(end.Reason);
+            OnCloseFrame(end.Reason);
     }
 
-    private void OnLastWord(LinkCloseReason reason)
+    private void OnCloseFrame(LinkCloseReason reason)
     {
-        if (reason == LinkCloseReason.Twin && _link.IsNamed)
+        if (reason == LinkCloseReason.Twin && _link.IsRemoteKnown)
             _limits.WarnOfTwin($"{_link.Remote} is connected to another peer that runs with this peer's key, and refuses this one. Give each peer a key file of its own.");
 
         // The other side keeps reading until our close frame arrives, so it gets everything that was sent to it.
         _link.Close(LinkCloseReason.Excess, reported: reason);
     }
 
-    private void LimitClosing() => Timers.StartSingleTimer(Timer, new Late(IsForHello: false), _settings.CloseTimeout);
+    private void StartCloseTimer() => Timers.StartSingleTimer(TimeoutTimer, new TimedOut(IsForHello: false), _settings.CloseTimeout);
 
     /// <summary>This side has closed the link.</summary>
     internal sealed record Closed(LinkCloseReason Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>Requests a liveness check, because the other side may have died without closing the link.</summary>
-    internal sealed class Doubted : IInternalMessage
+    internal sealed class CheckLiveness : IInternalMessage
     {
-        public static readonly Doubted Instance = new();
+        public static readonly CheckLiveness Instance = new();
     }
 
-    /// <summary>The ping sent after <see cref="Doubted"/> has reached its deadline.</summary>
-    private sealed record AnswerDue : IInternalMessage;
+    /// <summary>The ping sent after <see cref="CheckLiveness"/> has reached its deadline.</summary>
+    private sealed record PingDeadline : IInternalMessage;
 
     /// <summary>The incoming stream has ended.</summary>
-    private sealed record Read(StreamEnd End) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+    private sealed record ReadEnded(StreamEnd End) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>The outgoing stream has ended.</summary>
-    private sealed class Written : IDeadLetterSuppression, INoSerializationVerificationNeeded
+    private sealed class WriteEnded : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
-        public static readonly Written Instance = new();
+        public static readonly WriteEnded Instance = new();
     }
 
     /// <summary>Triggers a keep-alive check.</summary>
-    private sealed class Look : IDeadLetterSuppression, INoSerializationVerificationNeeded
+    private sealed class KeepAliveTick : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
-        public static readonly Look Instance = new();
+        public static readonly KeepAliveTick Instance = new();
     }
 
     /// <summary>The time-out for the other side's hello or close frame has expired.</summary>
-    private sealed record Late(bool IsForHello) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+    private sealed record TimedOut(bool IsForHello) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 }

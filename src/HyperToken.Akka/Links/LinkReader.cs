@@ -19,7 +19,7 @@ internal sealed class LinkReader(ILink link, InProcessEndpoint self, FrameReader
     public int InFlight => _credit.Frames;
 
     /// <summary>Records that the peer has taken a frame from its mailbox.</summary>
-    public void Consumed(in EncodedFrame frame) => _credit.Release(frame.Length);
+    public void OnConsumed(in EncodedFrame frame) => _credit.Release(frame.Length);
 
     /// <summary>Ends reading at once.</summary>
     public void Abort()
@@ -46,7 +46,7 @@ internal sealed class LinkReader(ILink link, InProcessEndpoint self, FrameReader
             {
                 var reading = reader.NextAsync();
                 if (!reading.IsCompleted)
-                    HandOver(frames);
+                    Deliver(frames);
 
                 var next = await reading.ConfigureAwait(false);
                 if (next.End is { } end)
@@ -56,7 +56,7 @@ internal sealed class LinkReader(ILink link, InProcessEndpoint self, FrameReader
 
                 var credit = _credit.AcquireAsync(next.Frame.Length);
                 if (!credit.IsCompleted)
-                    HandOver(frames);
+                    Deliver(frames);
 
                 await credit.ConfigureAwait(false);
                 frames.Add(next.Frame);
@@ -64,12 +64,12 @@ internal sealed class LinkReader(ILink link, InProcessEndpoint self, FrameReader
         }
         finally
         {
-            HandOver(frames);
+            Deliver(frames);
             reader.Complete();
         }
     }
 
-    private void HandOver(List<EncodedFrame> frames)
+    private void Deliver(List<EncodedFrame> frames)
     {
         if (frames.Count > 0)
             self.Peer.Tell(new PeerActor.FramesArrived(link, [.. frames]), ActorRefs.NoSender);

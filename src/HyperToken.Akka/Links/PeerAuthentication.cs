@@ -20,8 +20,8 @@ namespace HyperToken.Links;
 /// <param name="settings">The settings for admission and encryption.</param>
 internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settings)
 {
-    private const string NoProtocol = "it does not speak the overlay's protocol.";
-    private const string NoKey = "it does not hold the key that it shows.";
+    private const string WrongProtocol = "it does not speak the overlay's protocol.";
+    private const string KeyNotProven = "it does not hold the key that it shows.";
 
     private readonly RecentChallenges _sent = new();
 
@@ -33,18 +33,18 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     /// <param name="channel">The stream.</param>
     /// <param name="isDialler">Whether this side has dialled.</param>
     /// <param name="expected">The id of the peer that was dialled; null if any peer will do.</param>
-    /// <param name="limit">Cancelled when the handshake times out.</param>
+    /// <param name="cancellation">Cancelled when the handshake times out.</param>
     /// <returns>The stream for the link, which may be TLS inside the given one, and the id of the other side.</returns>
     /// <exception cref="DialException">The other side has closed the stream, its proof is wrong, or it may not join.</exception>
     /// <exception cref="OperationCanceledException">The other side took too long.</exception>
-    public async Task<(IByteChannel Channel, PeerId Remote)> RunAsync(IByteChannel channel, bool isDialler, PeerId? expected, CancellationToken limit)
+    public async Task<(IByteChannel Channel, PeerId Remote)> RunAsync(IByteChannel channel, bool isDialler, PeerId? expected, CancellationToken cancellation)
     {
         var nonce = RandomNumberGenerator.GetBytes(LinkHandshake.NonceBytes);
-        TlsOffer.Write(nonce, WishFor(channel));
+        TlsOffer.Write(nonce, TlsPreferenceFor(channel));
         var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = Admission.Secret };
         try
         {
-            await ExchangeAsync(handshake, channel, limit).ConfigureAwait(false);
+            await ExchangeAsync(handshake, channel, cancellation).ConfigureAwait(false);
         }
         catch
         {
@@ -57,7 +57,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
 
         try
         {
-            return await RunAsync(await Tls.OpenAsync(channel, isDialler, limit).ConfigureAwait(false), isDialler, handshake.Remote, limit).ConfigureAwait(false);
+            return await RunAsync(await Tls.OpenAsync(channel, isDialler, cancellation).ConfigureAwait(false), isDialler, handshake.Remote, cancellation).ConfigureAwait(false);
         }
         catch (AuthenticationException failure)
         {
@@ -70,30 +70,30 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     /// <summary>
     /// The cluster is responsible for securing Akka.Remote, so its links ask for TLS only if encryption is required and missing.
     /// </summary>
-    private TlsWish WishFor(IByteChannel channel) => settings.Link.Encryption switch
+    private TlsPreference TlsPreferenceFor(IByteChannel channel) => settings.Link.Encryption switch
     {
-        _ when channel is TlsChannel => TlsWish.Cannot,
-        EncryptionPolicy.Off => TlsWish.Cannot,
-        _ when channel.Trust != LinkTrust.Cluster => TlsWish.Wants,
-        EncryptionPolicy.Required when channel.Carrier?.Encryption == Carrier.NoEncryption => TlsWish.Wants,
-        _ => TlsWish.Can,
+        _ when channel is TlsChannel => TlsPreference.Unsupported,
+        EncryptionPolicy.Off => TlsPreference.Unsupported,
+        _ when channel.Trust != LinkTrust.Cluster => TlsPreference.Preferred,
+        EncryptionPolicy.Required when channel.Carrier?.Encryption == Carrier.NoEncryption => TlsPreference.Preferred,
+        _ => TlsPreference.Supported,
     };
 
     /// <summary>Completes when the other side is authenticated, or when both have agreed on TLS.</summary>
-    private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken limit)
+    private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken cancellation)
     {
         _sent.Add(handshake.Challenge);
-        await WriteAsync(channel.Output, handshake.Challenge, limit).ConfigureAwait(false);
-        var proof = await ReceiveAsync(handshake, channel, limit).ConfigureAwait(false);
+        await WriteAsync(channel.Output, handshake.Challenge, cancellation).ConfigureAwait(false);
+        var proof = await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
         if (!Admission.Allows(handshake.Remote))
             throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which hypertoken.allowed-peers does not name.");
 
         // Bind the proofs to the TLS connection. Otherwise a man in the middle could relay them between two connections.
         if (channel is TlsChannel tls && tls.Remote != handshake.Remote)
-            throw new DialException($"{channel.RemoteName}: {NoKey}");
+            throw new DialException($"{channel.RemoteName}: {KeyNotProven}");
         if (handshake.AgreesOnTls)
             return;
-        if (settings.Link.Encryption == EncryptionPolicy.Required && WishFor(channel) == TlsWish.Wants)
+        if (settings.Link.Encryption == EncryptionPolicy.Required && TlsPreferenceFor(channel) == TlsPreference.Preferred)
         {
             throw new DialException($"{channel.RemoteName} does not encrypt links: it is older, or has turned that off. This peer has hypertoken.link.encryption = required.")
             {
@@ -101,35 +101,35 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
             };
         }
 
-        await WriteAsync(channel.Output, proof, limit).ConfigureAwait(false);
-        await ReceiveAsync(handshake, channel, limit).ConfigureAwait(false);
+        await WriteAsync(channel.Output, proof, cancellation).ConfigureAwait(false);
+        await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
         if (!Admission.TryAdmit(channel, handshake))
             throw Failure(channel, HandshakeError.OtherNetwork, isTwin: false);
     }
 
     /// <summary>Reads and checks the other side's next frame, and returns the reply.</summary>
-    private async Task<ReadOnlyMemory<byte>> ReceiveAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken limit)
+    private async Task<ReadOnlyMemory<byte>> ReceiveAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken cancellation)
     {
-        var frame = await ReadAsync(channel, limit).ConfigureAwait(false);
+        var frame = await ReadAsync(channel, cancellation).ConfigureAwait(false);
         var error = handshake.Receive(frame, out var reply);
         if (error == HandshakeError.OtherNetwork)
-            Admission.OnOtherSecret(channel.RemoteName);
+            Admission.OnSecretMismatch(channel.RemoteName);
 
         return error == HandshakeError.None ? reply : throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sent.Contains(frame));
     }
 
-    private static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken limit)
+    private static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken cancellation)
     {
         BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(FrameWriter.LengthBytes), frame.Length);
         output.Advance(FrameWriter.LengthBytes);
-        await output.WriteAsync(frame, limit).ConfigureAwait(false);
+        await output.WriteAsync(frame, cancellation).ConfigureAwait(false);
     }
 
-    private static async Task<byte[]> ReadAsync(IByteChannel channel, CancellationToken limit)
+    private static async Task<byte[]> ReadAsync(IByteChannel channel, CancellationToken cancellation)
     {
         while (true)
         {
-            var read = await channel.Input.ReadAsync(limit).ConfigureAwait(false);
+            var read = await channel.Input.ReadAsync(cancellation).ConfigureAwait(false);
             if (TryTake(read.Buffer, out var frame, out var consumed, channel))
             {
                 channel.Input.AdvanceTo(consumed);
@@ -152,7 +152,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         buffer.Slice(0, FrameWriter.LengthBytes).CopyTo(start);
         var length = BinaryPrimitives.ReadInt32BigEndian(start);
         if (length is <= 0 or > LinkHandshake.MaxFrameBytes)
-            throw new DialException($"{channel.RemoteName}: {NoProtocol}");
+            throw new DialException($"{channel.RemoteName}: {WrongProtocol}");
         if (buffer.Length < FrameWriter.LengthBytes + length)
             return false;
 
@@ -175,7 +175,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         HandshakeError.Version => "it speaks no version of the protocol that this peer speaks.",
         HandshakeError.Self => "it is this peer itself.",
         HandshakeError.WrongPeer => "it is not the peer that was dialled.",
-        HandshakeError.BadProof => NoKey,
-        _ => NoProtocol,
+        HandshakeError.BadProof => KeyNotProven,
+        _ => WrongProtocol,
     };
 }

@@ -63,7 +63,7 @@ internal sealed class PeerLinks(
     /// </summary>
     public void OnLinkUp(ILink link, Instant now)
     {
-        link.Used(now);
+        link.MarkUsed(now);
         if (book.Find(link.Remote.Id) is not { } current)
             Add(link, now);
         else if (link.IsOpen)
@@ -75,7 +75,7 @@ internal sealed class PeerLinks(
     /// <summary>Removes a closed link. The core is not notified if the link was replaced or never in use.</summary>
     public void OnLinkDown(ILink link, LinkCloseReason reason)
     {
-        if (link is StreamLink { IsNamed: false } || !book.Remove(link))
+        if (link is StreamLink { IsRemoteKnown: false } || !book.Remove(link))
             return;
 
         if (link is StreamLink)
@@ -94,7 +94,7 @@ internal sealed class PeerLinks(
 
     private void Open(Contact to, Frame? frame, Instant now)
     {
-        if (blueprint.Settings.Link.Kind != LinkKind.Direct || PeerAddress.IsOfNetwork(to.Address))
+        if (blueprint.Settings.Link.Kind != LinkKind.Direct || PeerAddress.IsNetworkAddress(to.Address))
         {
             transport.Tell(new TransportActor.SendOverNewLink(to, frame));
             return;
@@ -134,7 +134,7 @@ internal sealed class PeerLinks(
     private void KeepOneOf(ILink current, ILink next)
     {
         var verdict = current.IsOpen
-            ? SecondLink.Judge(self.Contact.Id, (current.Remote, current.IsDialled), (next.Remote, next.IsDialled))
+            ? SecondLink.Decide(self.Contact.Id, (current.Remote, current.IsDialled), (next.Remote, next.IsDialled))
             : SecondLink.Verdict.Replaces;
         switch (verdict)
         {
@@ -143,10 +143,10 @@ internal sealed class PeerLinks(
                 LogOpening(next);
                 current.Close(LinkCloseReason.Surplus);
                 break;
-            case SecondLink.Verdict.Surplus:
+            case SecondLink.Verdict.Redundant:
                 next.Close(LinkCloseReason.Surplus);
                 break;
-            case SecondLink.Verdict.Twin:
+            case SecondLink.Verdict.DuplicateIdentity:
                 limits.WarnOfTwin($"{next.Remote} and {current.Remote} run with the same key. The second is refused; give each peer a key file of its own.");
                 next.Close(LinkCloseReason.Twin);
                 break;
@@ -155,7 +155,7 @@ internal sealed class PeerLinks(
         // Check the old link now. Otherwise a peer that restarted after a crash would be rejected until the keep-alive times out.
         var isOtherProcess = next.Remote.Address != current.Remote.Address || next.Remote.Sequence > current.Remote.Sequence;
         if (verdict != SecondLink.Verdict.Replaces && isOtherProcess)
-            (current as StreamLink)?.Doubt();
+            (current as StreamLink)?.CheckLiveness();
     }
 
     private void CloseExcessBeside(ILink newest, Instant now)

@@ -30,13 +30,13 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private readonly KeepAlive? _keepAlive;
     private IActorRef _actor = ActorRefs.Nobody;
     private Contact? _remote;
-    private Contact _said;
+    private Contact _announcedContact;
     private long _lastUsed;
     private int _closed;
     private volatile bool _isEnded;
     private volatile bool _isFaulty;
-    private volatile List<Frame?>? _unanswered = [];
-    private Action? _onRoom;
+    private volatile List<Frame?>? _sentBeforeHello = [];
+    private Action? _onCapacity;
 
     /// <param name="channel">The stream. The link owns it from now on.</param>
     /// <param name="self">The peer on this side.</param>
@@ -56,11 +56,11 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _maxFrameBytes = maxFrameBytes;
         _remote = dialled;
         IsDialled = dialled is not null;
-        _said = self.Contact;
+        _announcedContact = self.Contact;
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
-        _keepAlive = channel.SignsOfLife is null ? null : new KeepAlive();
+        _keepAlive = channel.BytesReceived is null ? null : new KeepAlive();
         var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None);
-        _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = abilities }));
+        _queue.Add(FrameCodec.Encode(new HelloFrame(_announcedContact) { Abilities = abilities }));
     }
 
     public bool IsDialled { get; }
@@ -68,13 +68,13 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Whether the other side is a peer of the same actor system.</summary>
     public bool IsWithinSystem => _channel is PipeChannel;
 
-    public bool IsNamed => Volatile.Read(ref _remote) is not null;
+    public bool IsRemoteKnown => Volatile.Read(ref _remote) is not null;
 
     /// <summary>Whether the other side's hello has arrived.</summary>
-    public bool IsGreeted => _unanswered is null;
+    public bool HasReceivedHello => _sentBeforeHello is null;
 
     /// <summary>The frames that fail if the other side's hello never arrives; null once it has. Only the transport uses the list.</summary>
-    public List<Frame?>? Unanswered => _unanswered;
+    public List<Frame?>? SentBeforeHello => _sentBeforeHello;
 
     /// <summary>On an incoming link, null until the other side's hello arrives.</summary>
     public Contact? KnownRemote => Volatile.Read(ref _remote);
@@ -94,7 +94,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public Carrier? Carrier => _channel.Carrier;
 
-    /// <summary>Whether <see cref="LookForLife"/> has to be called periodically.</summary>
+    /// <summary>Whether <see cref="CheckKeepAlive"/> has to be called periodically.</summary>
     public bool NeedsKeepAlive => _keepAlive is not null;
 
     public LinkAbilities Abilities { get; private set; }
@@ -115,28 +115,28 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         if (!IsOpen)
             return false;
 
-        Used(now);
+        MarkUsed(now);
         return TryQueue(frame, now);
     }
 
     /// <remarks>Writes inline only in a cluster. Elsewhere, a supernode would write to hundreds of leaves sequentially.</remarks>
-    public bool TrySendAlone(in EncodedFrame frame, Instant now)
+    public bool TrySendInline(in EncodedFrame frame, Instant now)
     {
         if (Trust != LinkTrust.Cluster || !IsOpen)
             return TrySend(frame, now);
 
-        Used(now);
-        var offer = _queue.Add(frame);
-        if (offer == LinkQueue.Offer.Wake || _ackDelay!.TryTakeOver())
+        MarkUsed(now);
+        var result = _queue.Add(frame);
+        if (result == LinkQueue.AddResult.Wake || _ackDelay!.TryTakeOver())
             _ = WriteAsync();
 
-        return offer != LinkQueue.Offer.Closed;
+        return result != LinkQueue.AddResult.Closed;
     }
 
     /// <summary>Probes the other side if it is silent. Returns false if a probe has timed out.</summary>
-    public bool LookForLife()
+    public bool CheckKeepAlive()
     {
-        var verdict = _keepAlive!.Look(_channel.SignsOfLife!.Value);
+        var verdict = _keepAlive!.Check(_channel.BytesReceived!.Value);
         if (verdict == KeepAlive.Verdict.Probe)
             TryQueue(KeepAlive.Probe, LastUsed);
 
@@ -144,13 +144,13 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     }
 
     /// <summary>Pings the other side, and closes the link unless a frame arrives in time.</summary>
-    public void Doubt() => _actor.Tell(LinkActor.Doubted.Instance, ActorRefs.NoSender);
+    public void CheckLiveness() => _actor.Tell(LinkActor.CheckLiveness.Instance, ActorRefs.NoSender);
 
     /// <summary>Sends this peer's record again if it has changed since it was last sent.</summary>
     public void SelfChanged()
     {
         var contact = _self.Contact;
-        if (!ReferenceEquals(Interlocked.Exchange(ref _said, contact), contact))
+        if (!ReferenceEquals(Interlocked.Exchange(ref _announcedContact, contact), contact))
             TrySend(FrameCodec.Encode(new HelloFrame(contact)), LastUsed);
     }
 
@@ -160,22 +160,22 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             Volatile.Write(ref _remote, contact);
     }
 
-    public bool HasRoom(Action onRoom)
+    public bool HasCapacity(Action onCapacity)
     {
-        if (_queue.HasRoom())
+        if (_queue.HasCapacity())
             return true;
 
         // Check again: the link may have freed capacity or closed before the callback was set.
-        Interlocked.Exchange(ref _onRoom, onRoom);
-        return !IsOpen || _queue.HasRoom();
+        Interlocked.Exchange(ref _onCapacity, onCapacity);
+        return !IsOpen || _queue.HasCapacity();
     }
 
-    public void Used(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
+    public void MarkUsed(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
 
-    public void Consumed(in EncodedFrame frame, Instant now)
+    public void OnConsumed(in EncodedFrame frame, Instant now)
     {
-        Used(now);
-        _reader.Consumed(frame);
+        MarkUsed(now);
+        _reader.OnConsumed(frame);
     }
 
     public LinkReport Report() => new(
@@ -218,7 +218,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
                 WakeWriter();
 
             _ackDelay?.Release();
-            ReportRoom();
+            SignalCapacity();
         }
 
         _actor.Tell(new LinkActor.Closed(reason), ActorRefs.NoSender);
@@ -255,23 +255,23 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     {
         switch (_queue.Add(frame))
         {
-            case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer
+            case (LinkQueue.AddResult.Wake or LinkQueue.AddResult.Queued) and var result
                 when _ackDelay is not null && Abilities.HasFlag(LinkAbilities.LateAcks) && frame.Decoded is AckFrame { MayWait: true }:
-                _ackDelay.Queued(isFirst: offer == LinkQueue.Offer.Wake, now);
+                _ackDelay.OnQueued(isFirst: result == LinkQueue.AddResult.Wake, now);
 
                 // Another thread may have added a frame before the delay began.
-                if (offer == LinkQueue.Offer.Wake && _queue.Frames > 1)
+                if (result == LinkQueue.AddResult.Wake && _queue.Frames > 1)
                     _ackDelay.Release();
 
                 return true;
-            case LinkQueue.Offer.Wake:
+            case LinkQueue.AddResult.Wake:
                 WakeWriter();
                 return true;
-            case LinkQueue.Offer.Overflow:
+            case LinkQueue.AddResult.Overflow:
                 // The frame is lost, like everything queued before it. The peer is notified that the link has failed.
                 Close(LinkCloseReason.Overflow);
                 return true;
-            case LinkQueue.Offer.Closed:
+            case LinkQueue.AddResult.Closed:
                 return false;
             default:
                 _ackDelay?.Release();
@@ -285,7 +285,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _queue.Abort();
         _writer.Abort();
         _reader.Abort();
-        ReportRoom();
+        SignalCapacity();
     }
 
     /// <summary>Schedules the writer. The queue ensures that only one writer runs.</summary>
@@ -299,21 +299,21 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         do
         {
             var batch = _queue.Take();
-            if (batch.MakesRoom)
-                ReportRoom();
+            if (batch.FreesCapacity)
+                SignalCapacity();
 
             var frames = Abilities.HasFlag(LinkAbilities.Packs) ? batch.Frames : [.. batch.Frames.SelectMany(Unpack)];
             var before = _writer.Frames;
-            if (!await _writer.WriteAsync(frames, batch.LastWord).ConfigureAwait(false))
+            if (!await _writer.WriteAsync(frames, batch.CloseReason).ConfigureAwait(false))
             {
-                _queue.Lost(frames, (int)(_writer.Frames - before));
+                _queue.DropUnwritten(frames, (int)(_writer.Frames - before));
                 return;
             }
         }
         while (_queue.StaysAwake());
     }
 
-    private void ReportRoom() => Interlocked.Exchange(ref _onRoom, null)?.Invoke();
+    private void SignalCapacity() => Interlocked.Exchange(ref _onCapacity, null)?.Invoke();
 
     /// <summary>Splits a pack for a peer that does not support packs, or whose hello has not arrived yet.</summary>
     private static IEnumerable<EncodedFrame> Unpack(EncodedFrame bytes) =>
@@ -327,9 +327,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         if (_keepAlive is null)
             return false;
         if (!KeepAlive.Is(frame, KeepAlive.Probe))
-            return KeepAlive.Is(frame, KeepAlive.Answer);
+            return KeepAlive.Is(frame, KeepAlive.Response);
 
-        TryQueue(KeepAlive.Answer, LastUsed);
+        TryQueue(KeepAlive.Response, LastUsed);
         return true;
     }
 
@@ -348,9 +348,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
         Abilities = hello.Abilities;
         Volatile.Write(ref _remote, hello.Contact);
-        _unanswered = null;
+        _sentBeforeHello = null;
         _self.Peer.Tell(new PeerActor.LinkUp(this), ActorRefs.NoSender);
-        _channel.OnGreeted();
+        _channel.OnHelloReceived();
         return null;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>
     /// The maximum number of frames tracked until the other side's hello. Further frames fail unreported, as on an open link.
     /// </summary>
-    private const int MaxUnanswered = 256;
+    private const int MaxSentBeforeHello = 256;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly InProcessNetwork _network;
@@ -36,7 +36,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     private readonly HashSet<StreamLink> _opening = [];
     private readonly Connector _connector;
     private readonly DialledLinks _dialled;
-    private IActorRef? _drainedFor;
+    private IActorRef? _drainRequester;
     private int _started;
 
     public TransportActor(PeerBlueprint blueprint, InProcessEndpoint self, LinkBook book)
@@ -87,7 +87,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             case SendOverNewLink send:
                 Send(send.To, send.Frame);
                 break;
-            case InboundChannel inbound when _drainedFor is not null:
+            case InboundChannel inbound when _drainRequester is not null:
                 inbound.Channel.Close(LinkCloseReason.Leaving);
                 _self.Detach(inbound.Channel);
                 break;
@@ -100,12 +100,12 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                 Move(move.Channel, move.Proven);
                 break;
             case HangUp hangUp:
-                SayGoodbye(hangUp.Channel);
+                SendGoodbye(hangUp.Channel);
                 break;
             case Revoke revoke:
                 _streams.FirstOrDefault(stream => stream.Uses(revoke.Channel))?.Close(LinkCloseReason.Excess);
                 break;
-            case Introduce { Address: var address } when _dialled.IsPaused(address, _clock.Now):
+            case Introduce { Address: var address } when _dialled.IsInBackoff(address, _clock.Now):
                 Sender.Tell(new Status.Failure(new DialException($"{address} has closed the last links at once, so dialling pauses.")));
                 break;
             case Introduce introduce:
@@ -125,7 +125,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                 CloseUnused();
                 break;
             case Drain drain:
-                CloseAll(drain.Waiting);
+                CloseAll(drain.ReplyTo);
                 break;
             default:
                 Unhandled(message);
@@ -153,7 +153,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
         foreach (var stream in _opening)
         {
-            if (!stream.IsNamed)
+            if (!stream.IsRemoteKnown)
                 continue;
             if (stream.IsOpen && stream.Remote.Id == id)
                 return stream;
@@ -173,8 +173,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         if (frame is not null && !link.TrySend(FrameCodec.Encode(frame), _clock.Now))
             return !link.IsOpen && TrySend(OpenLinkTo(link.Remote.Id), frame);
 
-        if (link is StreamLink { Unanswered: { Count: < MaxUnanswered } unanswered })
-            unanswered.Add(frame);
+        if (link is StreamLink { SentBeforeHello: { Count: < MaxSentBeforeHello } sentBeforeHello })
+            sentBeforeHello.Add(frame);
 
         return true;
     }
@@ -182,11 +182,11 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>Opens a link for a frame: synchronously within the process, asynchronously over the network.</summary>
     private bool TryConnect(Contact contact, Frame? frame)
     {
-        if (_drainedFor is not null)
+        if (_drainRequester is not null)
             return false;
 
-        _dialled.Review(contact.Id, _clock.Now);
-        if (PeerAddress.IsOfNetwork(contact.Address))
+        _dialled.ReportIfClosed(contact.Id, _clock.Now);
+        if (PeerAddress.IsNetworkAddress(contact.Address))
             return _connector.TryConnect(contact, frame, _clock.Now);
 
         return _network.TryConnect(_self, contact.Id, _settings.Link, out var channel) && TryStart(channel, contact, proven: null, [frame]);
@@ -195,19 +195,19 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>Starts a link once the other side has proven that it is the peer that was dialled.</summary>
     private void OnDialled(Connector.Dialled dialled)
     {
-        var (contact, channel, asker) = dialled;
-        var frames = asker is null ? _connector.End(contact, isReached: true, _clock.Now) : [null];
+        var (contact, channel, replyTo) = dialled;
+        var frames = replyTo is null ? _connector.End(contact, isReached: true, _clock.Now) : [null];
         if (frames is null)
         {
             channel.Close(LinkCloseReason.Excess);
             return;
         }
 
-        if (_drainedFor is not null || !_self.TryAttach(channel))
+        if (_drainRequester is not null || !_self.TryAttach(channel))
         {
             channel.Close(LinkCloseReason.Leaving);
             Fail(contact, frames);
-            asker?.Tell(new Status.Failure(new DialException("The peer is about to leave.")));
+            replyTo?.Tell(new Status.Failure(new DialException("The peer is about to leave.")));
             return;
         }
 
@@ -225,13 +225,13 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             Fail(contact, frames);
         }
 
-        asker?.Tell(contact);
+        replyTo?.Tell(contact);
     }
 
     /// <summary>Starts a second link to a peer. It replaces the first when the other side's hello arrives, and the first closes without loss.</summary>
     private void Move(IByteChannel channel, PeerId proven)
     {
-        if (_drainedFor is null && OpenLinkTo(proven) is { } current && _self.TryAttach(channel))
+        if (_drainRequester is null && OpenLinkTo(proven) is { } current && _self.TryAttach(channel))
             TryStart(channel, current.Remote, proven, frames: []);
         else
             channel.Close(LinkCloseReason.Surplus);
@@ -287,7 +287,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     }
 
     /// <summary>A stopping server's address becomes unreachable, so neighbours that connected through it must forget this peer.</summary>
-    private void SayGoodbye(IByteChannel channel)
+    private void SendGoodbye(IByteChannel channel)
     {
         if (_streams.FirstOrDefault(stream => stream.Uses(channel)) is not { } link)
             return;
@@ -302,35 +302,35 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         _streams.Remove(link);
         _opening.Remove(link);
         if (link.IsDialled)
-            _dialled.Review(link.Remote.Id, _clock.Now);
+            _dialled.ReportIfClosed(link.Remote.Id, _clock.Now);
 
-        foreach (var frame in link.Unanswered ?? [])
+        foreach (var frame in link.SentBeforeHello ?? [])
         {
             if (!TrySend(OpenLinkTo(link.Remote.Id), frame))
                 Fail(link.Remote, [frame]);
         }
 
-        AnswerIfDrained();
+        ReplyIfDrained();
     }
 
-    private void CloseAll(IActorRef waiting)
+    private void CloseAll(IActorRef replyTo)
     {
-        _drainedFor = waiting;
+        _drainRequester = replyTo;
         _connector.Stop();
         foreach (var stream in _streams)
             stream.Close(LinkCloseReason.Leaving);
 
-        AnswerIfDrained();
+        ReplyIfDrained();
     }
 
-    private void AnswerIfDrained()
+    private void ReplyIfDrained()
     {
-        if (_drainedFor is null || _streams.Count > 0)
+        if (_drainRequester is null || _streams.Count > 0)
             return;
 
         // Keep the field non-null, so that no new links open while the peer stops.
-        _drainedFor.Tell(PeerRequests.Done.Instance);
-        _drainedFor = ActorRefs.Nobody;
+        _drainRequester.Tell(PeerRequests.Done.Instance);
+        _drainRequester = ActorRefs.Nobody;
     }
 
     /// <summary>Open a link and send this frame over it. A null frame only opens the link.</summary>
@@ -358,8 +358,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>Both directions of a link have ended.</summary>
     internal sealed record LinkEnded(StreamLink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>Close all links once they have sent what is queued. Then <paramref name="Waiting"/> gets <see cref="PeerRequests.Done"/>.</summary>
-    internal sealed record Drain(IActorRef Waiting) : IInternalMessage;
+    /// <summary>Close all links once they have sent what is queued. Then <paramref name="ReplyTo"/> gets <see cref="PeerRequests.Done"/>.</summary>
+    internal sealed record Drain(IActorRef ReplyTo) : IInternalMessage;
 
     /// <summary>Look for idle links now.</summary>
     private sealed record CloseIdle : IInternalMessage;

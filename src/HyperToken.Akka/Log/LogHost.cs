@@ -61,8 +61,8 @@ internal sealed class LogHost : ComponentHost
             case SubscriberSignal { Subscriber.Target: NamedSubscriber subscriber } forSubscriber:
                 subscriber.Handle(forSubscriber, Actor.Self);
                 break;
-            case CursorSought sought:
-                Announce(sought);
+            case CursorResolved resolved:
+                LogStartingPoint(resolved);
                 break;
             case ConnectToMember connect:
                 Dial(connect.Node);
@@ -100,11 +100,11 @@ internal sealed class LogHost : ComponentHost
 
     protected override NodeSignal Report() => new LogReported(_log.Report());
 
-    private void Announce(CursorSought sought)
+    private void LogStartingPoint(CursorResolved resolved)
     {
-        var (log, key) = (Logging.GetLogger(Extension.System, this), sought.Key);
+        var (log, key) = (Logging.GetLogger(Extension.System, this), resolved.Key);
         var subject = key.IsGroup ? $"This node dispatches {key}, which" : $"Subscription {key}";
-        if (sought.Origin == SubscriptionOrigin.NewOrLost && (_keepsCursors || key.IsGroup))
+        if (resolved.Origin == SubscriptionOrigin.NewOrLost && (_keepsCursors || key.IsGroup))
         {
             log.Warning(
                 "{Subject} has no earlier cursor, and begins anew. That is right at its first start. Otherwise its cursor is lost, " +
@@ -113,7 +113,7 @@ internal sealed class LogHost : ComponentHost
             return;
         }
 
-        log.Info("{Subject} {Outcome}", subject, sought.Origin switch
+        log.Info("{Subject} {Outcome}", subject, resolved.Origin switch
         {
             SubscriptionOrigin.Cursor => "resumes from its cursor",
             SubscriptionOrigin.Rewound => "resumes from the time to which an operator has rewound it",
@@ -138,8 +138,8 @@ internal sealed class LogHost : ComponentHost
         _dialling.Remove(dialled.Node);
         if (dialled.Contact is { } contact)
             Signal(new Connect(contact));
-        else if (dialled.Failure?.GetBaseException() is DialException { IsVacant: true })
-            _log.Handle(new MemberVacant(dialled.Node), now);
+        else if (dialled.Failure?.GetBaseException() is DialException { IsMemberWithoutPeer: true })
+            _log.Handle(new MemberHasNoPeer(dialled.Node), now);
         else
             Logging.GetLogger(Extension.System, this).Debug(
                 "The log cannot reach the member {Node}: {Cause}", dialled.Node, dialled.Failure?.Message);

@@ -11,8 +11,8 @@ namespace HyperToken.Log;
 /// <summary>The peer actor's view of a running log: its gateway, its last report, and the publishers that wait for a commit.</summary>
 internal sealed class PeerLog
 {
-    private readonly Dictionary<(StreamId Stream, ulong Number), Waiting> _waiting = [];
-    private readonly List<Waiting> _ofThisTurn = [];
+    private readonly Dictionary<(StreamId Stream, ulong Number), PendingPublication> _waiting = [];
+    private readonly List<PendingPublication> _addedThisTurn = [];
     private LogReport _report = LogReport.Idle;
 
     public PeerLog(LogHandle log, PeerBlueprint blueprint, INodeOutput output)
@@ -32,13 +32,13 @@ internal sealed class PeerLog
     /// Whether the caller of a publication waits until the message is on disk. Relays and <c>status</c> must work on a full disk, too.
     /// </summary>
     public static bool IsAwaitedBy(Publication publication, bool hasFile) =>
-        publication.OnDisk is not null || (hasFile && !publication.IsPatient && publication.Type != StatusQuestion.MessageType);
+        publication.OnDisk is not null || (hasFile && !publication.WaitsIndefinitely && publication.Type != StatusQuestion.MessageType);
 
     /// <summary>Defers the reply to a publisher until the message is on disk.</summary>
     public void AwaitDisk(Publication publication, EnvelopeBody message)
     {
         var (stream, wanted) = (StreamId.Of(message.Origin, message.Incarnation), publication.OnDisk);
-        _ofThisTurn.Add(_waiting[(stream, message.Sequence)] = new Waiting(publication, message));
+        _addedThisTurn.Add(_waiting[(stream, message.Sequence)] = new PendingPublication(publication, message));
         Gateway.AwaitDisk(new DiskWait(stream, message.Sequence, wanted?.Copies ?? 1, wanted?.Limit));
     }
 
@@ -54,10 +54,10 @@ internal sealed class PeerLog
     /// <param name="sentTo">The number of contacts that got the peer's last pack.</param>
     public void Flush(int sentTo)
     {
-        foreach (var waiting in _ofThisTurn)
+        foreach (var waiting in _addedThisTurn)
             waiting.SentTo = sentTo;
 
-        _ofThisTurn.Clear();
+        _addedThisTurn.Clear();
         Gateway.Flush();
     }
 
@@ -70,7 +70,7 @@ internal sealed class PeerLog
         _waiting.Clear();
     }
 
-    private sealed record Waiting(Publication Publication, EnvelopeBody Message)
+    private sealed record PendingPublication(Publication Publication, EnvelopeBody Message)
     {
         public int SentTo { get; set; }
 

@@ -21,7 +21,7 @@ internal sealed record HostInstrument(InstrumentKind Kind, string Name, string U
         new(InstrumentKind.Gauge, "hypertoken.certificate.remaining", "d", "Time until the HTTPS certificate expires. Not reported without a certificate.",
             host => host.Peer.Certificate?.Invoke() is { } certificate ? [(certificate.NotAfter - DateTimeOffset.UtcNow).TotalDays] : []),
         new(InstrumentKind.Counter, "hypertoken.handshake.other_secret", "{handshake}", "Handshakes that failed because the two sides have different network secrets.",
-            host => [host.Peer.Memory.Authentication?.Admission.OtherSecrets ?? 0]),
+            host => [host.Peer.Memory.Authentication?.Admission.SecretMismatches ?? 0]),
         new(InstrumentKind.Gauge, "hypertoken.neighbour.silence", "s", "Time since a neighbour stopped responding without leaving gracefully, for up to 16 neighbours.",
             host => host.SilentNeighbours().Select(each => new Reading(each.Silence.TotalSeconds, "hypertoken.neighbour.id", each.Id.ShortId))),
     ];

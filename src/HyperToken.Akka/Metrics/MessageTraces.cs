@@ -19,7 +19,7 @@ internal static class MessageTraces
     private static readonly ActivitySource Source = new(PeerMetrics.MeterName);
 
     /// <summary>Whether any listener is attached. If not, callers need not even compute the message's id.</summary>
-    public static bool AreWanted => Source.HasListeners();
+    public static bool IsEnabled => Source.HasListeners();
 
     /// <summary>Records the span for a published broadcast.</summary>
     public static void Published(in MessageId id, string type, string peer) => Add("publish", ActivityKind.Producer, id, type, peer, hops: 0);
@@ -33,18 +33,18 @@ internal static class MessageTraces
 
     /// <summary>Begins the span in which the caller publishes an object. Returns null if no listener samples it.</summary>
     public static Activity? StartPublish(string topic, in PeerId peer) =>
-        AreWanted ? Describe(Source.StartActivity("publish", ActivityKind.Producer), topic, peer) : null;
+        IsEnabled ? Describe(Source.StartActivity("publish", ActivityKind.Producer), topic, peer) : null;
 
     /// <summary>Begins the span in which this node hands an object to its subscribers. Returns null if no listener samples it.</summary>
     public static Activity? StartReceive(TopicMessage message, in PeerId peer) =>
-        AreWanted && ActivityContext.TryParse(message.TraceParent, traceState: null, isRemote: true, out var parent)
+        IsEnabled && ActivityContext.TryParse(message.TraceParent, traceState: null, isRemote: true, out var parent)
             ? Describe(Source.StartActivity("receive", ActivityKind.Consumer, parent), message.Topic, peer)
             : null;
 
     /// <summary>Begins the span in which the application handles a message. Returns null if no listener samples it.</summary>
     public static Activity? StartProcess(Confirmable message, SubscriptionKey subscription, in PeerId peer)
     {
-        if (!AreWanted || message.Topic.Length == 0)
+        if (!IsEnabled || message.Topic.Length == 0)
             return null;
 
         var span = Describe(Source.StartActivity("process", ActivityKind.Consumer, message.TraceContext), message.Topic, peer);

@@ -38,28 +38,28 @@ internal static class PeerMeter
         switch (instrument.Kind)
         {
             case InstrumentKind.Counter:
-                Meter.CreateObservableCounter(name, () => Observe(static (reading, peer) => reading.Whole(peer)), unit, description);
+                Meter.CreateObservableCounter(name, () => Observe(static (reading, peer) => reading.ToLongMeasurement(peer)), unit, description);
                 break;
             case InstrumentKind.UpDownCounter:
-                Meter.CreateObservableUpDownCounter(name, () => Observe(static (reading, peer) => reading.Whole(peer)), unit, description);
+                Meter.CreateObservableUpDownCounter(name, () => Observe(static (reading, peer) => reading.ToLongMeasurement(peer)), unit, description);
                 break;
             default:
-                Meter.CreateObservableGauge(name, () => Observe(static (reading, peer) => reading.Of(peer)), unit, description);
+                Meter.CreateObservableGauge(name, () => Observe(static (reading, peer) => reading.ToDoubleMeasurement(peer)), unit, description);
                 break;
         }
 
         IEnumerable<Measurement<TValue>> Observe<TValue>(Func<Reading, string, Measurement<TValue>> measure)
             where TValue : struct =>
-            from one in reports()
-            from reading in instrument.Read(one.Report)
-            select measure(reading, one.Peer);
+            from entry in reports()
+            from reading in instrument.Read(entry.Report)
+            select measure(reading, entry.Peer);
     }
 
     private static IEnumerable<(string Peer, PeerReport Report)> Reports() => Hosts().Select(each => (each.Peer, each.Host.Report));
 
     /// <summary>Returns one state for each peer, the newest if the peer is registered twice.</summary>
     private static IEnumerable<(string Peer, HostState Host)> Hosts() =>
-        from peer in _peers.OrderByDescending(peer => peer.AskedAt).DistinctBy(peer => peer.Peer)
+        from peer in _peers.OrderByDescending(peer => peer.RequestedAt).DistinctBy(peer => peer.Peer)
         let report = peer.LastReport()
         where report is not null
         select (peer.Name, new HostState(peer.Peer, report));

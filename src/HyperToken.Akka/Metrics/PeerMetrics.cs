@@ -17,10 +17,10 @@ public sealed class PeerMetrics : IDisposable
     /// <summary>The attribute that distinguishes the peers of a process. Its value is the first eight digits of the id, as in logs.</summary>
     public const string PeerTag = "hypertoken.peer.id";
 
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxReportAge = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private PeerReport? _last;
-    private long _asked;
+    private long _requestedAt;
     private Task _refresh = Task.CompletedTask;
 
     private PeerMetrics(HyperTokenPeer peer)
@@ -35,7 +35,7 @@ public sealed class PeerMetrics : IDisposable
     internal string Name { get; }
 
     /// <summary>The <see cref="Stopwatch"/> timestamp of the latest request for a report.</summary>
-    internal long AskedAt => Volatile.Read(ref _asked);
+    internal long RequestedAt => Volatile.Read(ref _requestedAt);
 
     /// <summary>Starts measuring a peer.</summary>
     public static async Task<PeerMetrics> StartAsync(HyperTokenPeer peer)
@@ -57,7 +57,7 @@ public sealed class PeerMetrics : IDisposable
         {
             if (_refresh.IsCompleted)
             {
-                _asked = Stopwatch.GetTimestamp();
+                _requestedAt = Stopwatch.GetTimestamp();
                 _refresh = AskAsync();
             }
 
@@ -73,7 +73,7 @@ public sealed class PeerMetrics : IDisposable
     {
         lock (_lock)
         {
-            if (Stopwatch.GetElapsedTime(_asked) > Fresh)
+            if (Stopwatch.GetElapsedTime(_requestedAt) > MaxReportAge)
                 _ = RefreshAsync();
 
             return _last;

@@ -13,10 +13,10 @@ internal readonly record struct Reading(double Value, params KeyValuePair<string
     public static implicit operator Reading(double value) => new(value);
 
     /// <summary>Creates an integer measurement, tagged with the peer.</summary>
-    public Measurement<long> Whole(string peer) => new((long)Value, TagsWith(peer));
+    public Measurement<long> ToLongMeasurement(string peer) => new((long)Value, TagsWith(peer));
 
     /// <summary>Creates a floating-point measurement, tagged with the peer.</summary>
-    public Measurement<double> Of(string peer) => new(Value, TagsWith(peer));
+    public Measurement<double> ToDoubleMeasurement(string peer) => new(Value, TagsWith(peer));
 
     private KeyValuePair<string, object?>[] TagsWith(string peer) => [new(PeerMetrics.PeerTag, peer), .. Tags];
 }

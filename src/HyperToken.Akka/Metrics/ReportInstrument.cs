@@ -23,7 +23,7 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
             report => [report.Traffic.Dropped]),
         new(InstrumentKind.Counter, "hypertoken.frame.errors", "{frame}", "Invalid frames received, by type of error.",
             report => Enum.GetValues<FrameError>().Where(error => error != FrameError.None)
-                .Select(error => new Reading(report.FrameErrors.GetValueOrDefault(error), "error.type", Words.Of(error)))),
+                .Select(error => new Reading(report.FrameErrors.GetValueOrDefault(error), "error.type", ViewFormat.Of(error)))),
         new(InstrumentKind.UpDownCounter, "hypertoken.link.open", "{link}", "Open links.", report => [report.LinkReports.Count]),
         new(InstrumentKind.UpDownCounter, "hypertoken.link.queue.frames", "{frame}", "Frames in the send queues of all links.",
             report => [report.LinkReports.Sum(link => (long)link.QueuedFrames)]),
@@ -119,7 +119,7 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
 
     private static IEnumerable<Reading> States<TState>(string tag, TState current, TState[] all)
         where TState : struct, Enum =>
-        all.Select(state => new Reading(EqualityComparer<TState>.Default.Equals(state, current) ? 1 : 0, tag, Words.Of(state)));
+        all.Select(state => new Reading(EqualityComparer<TState>.Default.Equals(state, current) ? 1 : 0, tag, ViewFormat.Of(state)));
 
     private static int SuspectsOf(NeighbourSnapshot table)
     {

@@ -16,7 +16,7 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
 
     public void Receive(ILink link, in EncodedFrame bytes, Instant now)
     {
-        link.Consumed(bytes, now);
+        link.OnConsumed(bytes, now);
         if (link.IsFaulty)
             return;
 

@@ -51,7 +51,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _blueprint = blueprint;
         var memory = blueprint.Memory;
-        memory.StartedAt(blueprint.Clock.Now);
+        memory.RecordStart(blueprint.Clock.Now);
         _rejoin = RejoinContacts.Of(memory);
         _peer = new PeerComponent(
             memory.Self,
@@ -95,7 +95,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     public void Deliver(EnvelopeBody body, int hops)
     {
         _blueprint.Observer?.Delivered(body, hops);
-        if (MessageTraces.AreWanted)
+        if (MessageTraces.IsEnabled)
             MessageTraces.Received(body, hops, _peer.Self.Id.ShortId);
 
         if (!Parts.OnMessage(body))
@@ -253,7 +253,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             default:
                 // An idle peer ticks rarely, and the computer's clock may have been set.
                 _peer.TimeOrigin = _blueprint.Clock.Origin;
-                if (!_application.TryAnswer(message, Sender, _now, this))
+                if (!_application.TryHandle(message, Sender, _now, this))
                     Unhandled(message);
                 break;
         }

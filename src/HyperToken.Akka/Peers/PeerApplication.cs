@@ -32,15 +32,15 @@ internal sealed class PeerApplication
     }
 
     /// <summary>Starts a request, and responds when its outcome is known. Returns false if the message is not a request.</summary>
-    public bool TryAnswer(object request, IActorRef caller, Instant now, IPeerOutput output)
+    public bool TryHandle(object request, IActorRef caller, Instant now, IPeerOutput output)
     {
         try
         {
             return Dispatch(request, caller, now, output);
         }
-        catch (ArgumentException wrong)
+        catch (ArgumentException invalid)
         {
-            caller.Tell(new Status.Failure(wrong));
+            caller.Tell(new Status.Failure(invalid));
             return true;
         }
         catch (Exception crash)
@@ -58,7 +58,7 @@ internal sealed class PeerApplication
     }
 
     /// <summary>Repeats the request that pending reports wait for, because the routing table has crashed and may have lost it.</summary>
-    public void AskAgain(IPeerOutput output)
+    public void RetryInspections(IPeerOutput output)
     {
         if (_reports.Count > 0)
             output.Signal(new SettleTable(SettlePurpose.Report));
@@ -70,7 +70,7 @@ internal sealed class PeerApplication
         _memory.Subscribers.Deliver(body, hops);
     }
 
-    public void Publish(IPeerEvent happened) => _memory.Subscribers.Tell(happened);
+    public void Publish(IPeerEvent peerEvent) => _memory.Subscribers.Tell(peerEvent);
 
     public void Handle(PeerSignal signal)
     {
@@ -96,7 +96,7 @@ internal sealed class PeerApplication
                 break;
             case PartReceived part:
                 _memory.Subscribers.Flush();
-                _arriving.Add(part, _memory.Subscribers.To(part.Type));
+                _arriving.Add(part, _memory.Subscribers.ReceiversOf(part.Type));
                 break;
             case PartsGivenUp givenUp:
                 _arriving.GiveUp(givenUp.Id);

@@ -9,13 +9,13 @@ internal sealed class PeerClock
     private readonly long _origin = Stopwatch.GetTimestamp();
 
     /// <summary>Gives the date: the machine's clock, unless a test needs one that is wrong.</summary>
-    public TimeProvider Calendar { get; set; } = TimeProvider.System;
+    public TimeProvider WallClock { get; set; } = TimeProvider.System;
 
     /// <summary>Supplies <see cref="Stopwatch"/> timestamps. Tests replace it to control deadlines.</summary>
     public TimeProvider Timestamps { get; set; } = TimeProvider.System;
 
     /// <summary>The date at which <see cref="Now"/> was zero, by what the machine's clock shows now.</summary>
-    public DateTimeOffset Origin => Calendar.GetUtcNow() - (Now - Instant.Zero);
+    public DateTimeOffset Origin => WallClock.GetUtcNow() - (Now - Instant.Zero);
 
     public Instant Now => new(Stopwatch.GetElapsedTime(_origin, Timestamps.GetTimestamp()).Ticks / TimeSpan.TicksPerMicrosecond);
 }

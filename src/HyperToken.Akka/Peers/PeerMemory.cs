@@ -29,8 +29,8 @@ internal sealed class PeerMemory
     private volatile RoutingStrategy _strategy;
     private volatile bool _isAutomatic;
     private volatile TopicsHandle? _topics;
-    private ulong _roleLives;
-    private ulong _incarnation = NextByClock;
+    private ulong _roleIncarnation;
+    private ulong _incarnation = ClockSequenceNumber;
 
     public PeerMemory(Contact self, HyperTokenSettings settings, NodeParts parts)
     {
@@ -48,7 +48,7 @@ internal sealed class PeerMemory
     }
 
     /// <summary>A start value for counters that must increase across process restarts. No counter outruns the microseconds.</summary>
-    public static ulong NextByClock => (ulong)(DateTimeOffset.UtcNow.Ticks / TimeSpan.TicksPerMicrosecond);
+    public static ulong ClockSequenceNumber => (ulong)(DateTimeOffset.UtcNow.Ticks / TimeSpan.TicksPerMicrosecond);
 
     /// <summary>Proves the peer's id on its connections; null if it has no key.</summary>
     public PeerAuthentication? Authentication { get; init; }
@@ -134,7 +134,7 @@ internal sealed class PeerMemory
     public Instant Started { get; private set; } = Instant.Never;
 
     /// <summary>Records a start or restart. <see cref="Started"/> keeps the first.</summary>
-    public void StartedAt(Instant now)
+    public void RecordStart(Instant now)
     {
         Started = Instant.Min(Started, now);
         Messages.Begin(now);
@@ -144,7 +144,7 @@ internal sealed class PeerMemory
     public ulong NextIncarnation() => Interlocked.Increment(ref _incarnation);
 
     /// <summary>Counts the starts of the role's actor from 1, so that each gets a different random seed.</summary>
-    public ulong NextRoleLife() => Interlocked.Increment(ref _roleLives);
+    public ulong NextRoleIncarnation() => Interlocked.Increment(ref _roleIncarnation);
 
     public void Stop() => _stopped.Cancel();
 }

@@ -23,7 +23,7 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
         return (copies, limit);
     }
 
-    public TimeSpan CheckReachLimit(TimeSpan limit)
+    public TimeSpan CheckReachTimeout(TimeSpan limit)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(limit, _askTimeout);
@@ -31,7 +31,7 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
     }
 
     /// <summary>Caps the time-out of an acknowledged broadcast at half of <c>hypertoken.ask-timeout</c>.</summary>
-    public TimeSpan ReachLimit(TimeSpan wanted) => wanted < _askTimeout / 2 ? wanted : _askTimeout / 2;
+    public TimeSpan CapReachTimeout(TimeSpan wanted) => wanted < _askTimeout / 2 ? wanted : _askTimeout / 2;
 
     /// <summary>Queues a message for the peer's stream of broadcasts.</summary>
     public Task<TResult> PublishAsync<TResult>(Publication<TResult> publication)

@@ -63,7 +63,7 @@ internal sealed class SignalRouter(
                 application.AnswerInspections();
                 break;
             case TableRestarted:
-                application.AskAgain(output);
+                application.RetryInspections(output);
                 break;
             case JoinCompleted { Contacts: 0 }:
                 log.Debug("Peer {0} has found nobody to join", peer.Self.Id.ShortId);

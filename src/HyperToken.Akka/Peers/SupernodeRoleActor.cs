@@ -23,7 +23,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
         _blueprint = blueprint;
         var settings = blueprint.Settings.Peer;
         _role = new SupernodeComponent(
-            blueprint.Memory.Self, settings, new RandomSource(blueprint.RandomSeed ^ (RandomSalt + blueprint.Memory.NextRoleLife())));
+            blueprint.Memory.Self, settings, new RandomSource(blueprint.RandomSeed ^ (RandomSalt + blueprint.Memory.NextRoleIncarnation())));
         _role.Neighbours.ReadLinksFrom(links);
         _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock };
     }
@@ -53,7 +53,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
             case Tick:
                 _timer.Fired();
                 _role.Advance(_blueprint.Clock.Now, _output);
-                Remember();
+                SaveFigures();
                 break;
             default:
                 Unhandled(message);
@@ -65,7 +65,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
 
     private void Continue() => _timer.Arm(_role.NextDeadline);
 
-    private void Remember()
+    private void SaveFigures()
     {
         var figures = new RoleFigures(_role.Score, _role.EstimatedSize);
         if (figures != _blueprint.Memory.Figures)

@@ -34,15 +34,15 @@ internal sealed class BroadcastAdmission : IAdmission
     public bool TryAdmit(Publication publication)
     {
         var sentTo = _sentTo;
-        var needsOnlyRoom = publication is PlainPublication || (publication is ReceiptedPublication && sentTo != Unknown);
-        if (!needsOnlyRoom || publication is not { OnDisk: null, Progress: null, IsPatient: false } || _blueprint.Settings.Peer.HasLogFile
+        var needsOnlyCapacity = publication is PlainPublication || (publication is ReceiptedPublication && sentTo != Unknown);
+        if (!needsOnlyCapacity || publication is not { OnDisk: null, Progress: null, WaitsIndefinitely: false } || _blueprint.Settings.Peer.HasLogFile
             || !_messages.MayBuffer(publication.Type, publication.Payload))
             return false;
 
         var message = _messages.Compose(publication.Type, publication.PayloadToKeep(), target: null, _blueprint.Clock.Now);
         publication.Message = message;
         if (publication.Echo is OwnObjectBroadcast echo)
-            _blueprint.Memory.Topics!.TellOfOwn(echo);
+            _blueprint.Memory.Topics!.DeliverLocally(echo);
 
         publication.Succeed(message, sentTo);
         return true;

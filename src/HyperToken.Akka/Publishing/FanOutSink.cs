@@ -28,7 +28,7 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
         private readonly Action<Action<ILink>> _onFull;
         private readonly Action<Contact, Frame> _onClosed;
         private readonly List<ILink> _links = [];
-        private Action _onRoom = null!;
+        private Action _onCapacity = null!;
 
         public Logic(SinkShape<OutgoingPacks> shape, PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed)
             : base(shape)
@@ -39,7 +39,7 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
 
         public override void PreStart()
         {
-            _onRoom = GetAsyncCallback(() => PullIfRoom());
+            _onCapacity = GetAsyncCallback(() => PullIfCapacity());
             Pull(_in);
         }
 
@@ -53,7 +53,7 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
                     _links.Add(link);
             }
 
-            if (!PullIfRoom())
+            if (!PullIfCapacity())
                 _onFull(GetAsyncCallback<ILink>(AddLink));
         }
 
@@ -63,13 +63,13 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
                 return;
 
             _links.Add(link);
-            PullIfRoom();
+            PullIfCapacity();
         }
 
-        private bool PullIfRoom()
+        private bool PullIfCapacity()
         {
             _links.RemoveAll(static link => !link.IsOpen);
-            if (2 * _links.Count(link => !link.HasRoom(_onRoom)) > _links.Count)
+            if (2 * _links.Count(link => !link.HasCapacity(_onCapacity)) > _links.Count)
                 return false;
 
             _links.Clear();

@@ -47,7 +47,7 @@ internal sealed class OutgoingPacks
             foreach (var (link, frame) in Copies)
             {
                 var bytes = FrameCodec.Encode(frame) with { Decoded = frame };
-                if (!(Bytes <= ShortBytes ? link.TrySendAlone(bytes, now) : link.TrySend(bytes, now)))
+                if (!(Bytes <= ShortBytes ? link.TrySendInline(bytes, now) : link.TrySend(bytes, now)))
                     onClosed(link.Remote, frame);
             }
         }

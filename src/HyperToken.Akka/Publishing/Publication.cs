@@ -19,7 +19,7 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// Whether the publication waits in the queue without a time-out. A relay's messages do, because back-pressure reaches its clients. So
     /// does the broadcast of a selective topic, whose subscribers have the object already.
     /// </summary>
-    public bool IsPatient { get; set; }
+    public bool WaitsIndefinitely { get; set; }
 
     /// <summary>
     /// The signal that the topics get once the message is published, in order with the broadcasts that arrive from other peers.

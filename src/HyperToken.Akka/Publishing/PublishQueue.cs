@@ -16,20 +16,20 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// <summary>
     /// Extra capacity beyond <c>max-waiting</c> while there is no back-pressure, for callers that briefly outpace the peer.
     /// </summary>
-    private const int Burst = 1 << 16;
+    private const int BurstCapacity = 1 << 16;
 
     private readonly Lock _lock = new();
-    private readonly Queue<Publication> _patient = [];
+    private readonly Queue<Publication> _waitingIndefinitely = [];
     private Queue<(Publication Publication, long Since)> _waiting = [];
     private List<Publication> _admitted = [];
     private List<Publication> _taken = [];
     private IAdmission? _admission;
-    private PublishRoom _room;
+    private PublishCapacity _capacity;
     private int _admittedBytes;
     private bool _isLeaving;
     private IActorRef? _idlePeer;
     private Timer? _expiry;
-    private bool _isHeldBack;
+    private bool _isBackPressured;
     private bool _isPaused;
     private int _backlog;
     private string? _closedBecause;
@@ -47,23 +47,23 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// <inheritdoc cref="Pause"/>
     public bool IsPaused => Volatile.Read(ref _isPaused);
 
-    /// <inheritdoc cref="SetHeldBack"/>
-    public bool IsHeldBack => Volatile.Read(ref _isHeldBack);
+    /// <inheritdoc cref="SetBackPressured"/>
+    public bool IsBackPressured => Volatile.Read(ref _isBackPressured);
 
-    private int Waiting => _waiting.Count + _patient.Count;
+    private int Waiting => _waiting.Count + _waitingIndefinitely.Count;
 
     /// <summary>The backlog from a pause does not count against the limit while the peer drains it.</summary>
     private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
 
     /// <summary>Admits a publication, queues it, or fails it.</summary>
     /// <param name="publication">The publication.</param>
-    /// <param name="isOwed">Whether the topics have already accepted the publication. If so, even a leaving peer takes it.</param>
-    public void Add(Publication publication, bool isOwed = false)
+    /// <param name="isAlreadyAccepted">Whether the topics have already accepted the publication. If so, even a leaving peer takes it.</param>
+    public void Add(Publication publication, bool isAlreadyAccepted = false)
     {
         IActorRef? peer;
         lock (_lock)
         {
-            if (RefusalOf(publication, isOwed) is { } refusal)
+            if (RefusalOf(publication, isAlreadyAccepted) is { } refusal)
             {
                 publication.Fail(refusal);
                 return;
@@ -81,17 +81,17 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// <summary>
     /// Admits publications up to the given capacity, unless any are waiting. Call it after all taken publications have been processed.
     /// </summary>
-    public void Open(IAdmission admission, PublishRoom room)
+    public void Open(IAdmission admission, PublishCapacity capacity)
     {
         lock (_lock)
-            (_admission, _room) = (admission, Waiting == 0 && !_isPaused ? room.Less(_admitted.Count, _admittedBytes) : PublishRoom.None);
+            (_admission, _capacity) = (admission, Waiting == 0 && !_isPaused ? capacity.Minus(_admitted.Count, _admittedBytes) : PublishCapacity.None);
     }
 
     /// <summary>Admits no more until the next <see cref="Open"/>.</summary>
     public void StopAdmitting()
     {
         lock (_lock)
-            _room = PublishRoom.None;
+            _capacity = PublishCapacity.None;
     }
 
     /// <summary>Takes the admitted publications, which are older than all waiting ones. The next call overwrites the list.</summary>
@@ -113,7 +113,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             if (_isPaused || _admitted.Count > 0)
                 return false;
 
-            publication = _waiting.TryDequeue(out var next) ? next.Publication : _patient.Count > 0 ? _patient.Dequeue() : null;
+            publication = _waiting.TryDequeue(out var next) ? next.Publication : _waitingIndefinitely.Count > 0 ? _waitingIndefinitely.Dequeue() : null;
             _backlog = Math.Min(_backlog, _waiting.Count);
             return publication is not null;
         }
@@ -141,12 +141,12 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// <summary>
     /// Records whether full links or late acknowledgements cause back-pressure. Then only <c>max-waiting</c> publications may wait.
     /// </summary>
-    public void SetHeldBack(bool isHeldBack)
+    public void SetBackPressured(bool isBackPressured)
     {
         lock (_lock)
         {
-            _isHeldBack = isHeldBack;
-            if (!isHeldBack || _waiting.Count <= MaxWaiting)
+            _isBackPressured = isBackPressured;
+            if (!isBackPressured || _waiting.Count <= MaxWaiting)
                 return;
 
             var excess = _waiting.Skip(MaxWaiting);
@@ -161,7 +161,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     {
         lock (_lock)
         {
-            (_isPaused, _room) = (isPaused, PublishRoom.None);
+            (_isPaused, _capacity) = (isPaused, PublishCapacity.None);
             _backlog = _waiting.Count;
             _expiry?.Dispose();
             _expiry = ExpireAfter(settings.MaxWait);
@@ -176,43 +176,43 @@ internal sealed class PublishQueue(PublishSettings settings)
         {
             (_closedBecause, _isPaused) = (reason, false);
             _expiry?.Dispose();
-            foreach (var publication in _waiting.Select(each => each.Publication).Concat(_patient))
+            foreach (var publication in _waiting.Select(each => each.Publication).Concat(_waitingIndefinitely))
                 publication.Fail(new PeerUnavailableException(reason));
 
             _waiting.Clear();
-            _patient.Clear();
+            _waitingIndefinitely.Clear();
         }
     }
 
     private bool TryAdmit(Publication publication)
     {
-        if (!_room.IsLeft || !_admission!.TryAdmit(publication))
+        if (!_capacity.IsAvailable || !_admission!.TryAdmit(publication))
             return false;
 
         _admitted.Add(publication);
         _admittedBytes += publication.Payload.Length;
-        _room = _room.Less(messages: 1, publication.Payload.Length);
+        _capacity = _capacity.Minus(messages: 1, publication.Payload.Length);
         return true;
     }
 
     private void Enqueue(Publication publication)
     {
-        if (publication.IsPatient)
-            _patient.Enqueue(publication);
+        if (publication.WaitsIndefinitely)
+            _waitingIndefinitely.Enqueue(publication);
         else
             _waiting.Enqueue((publication, Stopwatch.GetTimestamp()));
 
         // Later publications must not overtake this one.
-        _room = PublishRoom.None;
+        _capacity = PublishCapacity.None;
         _expiry ??= ExpireAfter(settings.MaxWait);
     }
 
-    private Exception? RefusalOf(Publication publication, bool isOwed)
+    private Exception? RefusalOf(Publication publication, bool isAlreadyAccepted)
     {
-        if (_closedBecause is not null || (_isLeaving && !isOwed))
+        if (_closedBecause is not null || (_isLeaving && !isAlreadyAccepted))
             return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
 
-        return publication.IsPatient || _waiting.Count - MaxWaiting < (_isHeldBack ? 0 : Burst) ? null : Busy();
+        return publication.WaitsIndefinitely || _waiting.Count - MaxWaiting < (_isBackPressured ? 0 : BurstCapacity) ? null : Busy();
     }
 
     /// <summary>The timer is independent of the actor, so that calls time out even if the peer is stuck.</summary>

@@ -51,9 +51,9 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     private bool IsElementFull => _packs.Bytes >= Math.Min(ElementBytes, blueprint.Settings.Link.QueueBytes / 4)
         || _packs.Count >= Math.Max(1, blueprint.Settings.Link.QueueFrames / 4);
 
-    private PublishRoom Room => _stream is null || _lastNotice is PackStream.LinksFull || _parts.Log?.Gateway.MayPublish == false
-        ? PublishRoom.None
-        : peer.RoomToPublish(blueprint.Settings.Publish);
+    private PublishCapacity Capacity => _stream is null || _lastNotice is PackStream.LinksFull || _parts.Log?.Gateway.MayPublish == false
+        ? PublishCapacity.None
+        : peer.CapacityToPublish(blueprint.Settings.Publish);
 
     /// <summary>
     /// Passes the admitted messages to the core. Call it before the actor handles any message, so that a caller's later request cannot
@@ -66,7 +66,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
             peer.Buffer(publication.Message!);
             Trace(publication.Message!);
             if (publication.Echo is null)
-                blueprint.Memory.Subscribers.TellOwn(publication.Type, publication.Message!.Payload);
+                blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Message!.Payload);
         }
     }
 
@@ -108,22 +108,22 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         if (_lastNotice is PackStream.Demand demand)
             Supply(demand, now);
 
-        var room = Room;
-        _queue.Open(_admission, room);
+        var capacity = Capacity;
+        _queue.Open(_admission, capacity);
 
         // A send buffer that waits for the stream's next demand is full only for a moment.
-        if (_lastNotice is not null && _queue.IsHeldBack == room.IsLeft)
-            _queue.SetHeldBack(!room.IsLeft);
+        if (_lastNotice is not null && _queue.IsBackPressured == capacity.IsAvailable)
+            _queue.SetBackPressured(!capacity.IsAvailable);
 
         // Otherwise the next demand or acknowledgement triggers the next turn.
-        _hasMore = _lastNotice is PackStream.Demand && room.IsLeft && !_queue.TrySleep(self);
+        _hasMore = _lastNotice is PackStream.Demand && capacity.IsAvailable && !_queue.TrySleep(self);
         if (_hasMore)
             self.Tell(PublishQueue.Filled.Instance);
     }
 
     private void Supply(PackStream.Demand demand, Instant now)
     {
-        for (var left = Room.Messages; left > 0 && _packs.Copies.Count == 0 && Room.IsLeft && _queue.TryTake(out var publication); left--)
+        for (var left = Capacity.Messages; left > 0 && _packs.Copies.Count == 0 && Capacity.IsAvailable && _queue.TryTake(out var publication); left--)
             Publish(publication, now);
 
         while (!IsElementFull && peer.PackDueAt <= now)
@@ -154,9 +154,9 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
             else
                 PublishPacked(publication, now);
         }
-        catch (ArgumentException wrong)
+        catch (ArgumentException invalid)
         {
-            publication.Fail(wrong);
+            publication.Fail(invalid);
             return;
         }
         catch (Exception crash)
@@ -167,9 +167,9 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         }
 
         if (publication.Echo is { } echo)
-            _parts.TellTopics(echo);
+            _parts.SendToTopics(echo);
         else if (publication.ClientId is null)
-            blueprint.Memory.Subscribers.TellOwn(publication.Type, publication.Payload);
+            blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Payload);
     }
 
     private void PublishPacked(Publication publication, Instant now)
@@ -197,13 +197,13 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     {
         var (id, _) = peer.BroadcastAcknowledged(publication.Type, publication.Payload, publication.Limit, now, this);
         _acknowledged[id] = publication;
-        if (MessageTraces.AreWanted)
+        if (MessageTraces.IsEnabled)
             MessageTraces.Published(id, publication.Type, peer.Self.Id.ShortId);
     }
 
     private void Trace(EnvelopeBody message)
     {
-        if (MessageTraces.AreWanted)
+        if (MessageTraces.IsEnabled)
             MessageTraces.Published(message.Id, message.Type, peer.Self.Id.ShortId);
     }
 

@@ -25,7 +25,7 @@ internal static class AddressFile
         var content = Encoding.UTF8.GetBytes(string.Concat(addresses.Prepend($"# {heading}").Select(line => line + Environment.NewLine)));
         try
         {
-            await Task.Run(() => WholeFile.Write(path, content)).ConfigureAwait(false);
+            await Task.Run(() => AtomicFile.Write(path, content)).ConfigureAwait(false);
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException && !IsDiskFull(refused))
         {
@@ -45,8 +45,8 @@ internal static class AddressFile
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         var bytes = new byte[MaxBytes + 1];
         var read = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        var isCut = read > MaxBytes;
-        if (isCut)
+        var isTruncated = read > MaxBytes;
+        if (isTruncated)
             read = Math.Max(0, bytes.AsSpan().LastIndexOfAny((byte)'\r', (byte)'\n'));
 
         var lines = new TextLines(new MemoryStream(bytes, 0, read), MaxLineLength);
@@ -78,10 +78,10 @@ internal static class AddressFile
             }
         }
 
-        if (isCut)
+        if (isTruncated)
             warning = $"{path} is longer than {MaxBytes} bytes. What follows line {lines.Number} is not read.";
 
-        return new AddressList(addresses, warning) { IsOfOthers = addresses.Count == 0 && firstLine?.StartsWith('#') == false };
+        return new AddressList(addresses, warning) { HasUnrelatedContent = addresses.Count == 0 && firstLine?.StartsWith('#') == false };
     }
 
     private static string WithoutComment(string line)
@@ -102,5 +102,5 @@ internal static class AddressFile
 internal sealed record AddressList(IReadOnlyList<string> Addresses, string? Warning)
 {
     /// <summary>Whether the file has unrelated content: no address, and no comment at its beginning.</summary>
-    public required bool IsOfOthers { get; init; }
+    public required bool HasUnrelatedContent { get; init; }
 }

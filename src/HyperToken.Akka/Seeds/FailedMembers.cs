@@ -12,11 +12,11 @@ internal sealed class FailedMembers
     /// <summary>
     /// Records a failure. Returns true if it needs no warning: the member runs no peer, or fails for the first time and may be leaving.
     /// </summary>
-    public bool Excuse(string address, Exception failure)
+    public bool RecordAndTolerate(string address, Exception failure)
     {
         var isRepeated = _failed.Contains(address);
         Forget(address);
-        (failure is DialException { IsVacant: true } ? _vacant : _failed).Add(address);
+        (failure is DialException { IsMemberWithoutPeer: true } ? _vacant : _failed).Add(address);
         return IsVacant(address) || !isRepeated;
     }
 

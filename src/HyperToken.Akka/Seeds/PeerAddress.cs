@@ -16,7 +16,7 @@ internal static partial class PeerAddress
     private const string StartOfAddress = $@"(wss?|dns)://|file:|([\w.@-]+|\[[\w:.%]+\]):[0-9]+({Separator}|$)";
 
     /// <summary>Splits a text into its addresses. A separator counts only before another address, because paths may contain one, too.</summary>
-    public static string[] Split(string text) => [.. Gap().Split(text).Where(part => part.Length > 0)];
+    public static string[] Split(string text) => [.. SeparatorPattern().Split(text).Where(part => part.Length > 0)];
 
     /// <summary>Returns all addresses of a text as <see cref="Parse"/> does, or null if a part of it is no address.</summary>
     public static string[]? ParseAll(string text)
@@ -49,10 +49,10 @@ internal static partial class PeerAddress
         Parse(text) ?? throw new ArgumentException($"'{text}' is not a peer address; those look like ws://host:port/overlay.", parameter);
 
     /// <summary>Whether an address leads over a network, and not to a peer of this process.</summary>
-    public static bool IsOfNetwork(string address) => address.Contains("://", StringComparison.Ordinal);
+    public static bool IsNetworkAddress(string address) => address.Contains("://", StringComparison.Ordinal);
 
     [GeneratedRegex($"^{Separator}+|(?<!{Separator})(?>{Separator}+)(?=$|{StartOfAddress})", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
-    private static partial Regex Gap();
+    private static partial Regex SeparatorPattern();
 
     private static bool HasPort(string text) =>
         ushort.TryParse(text.AsSpan(text.LastIndexOf(':') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _) && text.Contains(':', StringComparison.Ordinal);

@@ -14,10 +14,10 @@ internal sealed class SavedContacts
     private const int MaxContacts = 100;
 
     /// <summary>With fewer addresses than this, each new one is saved at once. A peer that has just joined may not run for long.</summary>
-    private const int Few = 10;
+    private const int SaveAtOnceBelow = 10;
 
     private const string Heading = "Peers known last, for the next start.";
-    public static readonly TimeSpan SaveEvery = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(30);
 
     private readonly string _path;
     private Instant _due = Instant.Zero;
@@ -39,7 +39,7 @@ internal sealed class SavedContacts
             if (File.Exists(path))
             {
                 var list = await AddressFile.ReadAsync(path, stop).ConfigureAwait(false);
-                return !list.IsOfOthers
+                return !list.HasUnrelatedContent
                     ? new SavedContacts(path, list.Addresses) { Warning = list.Warning }
                     : throw new SeedException($"The file {path} holds something other than contacts, which would be lost.");
             }
@@ -60,12 +60,12 @@ internal sealed class SavedContacts
 
     /// <summary>Saves the peers that a peer knows now if they have changed. Once there are several, or after a failure, this happens at most every half minute.</summary>
     /// <exception cref="SeedException">The file cannot be written.</exception>
-    public async Task SaveAsync(PeerReport known, Instant now)
+    public async Task SaveAsync(PeerReport report, Instant now)
     {
         if (now < _due)
             return;
 
-        var addresses = AddressesIn(known).Concat(Addresses).Distinct().Take(MaxContacts).ToArray();
+        var addresses = AddressesIn(report).Concat(Addresses).Distinct().Take(MaxContacts).ToArray();
         if (addresses.Order().SequenceEqual(Addresses.Order()))
             return;
 
@@ -73,18 +73,18 @@ internal sealed class SavedContacts
         {
             await AddressFile.WriteAsync(_path, Heading, addresses).ConfigureAwait(false);
             Addresses = addresses;
-            _due = addresses.Length < Few ? now : now + SaveEvery;
+            _due = addresses.Length < SaveAtOnceBelow ? now : now + SaveInterval;
         }
         catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
         {
-            _due = now + SaveEvery;
+            _due = now + SaveInterval;
             throw new SeedException($"The contacts cannot be saved in {_path}: {unusable.Message}", unusable);
         }
     }
 
     /// <summary>Lists linked peers first, because they are most likely to be alive.</summary>
-    private static IEnumerable<string> AddressesIn(PeerReport known) =>
-        known.Links.Concat(known.Table.Closest(known.Self.Id, MaxContacts))
-            .Where(contact => contact.Mode == ContactMode.Server && UrlDialler.Reaches(contact.Address))
+    private static IEnumerable<string> AddressesIn(PeerReport report) =>
+        report.Links.Concat(report.Table.Closest(report.Self.Id, MaxContacts))
+            .Where(contact => contact.Mode == ContactMode.Server && UrlDialler.CanDial(contact.Address))
             .Select(contact => contact.Address);
 }

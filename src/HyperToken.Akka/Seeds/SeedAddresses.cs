@@ -5,18 +5,18 @@ namespace HyperToken.Seeds;
 /// <summary>Collects the addresses that all sources name. It asks the sources once a minute, and every time while the peer knows nobody.</summary>
 internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
 {
-    private static readonly TimeSpan AskEvery = TimeSpan.FromMinutes(1);
-    private readonly IReadOnlyList<string>?[] _named = new IReadOnlyList<string>?[sources.Count];
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
+    private readonly IReadOnlyList<string>?[] _addressesBySource = new IReadOnlyList<string>?[sources.Count];
     private Instant _due = Instant.Zero;
 
     /// <summary>Whether every source has answered at least once.</summary>
-    public bool HaveAnswered => !_named.Contains(null);
+    public bool HaveAnswered => !_addressesBySource.Contains(null);
 
     /// <summary>Whether the peer looks only among the members of a cluster.</summary>
     public bool AreMembers => sources is [IMemberSource];
 
     /// <summary>Whether an address is that of a member of the cluster.</summary>
-    public bool IsMember(string address) => sources.Zip(_named).Any(source => source is (IMemberSource, { } named) && named.Contains(address));
+    public bool IsMember(string address) => sources.Zip(_addressesBySource).Any(source => source is (IMemberSource, { } named) && named.Contains(address));
 
     /// <summary>Returns every address once, in random order. For a source that does not answer, its last answer counts.</summary>
     /// <param name="isUrgent">Whether the peer knows nobody.</param>
@@ -28,20 +28,20 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     {
         var areAllDue = isUrgent || now >= _due;
         if (areAllDue)
-            _due = now + AskEvery;
+            _due = now + PollInterval;
 
         for (var i = 0; i < sources.Count; i++)
         {
-            var isDue = areAllDue || (sources[i] is IMemberSource && _named[i] is not null);
+            var isDue = areAllDue || (sources[i] is IMemberSource && _addressesBySource[i] is not null);
             if (!isDue || await AskAsync(sources[i], failed, stop).ConfigureAwait(false) is not { } named)
                 continue;
 
-            _named[i] = named;
+            _addressesBySource[i] = named;
             if (sources[i] is FileSeeds { Warning: { } warning })
                 warn(warning);
         }
 
-        string[] all = [.. _named.SelectMany(addresses => addresses ?? []).Distinct()];
+        string[] all = [.. _addressesBySource.SelectMany(addresses => addresses ?? []).Distinct()];
         Random.Shared.Shuffle(all);
         return all;
     }

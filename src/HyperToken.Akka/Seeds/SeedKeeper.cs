@@ -31,32 +31,32 @@ public sealed class SeedKeeper : IAsyncDisposable
     private const int MaxDials = 32;
 
     private const int MaxAddresses = 4096;
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>How long to wait for the dials in flight before starting more.</summary>
     private static readonly TimeSpan DialMoreAfter = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Ensures that a restarted bootstrap peer is found within half a minute.</summary>
-    private static readonly TimeSpan DialAtLeastEvery = TimeSpan.FromSeconds(16);
+    private static readonly TimeSpan MaxDialBackoff = TimeSpan.FromSeconds(16);
 
-    private static readonly TimeSpan CheckAtLeastEvery = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxCheckBackoff = TimeSpan.FromMinutes(10);
     private readonly HyperTokenPeer _peer;
     private readonly ILoggingAdapter _log;
     private readonly SeedReporter _reporter;
     private readonly SeedAddresses _addresses;
     private readonly SavedContacts? _saved;
     private readonly PeerClock _clock = new();
-    private readonly DialBackoff _backoff = new(MaxAddresses, NewRandom()) { Limit = DialAtLeastEvery };
-    private readonly DialBackoff _checks = new(MaxAddresses, NewRandom()) { Limit = CheckAtLeastEvery };
+    private readonly DialBackoff _backoff = new(MaxAddresses, NewRandom()) { Limit = MaxDialBackoff };
+    private readonly DialBackoff _checkBackoff = new(MaxAddresses, NewRandom()) { Limit = MaxCheckBackoff };
     private readonly Dictionary<string, Contact> _seeds = [];
     private readonly FailedMembers _failedMembers = new();
-    private readonly HashSet<string> _own = [];
+    private readonly HashSet<string> _ownAddresses = [];
     private readonly CancellationTokenSource _stop;
     private readonly CancellationToken _stopping;
     private readonly TaskCompletionSource<JoinCompleted> _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _running;
-    private Task? _beginning;
-    private Instant _lookAt;
+    private Task? _joiningAlone;
+    private Instant _nextPollAt;
     private bool _hasJoined;
     private volatile bool _isDisposed;
 
@@ -67,8 +67,8 @@ public sealed class SeedKeeper : IAsyncDisposable
         _reporter = new SeedReporter(peer, options, saved, _log);
         _addresses = new SeedAddresses(options.Sources);
         _saved = saved;
-        _own.Add(peer.Contact.Address);
-        _peer.Obstacle = options.Sources.Count > 0 || saved?.Addresses.Count > 0 ? NotTriedYet : null;
+        _ownAddresses.Add(peer.Contact.Address);
+        _peer.NotReadyReason = options.Sources.Count > 0 || saved?.Addresses.Count > 0 ? NotTriedYet : null;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         _stopping = _stop.Token;
         if (saved?.Warning is { } warning)
@@ -103,7 +103,7 @@ public sealed class SeedKeeper : IAsyncDisposable
 
         _isDisposed = true;
         await _stop.CancelAsync().ConfigureAwait(false);
-        await (_beginning ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_joiningAlone ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _running.ConfigureAwait(false);
         _stop.Dispose();
     }
@@ -114,9 +114,9 @@ public sealed class SeedKeeper : IAsyncDisposable
         {
             while (true)
             {
-                _lookAt = _clock.Now + LookEvery;
-                await KeepAsync().ConfigureAwait(false);
-                if (_lookAt - _clock.Now is var pause && pause > TimeSpan.Zero)
+                _nextPollAt = _clock.Now + PollInterval;
+                await PollAsync().ConfigureAwait(false);
+                if (_nextPollAt - _clock.Now is var pause && pause > TimeSpan.Zero)
                     await Task.Delay(pause, _stopping).ConfigureAwait(false);
             }
         }
@@ -131,12 +131,12 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
     }
 
-    private async Task KeepAsync()
+    private async Task PollAsync()
     {
-        if (await AskAsync(_peer.InspectAsync()).ConfigureAwait(false) is not { } known)
+        if (await AskAsync(_peer.InspectAsync()).ConfigureAwait(false) is not { } report)
             return;
 
-        var isAlone = IsAlone(known);
+        var isAlone = IsAlone(report);
         if (isAlone)
         {
             var level = _addresses.AreMembers ? LogLevel.InfoLevel : LogLevel.WarningLevel;
@@ -150,11 +150,11 @@ public sealed class SeedKeeper : IAsyncDisposable
         else
         {
             _reporter.OnConnected();
-            ForgetLostSeeds(known);
+            ForgetLostSeeds(report);
         }
 
         var named = await _addresses
-            .FindAsync(isAlone, _clock.Now, message => _reporter.OnFailed(message, LookEvery), _reporter.WarnOnce, _stopping)
+            .FindAsync(isAlone, _clock.Now, message => _reporter.OnFailed(message, PollInterval), _reporter.WarnOnce, _stopping)
             .ConfigureAwait(false);
         _failedMembers.KeepOnly(named);
         await JoinThroughAsync(named).ConfigureAwait(false);
@@ -163,7 +163,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         if (!_hasJoined)
             BeginAlone();
         if (!isAlone && _saved is not null)
-            await SaveAsync(_saved, known).ConfigureAwait(false);
+            await SaveAsync(_saved, report).ConfigureAwait(false);
         if (!_reporter.IsInNetwork)
             _reporter.OnAlone(isFirst: _addresses.HaveAnswered && named.All(HasNoOtherPeer));
 
@@ -174,15 +174,15 @@ public sealed class SeedKeeper : IAsyncDisposable
     /// Forgets bootstrap peers that are neither contacts nor linked, so that they are dialled again. Most of them are healthy and just do
     /// not fit into the routing table, so these checks back off.
     /// </summary>
-    private void ForgetLostSeeds(PeerReport known)
+    private void ForgetLostSeeds(PeerReport report)
     {
         var now = _clock.Now;
         foreach (var (address, seed) in _seeds)
         {
-            if (known.Table.Contains(seed.Id) || known.Links.Any(link => link.Id == seed.Id) || !_checks.MayDial(seed.Id.ToString(), now))
+            if (report.Table.Contains(seed.Id) || report.Links.Any(link => link.Id == seed.Id) || !_checkBackoff.MayDial(seed.Id.ToString(), now))
                 continue;
 
-            _checks.Failed(seed.Id.ToString(), now);
+            _checkBackoff.Failed(seed.Id.ToString(), now);
             _seeds.Remove(address);
         }
     }
@@ -194,18 +194,18 @@ public sealed class SeedKeeper : IAsyncDisposable
     private async Task JoinThroughAsync(IEnumerable<string> addresses)
     {
         var now = _clock.Now;
-        var open = new Queue<string>(
-            addresses.Where(address => !_seeds.ContainsKey(address) && !_own.Contains(address) && _backoff.MayDial(address, now)));
+        var pending = new Queue<string>(
+            addresses.Where(address => !_seeds.ContainsKey(address) && !_ownAddresses.Contains(address) && _backoff.MayDial(address, now)));
         var joinedThrough = _seeds.Count;
-        var first = MaxSeeds - _seeds.Count;
-        var atOnce = MaxSeeds;
+        var remainingDials = MaxSeeds - _seeds.Count;
+        var maxConcurrent = MaxSeeds;
         var dialling = new List<Task<(string Address, Contact? Seed, Exception? Failure)>>();
         while (true)
         {
-            while (open.Count > 0 && dialling.Count + _seeds.Count < atOnce && (first > 0 || !_hasJoined))
+            while (pending.Count > 0 && dialling.Count + _seeds.Count < maxConcurrent && (remainingDials > 0 || !_hasJoined))
             {
-                dialling.Add(IntroduceAsync(open.Dequeue()));
-                first--;
+                dialling.Add(IntroduceAsync(pending.Dequeue()));
+                remainingDials--;
             }
 
             if (dialling.Count == 0)
@@ -213,7 +213,7 @@ public sealed class SeedKeeper : IAsyncDisposable
 
             if (await FirstOfAsync(dialling).ConfigureAwait(false) is not { } dialled)
             {
-                atOnce = _seeds.Count > 0 ? atOnce : Math.Min(atOnce + MaxSeeds, MaxDials);
+                maxConcurrent = _seeds.Count > 0 ? maxConcurrent : Math.Min(maxConcurrent + MaxSeeds, MaxDials);
                 continue;
             }
 
@@ -221,14 +221,14 @@ public sealed class SeedKeeper : IAsyncDisposable
             var (address, seed, failure) = await dialled.ConfigureAwait(false);
             if (seed is null)
             {
-                Failed(address, failure!);
+                OnDialFailed(address, failure!);
                 continue;
             }
 
             _backoff.Succeeded(address);
             _failedMembers.Forget(address);
             _seeds[address] = seed;
-            atOnce = MaxSeeds;
+            maxConcurrent = MaxSeeds;
             if (!_hasJoined && await JoinAsync(address).ConfigureAwait(false))
                 joinedThrough = _seeds.Count;
         }
@@ -240,12 +240,12 @@ public sealed class SeedKeeper : IAsyncDisposable
     /// <summary>Returns the first task that completes, or null after <see cref="DialMoreAfter"/>.</summary>
     private async Task<Task<TAnswer>?> FirstOfAsync<TAnswer>(IReadOnlyCollection<Task<TAnswer>> tasks)
     {
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(_stopping);
-        var patience = Task.Delay(DialMoreAfter, enough.Token);
-        var ended = await Task.WhenAny([.. tasks, patience]).ConfigureAwait(false);
-        await enough.CancelAsync().ConfigureAwait(false);
+        using var cancelTimeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping);
+        var timeout = Task.Delay(DialMoreAfter, cancelTimeout.Token);
+        var ended = await Task.WhenAny([.. tasks, timeout]).ConfigureAwait(false);
+        await cancelTimeout.CancelAsync().ConfigureAwait(false);
         _stopping.ThrowIfCancellationRequested();
-        return ended == patience ? null : (Task<TAnswer>)ended;
+        return ended == timeout ? null : (Task<TAnswer>)ended;
     }
 
     private async Task<bool> JoinAsync(string address)
@@ -269,10 +269,10 @@ public sealed class SeedKeeper : IAsyncDisposable
     private async Task<JoinCompleted?> JoinThroughAllAsync()
     {
         var joining = AskAsync(_peer.JoinAsync([.. _seeds.Values]));
-        while (await Task.WhenAny(joining, Task.Delay(LookEvery, _stopping)).ConfigureAwait(false) != joining)
+        while (await Task.WhenAny(joining, Task.Delay(PollInterval, _stopping)).ConfigureAwait(false) != joining)
         {
             _stopping.ThrowIfCancellationRequested();
-            if (await AskAsync(_peer.InspectAsync()).ConfigureAwait(false) is { } known && IsAlone(known))
+            if (await AskAsync(_peer.InspectAsync()).ConfigureAwait(false) is { } report && IsAlone(report))
                 return null;
         }
 
@@ -281,7 +281,7 @@ public sealed class SeedKeeper : IAsyncDisposable
 
     private static RandomSource NewRandom() => new((ulong)Random.Shared.NextInt64());
 
-    private static bool IsAlone(PeerReport known) => known.Links.Count == 0 && known.Table.Count == 0;
+    private static bool IsAlone(PeerReport report) => report.Links.Count == 0 && report.Table.Count == 0;
 
     private async Task<(string Address, Contact? Seed, Exception? Failure)> IntroduceAsync(string address)
     {
@@ -295,41 +295,41 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
     }
 
-    private void Failed(string address, Exception failure)
+    private void OnDialFailed(string address, Exception failure)
     {
         _stopping.ThrowIfCancellationRequested();
         if (failure is DialException { IsSelf: true })
         {
-            _own.Add(address);
+            _ownAddresses.Add(address);
             _log.Info("Peer {Peer} was told to join through {Address}, which is its own address", _peer.Id.ShortId, address);
             return;
         }
 
         var retryAt = _backoff.Failed(address, _clock.Now);
-        _lookAt = Instant.Min(_lookAt, retryAt);
-        if (_addresses.IsMember(address) && _failedMembers.Excuse(address, failure))
+        _nextPollAt = Instant.Min(_nextPollAt, retryAt);
+        if (_addresses.IsMember(address) && _failedMembers.RecordAndTolerate(address, failure))
             _log.Debug("Peer {Peer} cannot use a member of its cluster now: {Cause}", _peer.Id.ShortId, failure.Message);
         else
             _reporter.OnFailed(failure.Message, retryAt - _clock.Now);
     }
 
-    private bool HasNoOtherPeer(string address) => _own.Contains(address) || _failedMembers.IsVacant(address);
+    private bool HasNoOtherPeer(string address) => _ownAddresses.Contains(address) || _failedMembers.IsVacant(address);
 
     /// <summary>Makes the peer the first of its network until it finds another. A peer that nobody can dial has to wait instead.</summary>
     private void BeginAlone()
     {
-        if (_beginning is not null || !_peer.Contact.IsDialable)
+        if (_joiningAlone is not null || !_peer.Contact.IsDialable)
             return;
 
         _log.Info("Peer {Peer} has found no other peer yet and begins alone; others can join through it", _peer.Id.ShortId);
-        _beginning = AskAsync(_peer.JoinAsync());
+        _joiningAlone = AskAsync(_peer.JoinAsync());
     }
 
-    private async Task SaveAsync(SavedContacts saved, PeerReport known)
+    private async Task SaveAsync(SavedContacts saved, PeerReport report)
     {
         try
         {
-            await saved.SaveAsync(known, _clock.Now).ConfigureAwait(false);
+            await saved.SaveAsync(report, _clock.Now).ConfigureAwait(false);
         }
         catch (SeedException failure)
         {

@@ -20,7 +20,7 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
     public void OnConnected()
     {
         IsInNetwork = _wasInNetwork = true;
-        peer.Obstacle = peer.WhyAlone = null;
+        peer.NotReadyReason = peer.WhyAlone = null;
     }
 
     public void OnContactsLost() => IsInNetwork = false;
@@ -33,8 +33,8 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
         peer.WhyAlone = isFirst && !_wasInNetwork && saved is not { Addresses.Count: > 0 } ? null : why;
 
         // A ready peer stays ready: if all others are gone, load balancers must not drop the last running relay.
-        if (peer.Obstacle is not null)
-            peer.Obstacle = isFirst ? null : why;
+        if (peer.NotReadyReason is not null)
+            peer.NotReadyReason = isFirst ? null : why;
     }
 
     public void OnJoined(string address, int contacts)
@@ -50,7 +50,7 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
         if (_eventLog is not NoLogger)
             WarnOnce(failure.Message);
 
-        ReportFailure(failure.Message, SavedContacts.SaveEvery);
+        ReportFailure(failure.Message, SavedContacts.SaveInterval);
     }
 
     /// <summary>Warns of a failure once, until the peer has joined: the same bootstrap peer may fail every minute for days.</summary>

@@ -36,7 +36,7 @@ internal sealed class TextLines
     public int Number { get; private set; }
 
     /// <summary>Whether that line was too long, and only its beginning was returned.</summary>
-    public bool IsCut => _isSkipping;
+    public bool IsTruncated => _isSkipping;
 
     /// <summary>Waits for the next line. Returns null at the end.</summary>
     /// <exception cref="IOException">The text cannot be read.</exception>
@@ -50,9 +50,9 @@ internal sealed class TextLines
             var part = length < 0 ? read : read[..length];
             if (!_isSkipping && _line.Length + part.Length > _maxLength)
             {
-                var room = _maxLength - _line.Length;
-                _line.Append(part[..room]);
-                _next += room;
+                var remaining = _maxLength - _line.Length;
+                _line.Append(part[..remaining]);
+                _next += remaining;
                 _isSkipping = true;
                 return Take();
             }

@@ -18,11 +18,11 @@ internal sealed class Departure(Publisher publisher, NodeParts parts)
 
     /// <summary>Starts the departure.</summary>
     /// <param name="caller">The actor that waits for the peer to leave.</param>
-    /// <param name="latest">The time at which the peer leaves even if messages are unacknowledged.</param>
-    public void Request(IActorRef caller, Instant latest)
+    /// <param name="deadline">The time at which the peer leaves even if messages are unacknowledged.</param>
+    public void Request(IActorRef caller, Instant deadline)
     {
         _caller = caller;
-        _steps.Begin(latest);
+        _steps.Begin(deadline);
     }
 
     public void OnHandedOver() => _steps.OnHandedOver();

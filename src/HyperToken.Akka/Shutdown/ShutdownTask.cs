@@ -11,7 +11,7 @@ namespace HyperToken;
 /// </summary>
 internal sealed class ShutdownTask
 {
-    private readonly ConcurrentDictionary<object, Func<Task>> _ends = new();
+    private readonly ConcurrentDictionary<object, Func<Task>> _stopActions = new();
     private readonly string _name;
     private readonly ILoggingAdapter _log;
 
@@ -22,35 +22,35 @@ internal sealed class ShutdownTask
     {
         _name = name;
         _log = Logging.GetLogger(system, typeof(ShutdownTask));
-        CoordinatedShutdown.Get(system).AddTask(phase, name, EndAllAsync);
+        CoordinatedShutdown.Get(system).AddTask(phase, name, StopAllAsync);
     }
 
     /// <summary>The running peers or relays.</summary>
-    public ICollection<object> Owners => _ends.Keys;
+    public ICollection<object> Owners => _stopActions.Keys;
 
     /// <summary>Registers a peer or relay until it stops.</summary>
     /// <param name="owner">The peer or relay.</param>
-    /// <param name="end">Stops the owner gracefully.</param>
+    /// <param name="stop">Stops the owner gracefully.</param>
     /// <param name="stopped">Cancelled when the owner has stopped.</param>
-    public void Add(object owner, Func<Task> end, CancellationToken stopped)
+    public void Add(object owner, Func<Task> stop, CancellationToken stopped)
     {
-        _ends[owner] = end;
-        stopped.UnsafeRegister(it => _ends.TryRemove(it!, out _), owner);
+        _stopActions[owner] = stop;
+        stopped.UnsafeRegister(key => _stopActions.TryRemove(key!, out _), owner);
     }
 
     /// <summary>Stops all registered owners. It may be called before their phase.</summary>
-    public async Task<Done> EndAllAsync()
+    public async Task<Done> StopAllAsync()
     {
-        await Task.WhenAll(_ends.Values.Select(EndAsync)).ConfigureAwait(false);
+        await Task.WhenAll(_stopActions.Values.Select(StopAsync)).ConfigureAwait(false);
         return Done.Instance;
     }
 
     /// <summary>One owner's failure must not prevent the graceful shutdown of the rest.</summary>
-    private async Task EndAsync(Func<Task> end)
+    private async Task StopAsync(Func<Task> stop)
     {
         try
         {
-            await end().ConfigureAwait(false);
+            await stop().ConfigureAwait(false);
         }
         catch (PeerUnavailableException)
         {

@@ -30,7 +30,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     public Task<int> SkipParkedAsync(SubscriptionId subscription) => SteerAsync(subscription, id: null, isRetry: false);
 
     public Task RewindAsync(SubscriptionId subscription, DateTimeOffset time) =>
-        AskAsync<object>(new RewindSubscription(NameOf(subscription), _peer.Extension.Clock.Calendar.GetUtcNow() - time));
+        AskAsync<object>(new RewindSubscription(NameOf(subscription), _peer.Extension.Clock.WallClock.GetUtcNow() - time));
 
     public Task DeleteAsync(SubscriptionId subscription) => AskAsync<object>(new DeleteSubscription(NameOf(subscription)));
 
@@ -41,7 +41,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
         var subscriptions = result.Subscriptions.Select(SubscriptionStatus.Of)
             .OrderBy(each => each.Id.Topic, StringComparer.Ordinal).ThenBy(each => each.Id.Name, StringComparer.Ordinal)
             .ThenBy(each => each.Id.Node, StringComparer.Ordinal);
-        return ([.. subscriptions], result.Unheard);
+        return ([.. subscriptions], result.Unresponsive);
     }
 
     private static ulong IdOf(string messageId) => ObjectStamp.TryParse(messageId, out var id)

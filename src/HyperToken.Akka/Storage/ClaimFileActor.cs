@@ -20,14 +20,14 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     /// At this backlog of keys, removals are dropped because the disk cannot keep up. A leftover claim in the file is harmless, and is
     /// removed at the first start after it expires.
     /// </summary>
-    public const int MaxWaitingForRemoval = 100_000;
+    public const int MaxPendingForRemoval = 100_000;
 
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<(PeerId Peer, PeerId Key), StoredKey> _waiting = [];
+    private readonly Dictionary<(PeerId Peer, PeerId Key), StoredKey> _pending = [];
     private readonly Queue<(PeerId Peer, IActorRef Asker)> _readers = [];
     private Job? _job;
-    private bool _leavesOutRemovals;
+    private bool _isDroppingRemovals;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -91,33 +91,33 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     private void Add(StoredKey changed)
     {
         var name = (changed.Peer, changed.Key);
-        if (changed.Claims.Count > 0 || _waiting.Count < MaxWaitingForRemoval || _waiting.ContainsKey(name))
+        if (changed.Claims.Count > 0 || _pending.Count < MaxPendingForRemoval || _pending.ContainsKey(name))
         {
-            _waiting[name] = changed;
+            _pending[name] = changed;
         }
-        else if (!_leavesOutRemovals)
+        else if (!_isDroppingRemovals)
         {
-            _leavesOutRemovals = true;
+            _isDroppingRemovals = true;
             _log.Warning("{0} is too slow, so removed claims stay in it until the first start after they expire", path);
         }
     }
 
-    private StoredKey[] Unwritten() => [.. (_job?.Keys ?? []).Where(key => !_waiting.ContainsKey((key.Peer, key.Key))), .. _waiting.Values];
+    private StoredKey[] Unwritten() => [.. (_job?.Keys ?? []).Where(key => !_pending.ContainsKey((key.Peer, key.Key))), .. _pending.Values];
 
     private void StartNext()
     {
         // A peer may restart right after stopping, so write its pending changes before reading its claims.
         if (_readers.TryDequeue(out var next))
-            Start(new Job([.. _waiting.Values.Where(key => key.Peer == next.Peer)], next.Peer, next.Asker));
-        else if (_waiting.Count > 0 && !Timers.IsTimerActive(Retry.Instance))
-            Start(new Job([.. _waiting.Values.Take(MaxBatch)], null, ActorRefs.Nobody));
+            Start(new Job([.. _pending.Values.Where(key => key.Peer == next.Peer)], next.Peer, next.Asker));
+        else if (_pending.Count > 0 && !Timers.IsTimerActive(Retry.Instance))
+            Start(new Job([.. _pending.Values.Take(MaxBatch)], null, ActorRefs.Nobody));
     }
 
     private void Start(Job job)
     {
         _job = job;
         foreach (var key in job.Keys)
-            _waiting.Remove((key.Peer, key.Key));
+            _pending.Remove((key.Peer, key.Key));
 
         Task.Run(() => Run(job)).PipeTo(Self, failure: cause => new Failed(job, cause));
     }
@@ -154,15 +154,15 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     {
         var (job, cause) = failed;
         if (cause.Message != state.Failure)
-            _log.Warning("{0} cannot be used, so new claims are in memory only. It is tried again every {1} s: {2}", path, RetryAfter.TotalSeconds, cause.Message);
+            _log.Warning("{0} cannot be used, so new claims are in memory only. It is tried again every {1} s: {2}", path, RetryDelay.TotalSeconds, cause.Message);
 
         foreach (var key in job.Keys)
-            _waiting.TryAdd((key.Peer, key.Key), key);
+            _pending.TryAdd((key.Peer, key.Key), key);
 
         job.Asker.Tell(new Status.Failure(new ClaimFileException($"The file of claims {path} cannot be used: {cause.Message}", cause)));
         (_job, state.Failure) = (null, cause.Message);
         state.Failures++;
-        Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryAfter);
+        Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryDelay);
     }
 
     /// <summary>Loads the claims of a starting peer. The reply is an array of <see cref="Claim"/>.</summary>

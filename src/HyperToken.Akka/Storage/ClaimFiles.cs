@@ -22,7 +22,7 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
     public async Task<IActorRef> OpenAsync(string path)
     {
         path = Path.GetFullPath(path);
-        var file = _open.GetOrAdd(path, it => new(() => Task.Run(() => start(ClaimFileActor.Props(Open(it), it, StateOf(it))))));
+        var file = _open.GetOrAdd(path, fullPath => new(() => Task.Run(() => start(ClaimFileActor.Props(Open(fullPath), fullPath, StateOf(fullPath))))));
         try
         {
             return await file.Value.ConfigureAwait(false);
@@ -39,10 +39,10 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
     /// Closes the files after writing all pending claims. A terminating actor system would stop their actors with messages still in the
     /// mailbox.
     /// </summary>
-    public async Task<Done> CloseAsync(TimeSpan limit)
+    public async Task<Done> CloseAsync(TimeSpan timeout)
     {
         var files = _open.Values.Where(file => file is { IsValueCreated: true, Value.IsCompletedSuccessfully: true }).Select(file => file.Value.Result);
-        await Task.WhenAll(files.Select(file => file.GracefulStop(limit))).ConfigureAwait(false);
+        await Task.WhenAll(files.Select(file => file.GracefulStop(timeout))).ConfigureAwait(false);
         return Done.Instance;
     }
 

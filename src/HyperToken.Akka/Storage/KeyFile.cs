@@ -45,20 +45,20 @@ public static class KeyFile
         if (!OperatingSystem.IsWindows())
             new KeyFileMode(File.GetUnixFileMode).Check(path, warn);
         if (new FileInfo(path).Length > MaxBytes)
-            throw new KeyFileException(NoKey(path));
+            throw new KeyFileException(InvalidKeyMessage(path));
 
         var text = File.ReadAllText(path);
         try
         {
             var fields = PemEncoding.Find(text);
             if (text[fields.Label] != Label)
-                throw new KeyFileException(NoKey(path));
+                throw new KeyFileException(InvalidKeyMessage(path));
 
             return KeyPair.Import(Convert.FromBase64String(text[fields.Base64Data]));
         }
-        catch (Exception wrong) when (wrong is ArgumentException or FormatException or CryptographicException)
+        catch (Exception invalid) when (invalid is ArgumentException or FormatException or CryptographicException)
         {
-            throw new KeyFileException(NoKey(path), wrong);
+            throw new KeyFileException(InvalidKeyMessage(path), invalid);
         }
     }
 
@@ -73,7 +73,7 @@ public static class KeyFile
         try
         {
             var pem = PemEncoding.WriteString(Label, keys.ExportPrivateKey()) + '\n';
-            WholeFile.Write(path, Encoding.ASCII.GetBytes(pem), isPrivate: true, overwrite: false);
+            AtomicFile.Write(path, Encoding.ASCII.GetBytes(pem), isPrivate: true, overwrite: false);
             return keys;
         }
         catch
@@ -83,6 +83,6 @@ public static class KeyFile
         }
     }
 
-    private static string NoKey(string path) =>
+    private static string InvalidKeyMessage(string path) =>
         $"The key file {path} does not hold a peer's key, a PKCS #8 private key on the curve P-256 in PEM; name another file, or one that does not exist yet.";
 }

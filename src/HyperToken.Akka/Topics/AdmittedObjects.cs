@@ -19,7 +19,7 @@ internal sealed class AdmittedObjects(PublishQueue queue) : IAdmission
     /// <summary>The number of objects that have left the queue and are not routed yet.</summary>
     public int Count => _taken.Count;
 
-    public void Open(bool hasRoom) => queue.Open(this, hasRoom ? SendBuffer.Capacity.Less(Count, _bytes) : PublishRoom.None);
+    public void Open(bool hasCapacity) => queue.Open(this, hasCapacity ? SendBuffer.Capacity.Minus(Count, _bytes) : PublishCapacity.None);
 
     public bool TryTake([NotNullWhen(true)] out RoutedPublication? next)
     {

@@ -12,7 +12,7 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
         _ = ReportRejectionAsync(StartFeeding(NamedKey(topic, name), subscriber, start), subscriber);
 
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
-        StartFeeding(NamedKey(topic, name), subscriber, start).BegunAsync();
+        StartFeeding(NamedKey(topic, name), subscriber, start).WaitUntilStartedAsync();
 
     public Task UnsubscribeNamedAsync(string topic, string name)
     {
@@ -27,7 +27,7 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
         _ = ReportRejectionAsync(StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now), member);
 
     public Task SubscribeGroupAsync(string topic, string group, IActorRef member) =>
-        StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now).BegunAsync();
+        StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now).WaitUntilStartedAsync();
 
     public Task UnsubscribeGroupAsync(string topic, string group, IActorRef member)
     {
@@ -49,7 +49,7 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
     /// <summary>Sends the actor a failure if its subscription is rejected. A call without a task cannot report that otherwise.</summary>
     private static async Task ReportRejectionAsync(Subscriber subscription, IActorRef actor)
     {
-        await subscription.BegunAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await subscription.WaitUntilStartedAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (subscription.Refusal is { } cause)
         {
             var failure = new InvalidOperationException($"Subscription {subscription.Key} cannot begin: {cause.Message}", cause);

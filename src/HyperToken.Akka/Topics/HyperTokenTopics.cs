@@ -23,7 +23,7 @@ namespace HyperToken.Topics;
 /// </code></example>
 public sealed class HyperTokenTopics : ITopics
 {
-    private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DefaultAskTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TopicPublisher _publisher;
     private readonly DurableActorSubscriptions _durable;
@@ -131,7 +131,7 @@ public sealed class HyperTokenTopics : ITopics
         string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default)
     {
         var factory = new SubscriberFactory<T>(this, topic, options);
-        return new MessageLoop<T>(() => factory.Create(runsSideBySide: false), options, cancellationToken);
+        return new MessageLoop<T>(() => factory.Create(runsConcurrently: false), options, cancellationToken);
     }
 
     /// <inheritdoc />
@@ -139,7 +139,7 @@ public sealed class HyperTokenTopics : ITopics
         string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return new HandlerRunner<T>(new SubscriberFactory<T>(this, topic, options).Create(runsSideBySide: true), handler, options.OnGap)
+        return new HandlerRunner<T>(new SubscriberFactory<T>(this, topic, options).Create(runsConcurrently: true), handler, options.OnGap)
             .StartAsync();
     }
 
@@ -226,7 +226,7 @@ public sealed class HyperTokenTopics : ITopics
 
     /// <summary>Publishes a request, and waits up to 5 seconds for the first response.</summary>
     /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)"/>
-    public Task<T> AskAsync<T>(string topic, object question) => AskAsync<T>(topic, question, AskLimit);
+    public Task<T> AskAsync<T>(string topic, object question) => AskAsync<T>(topic, question, DefaultAskTimeout);
 
     /// <summary>
     /// Publishes a request, and returns the first response. Subscribers respond with <c>Sender.Tell</c>, so Akka.Remote must connect their

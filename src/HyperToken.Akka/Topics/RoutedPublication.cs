@@ -41,7 +41,7 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     {
         _isDeliveredHere = route == TopicRoute.Topic;
         if (_isDeliveredHere)
-            topics.TellOfOwn(new OwnObjectBroadcast(name, Own));
+            topics.DeliverLocally(new OwnObjectBroadcast(name, Own));
 
         Succeed();
     }
@@ -57,7 +57,7 @@ internal sealed class SelectiveBroadcast : Publication
     /// <param name="payload">The object.</param>
     /// <param name="caller">Waits for the broadcast; null if the object was published earlier.</param>
     public SelectiveBroadcast(ReadOnlyMemory<byte> payload, RoutedPublication? caller)
-        : base(TopicMessage.MessageType, payload) => (_caller, IsPatient) = (caller, true);
+        : base(TopicMessage.MessageType, payload) => (_caller, WaitsIndefinitely) = (caller, true);
 
     public override void Succeed(EnvelopeBody message, int sentTo) => _caller?.Succeed(message, sentTo);
 

@@ -13,11 +13,11 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     /// </summary>
     private const int SampleEvery = 61;
 
-    private const int LongMailbox = 200;
+    private const int MailboxThreshold = 200;
     private const int MaxWatched = 64;
 
     /// <summary>A mailbox that has grown over this interval holds a backlog, and not just a burst.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan GrowthInterval = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<ActorRefWithCell, Sample> _watched = new();
     private long _deliveries;
@@ -68,7 +68,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     private void Check(ActorRefWithCell actor, string topic, int length)
     {
         var now = extension.Clock.Now;
-        if (length < LongMailbox)
+        if (length < MailboxThreshold)
         {
             _watched.TryRemove(actor, out _);
         }
@@ -77,7 +77,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
             if (_watched.Count < MaxWatched)
                 _watched[actor] = new Sample(topic, length, now, IsSlow: false);
         }
-        else if (now - before.At >= Patience)
+        else if (now - before.At >= GrowthInterval)
         {
             _watched[actor] = new Sample(topic, length, now, before.IsSlow || length > before.Length);
             if (length > before.Length)

@@ -46,7 +46,7 @@ internal sealed class TopicHost : ComponentHost
     {
         var node = new TopicNode(self.Id, session: null)
         {
-            Life = PeerMemory.NextByClock,
+            Incarnation = PeerMemory.ClockSequenceNumber,
             Name = log.Settings.NodeName.Length > 0 ? log.Settings.NodeName : self.Id.ShortId,
             Member = log.Cluster?.Self ?? "",
         };
@@ -136,10 +136,10 @@ internal sealed class TopicHost : ComponentHost
 
     public override void Advance(Instant now)
     {
-        for (; _objectsOfTurn > 0 && _topics.HasRoom && TakeNext() is { } next; _objectsOfTurn--)
+        for (; _objectsOfTurn > 0 && _topics.HasCapacity && TakeNext() is { } next; _objectsOfTurn--)
             Route(next, now);
 
-        _topics.ObjectsWait = _admitted.Count + _queue.Count > 0;
+        _topics.HasPendingObjects = _admitted.Count + _queue.Count > 0;
         base.Advance(now);
         if (_topics.HasOverflowed)
             _overflowed.TrySetResult();
@@ -148,9 +148,9 @@ internal sealed class TopicHost : ComponentHost
         else if (_queue.IsPaused && _topics.KnowsListeners)
             _queue.Pause(false);
 
-        _queue.SetHeldBack(!_topics.HasRoom);
-        _admitted.Open(_topics.HasRoom);
-        _hasMoreToRoute = (!_queue.TrySleep(Actor.Self) || _admitted.Count > 0) && _topics.HasRoom;
+        _queue.SetBackPressured(!_topics.HasCapacity);
+        _admitted.Open(_topics.HasCapacity);
+        _hasMoreToRoute = (!_queue.TrySleep(Actor.Self) || _admitted.Count > 0) && _topics.HasCapacity;
     }
 
     public override void Signal(NodeSignal signal)
@@ -206,7 +206,7 @@ internal sealed class TopicHost : ComponentHost
     private void Broadcast(Publication publication, BroadcastObject broadcast)
     {
         publication.Echo = broadcast.Receipt;
-        _broadcasts.Add(publication, isOwed: true);
+        _broadcasts.Add(publication, isAlreadyAccepted: true);
     }
 
     /// <summary>A packet goes straight to its link, without the peer's mailbox on the way.</summary>

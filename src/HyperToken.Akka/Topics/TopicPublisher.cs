@@ -24,7 +24,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender) => BroadcastAsync(
         topic, message, sender ?? ActorCell.GetCurrentSelfOrNoSender(),
-        payload => new AcknowledgedPublication(TopicMessage.MessageType, payload, peer.Sender.CheckReachLimit(limit)));
+        payload => new AcknowledgedPublication(TopicMessage.MessageType, payload, peer.Sender.CheckReachTimeout(limit)));
 
     public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) => BroadcastAsync(
         topic, message, ActorCell.GetCurrentSelfOrNoSender(),
@@ -32,7 +32,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     public async Task<T> AskAsync<T>(string topic, object question, TimeSpan limit)
     {
-        var answers = await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false);
+        var answers = await PublishRequestAsync<T>(topic, question, limit).ConfigureAwait(false);
         await Task.WhenAny(answers.First, answers.All).ConfigureAwait(false);
         return answers.First.IsCompleted
             ? await answers.First.ConfigureAwait(false)
@@ -41,7 +41,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     }
 
     public async Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit) =>
-        await (await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false)).All.ConfigureAwait(false);
+        await (await PublishRequestAsync<T>(topic, question, limit).ConfigureAwait(false)).All.ConfigureAwait(false);
 
     public async Task<bool> SendAsync(TopicRoute route, string name, object message, SendOptions options)
     {
@@ -55,7 +55,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     public Task<int> RouteAsync(
         TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false, RoutePart? part = null)
     {
-        if (route is TopicRoute.Topic or TopicRoute.TopicIfHeard && part is null && handle.Overflowed.IsCompleted)
+        if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && part is null && handle.Overflowed.IsCompleted)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, peer.Id);
@@ -88,7 +88,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         using var span = MessageTraces.StartPublish(topic, peer.Id);
         var isSelective = IsSelective(topic);
         var broadcast = publicationOf(handle.Writer.Write(topic, message, sender, isSelective));
-        (broadcast.IsPatient, broadcast.OwnsPayload) = (isSelective, true);
+        (broadcast.WaitsIndefinitely, broadcast.OwnsPayload) = (isSelective, true);
         broadcast.Echo = isSelective
             ? null
             : new OwnObjectBroadcast(topic, new HostRef(new OwnObject(topic, message, sender, broadcast.Payload)));
@@ -104,7 +104,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     private Task<int> QueueAsync(RoutedPublication publication)
     {
-        if (OwnMessages.RefusalOf(publication.Payload, peer.Settings.Peer.Broadcast.MaxPayloadBytes) is { } refusal)
+        if (OwnMessages.ValidateLength(publication.Payload, peer.Settings.Peer.Broadcast.MaxPayloadBytes) is { } refusal)
             publication.Fail(refusal);
         else
             handle.Queue.Add(publication);
@@ -112,9 +112,9 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         return publication.Task;
     }
 
-    private async Task<Answers<T>> PublishQuestionAsync<T>(string topic, object question, TimeSpan limit)
+    private async Task<ResponseCollector<T>> PublishRequestAsync<T>(string topic, object question, TimeSpan limit)
     {
-        var answers = new Answers<T>((ExtendedActorSystem)peer.Extension.System, handle.Reader, limit);
+        var answers = new ResponseCollector<T>((ExtendedActorSystem)peer.Extension.System, handle.Reader, limit);
         await PublishAsync(topic, question, answers).ConfigureAwait(false);
         return answers;
     }

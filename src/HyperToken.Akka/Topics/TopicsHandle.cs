@@ -35,7 +35,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     /// </summary>
     public static bool IsPrivate(Contact self, HyperTokenSettings settings) =>
         !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0
-            || (self.IsDialable && !UrlDialler.Reaches(self.Address));
+            || (self.IsDialable && !UrlDialler.CanDial(self.Address));
 
     /// <summary>Makes the request that adds a plain subscriber.</summary>
     public AddSubscriber Subscription(Registration to, object subscriber)
@@ -47,7 +47,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     /// <summary>
     /// Hands this node's subscribers an object before its call ends, so that the caller's next request cannot overtake it.
     /// </summary>
-    public void TellOfOwn(OwnObjectBroadcast echo)
+    public void DeliverLocally(OwnObjectBroadcast echo)
     {
         if (_subscribed.MayInclude(echo.Topic))
             Actor.Tell(new NodeMessage(echo), ActorRefs.NoSender);

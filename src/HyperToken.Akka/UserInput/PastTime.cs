@@ -15,7 +15,7 @@ internal static class PastTime
         text = text?.Trim() ?? "";
         if (text.Equals("all", StringComparison.OrdinalIgnoreCase))
             return DateTimeOffset.UnixEpoch;
-        if (Units.ReadTime(text) is { Ticks: >= 0 } age)
+        if (Units.ParseDuration(text) is { Ticks: >= 0 } age)
             return age < now - DateTimeOffset.UnixEpoch ? now - age : DateTimeOffset.UnixEpoch;
 
         return DateTimeOffset.TryParseExact(

@@ -29,6 +29,6 @@ internal static class SavedText
     public static string ReplaceUndecodable(string text) => text.Replace(Undecodable, '\uFFFD');
 
     /// <summary>Names the first line with a wrong encoding, and the remedy; null if there is none.</summary>
-    public static string? FindWrongLine(string text) =>
+    public static string? FindUndecodableLine(string text) =>
         text.Split('\n').Select((line, index) => ProblemOf(line) is { } problem ? $"line {index + 1} {problem}" : null).OfType<string>().FirstOrDefault();
 }

@@ -7,7 +7,7 @@ namespace HyperToken.UserInput;
 internal static partial class Units
 {
     /// <summary>Returns a size in bytes, or null if the text is invalid or ambiguous. As in HOCON, a kB is 1,000 bytes.</summary>
-    public static long? ReadBytes(string text)
+    public static long? ParseBytes(string text)
     {
         // 1.500 kB may mean 1,500 kB, and Mb may mean megabits.
         if (Split(text) is not var (number, unit) || number.Scale == 3 || unit is "Kb" or "Mb" or "Gb")
@@ -28,7 +28,7 @@ internal static partial class Units
     }
 
     /// <summary>Returns a duration, or null if the text is invalid or ambiguous.</summary>
-    public static TimeSpan? ReadTime(string text)
+    public static TimeSpan? ParseDuration(string text)
     {
         // M may mean months.
         if (Split(text) is not var (number, unit) || unit == "M")

@@ -46,18 +46,18 @@ internal static class ClaimVerb
             Description = "File with the private key that signs the claim; created if it does not exist. Without this option, a new key is used, and the claim cannot be repeated or extended",
             HelpName = "FILE",
         };
-        var options = new VisitOptions();
+        var options = new TransientPeerOptions();
         var command = new Command("claim", "Claims a value for a key, for things that may happen only once. All peers are notified of a contradicting claim.") { key, value, until, keyFile };
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var (error, about, claimed) = (parsed.InvocationConfiguration.Error, parsed.GetValue(key)!, Encoding.UTF8.GetBytes(parsed.GetValue(value)!));
-            var end = UntilOption.TryParse(parsed.GetValue(until), DateTimeOffset.UtcNow)!.Value;
+            var (error, claimKey, claimed) = (parsed.InvocationConfiguration.Error, parsed.GetValue(key)!, Encoding.UTF8.GetBytes(parsed.GetValue(value)!));
+            var expiresAt = UntilOption.TryParse(parsed.GetValue(until), DateTimeOffset.UtcNow)!.Value;
             var run = options.Read(parsed);
             using var author = PeerSetup.OpenKeys(parsed.GetValue(keyFile), warning => error.WriteLine($"hypertoken: {warning}"));
             using var signals = new StopSignals(cancellation);
             return await run.RunAsync(
-                command.Name, about, peer => new TypedKey(about, error).ClaimAsync(spelling => peer.ClaimAsync(spelling, claimed, end, author)), signals.Token);
+                command.Name, claimKey, peer => new EnteredKey(claimKey, error).ClaimAsync(spelling => peer.ClaimAsync(spelling, claimed, expiresAt, author)), signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

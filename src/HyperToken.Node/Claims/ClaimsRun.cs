@@ -4,23 +4,23 @@ using HyperToken.Overlay.Claims;
 namespace HyperToken.Node.Claims;
 
 /// <summary>One run of <c>claim</c> or <c>find</c>: sends the request and prints the result.</summary>
-/// <param name="visit">Joins the network.</param>
+/// <param name="transientPeer">Joins the network.</param>
 /// <param name="output">Standard output.</param>
 /// <param name="error">Standard error.</param>
-internal sealed class ClaimsRun(NetworkVisit visit, EventWriter output, TextWriter error)
+internal sealed class ClaimsRun(TransientPeer transientPeer, EventWriter output, TextWriter error)
 {
     /// <param name="verb">The verb's name.</param>
     /// <param name="key">The claimed key.</param>
-    /// <param name="ask">Makes the claim, or looks it up.</param>
+    /// <param name="request">Makes the claim, or looks it up.</param>
     /// <param name="stop">Ends the run early.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    public async Task<int> RunAsync(string verb, string key, Func<HyperTokenPeer, Task<ClaimResult>> ask, CancellationToken stop)
+    public async Task<int> RunAsync(string verb, string key, Func<HyperTokenPeer, Task<ClaimResult>> request, CancellationToken stop)
     {
         try
         {
-            var result = await visit.AskAsync(ask, stop);
+            var result = await transientPeer.RequestAsync(request, stop);
             if (result.Answers == 0)
-                throw new NoNetworkException("the network was joined, but no peer that keeps claims has answered.");
+                throw new NetworkUnavailableException("the network was joined, but no peer that keeps claims has answered.");
 
             var claims = ClaimsEvent.Of(verb, key, result);
             output.Report(claims);
@@ -34,7 +34,7 @@ internal sealed class ClaimsRun(NetworkVisit visit, EventWriter output, TextWrit
                 _ => ExitCode.Success,
             };
         }
-        catch (NoNetworkException failed)
+        catch (NetworkUnavailableException failed)
         {
             await error.WriteLineAsync($"hypertoken: {failed.Message.ReplaceLineEndings(" ")}");
             return ExitCode.Failure;

@@ -26,15 +26,15 @@ internal static class FindVerb
     public static Command Create()
     {
         var key = KeyArgument.Create();
-        var options = new VisitOptions();
+        var options = new TransientPeerOptions();
         var command = new Command("find", "Shows what has been claimed for a key, and whether two claims contradict each other.") { key };
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var about = parsed.GetValue(key)!;
+            var claimKey = parsed.GetValue(key)!;
             var run = options.Read(parsed);
             using var signals = new StopSignals(cancellation);
-            return await run.RunAsync(command.Name, about, new TypedKey(about, parsed.InvocationConfiguration.Error).FindAsync, signals.Token);
+            return await run.RunAsync(command.Name, claimKey, new EnteredKey(claimKey, parsed.InvocationConfiguration.Error).FindAsync, signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

@@ -11,10 +11,10 @@ internal static class CommonOptions
         HelpName = "FILE",
     };
 
-    /// <param name="more">Verb-specific text to insert into the description.</param>
-    public static Option<string?> Secret(string more = "") => new("--secret-file")
+    /// <param name="extraHelp">Verb-specific text to insert into the description.</param>
+    public static Option<string?> Secret(string extraHelp = "") => new("--secret-file")
     {
-        Description = $"File with the network secret, which all peers share and need in order to join{more}. To rotate the secret, list several, one per line: the first is used, and all are accepted",
+        Description = $"File with the network secret, which all peers share and need in order to join{extraHelp}. To rotate the secret, list several, one per line: the first is used, and all are accepted",
         HelpName = "FILE",
     };
 

@@ -32,7 +32,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     private readonly List<string> _inUse = [];
 
     /// <summary>Appends the variables in use to an error message, because the error may concern an option that the user did not type.</summary>
-    public string Explain(string refusal) => _inUse.Count == 0 ? refusal : $"{refusal.TrimEnd('.')}. Variables in use: {string.Join(", ", _inUse)}.";
+    public string Explain(string message) => _inUse.Count == 0 ? message : $"{message.TrimEnd('.')}. Variables in use: {string.Join(", ", _inUse)}.";
 
     /// <summary>Parses a command line together with the variables.</summary>
     public ParseResult Parse(RootCommand root, string[] args)
@@ -42,21 +42,21 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
         if (verb == root || (parsed.Action != verb.Action && parsed.Action is not ParseErrorAction))
             return parsed;
 
-        var waiting = OptionsOf(verb).Where(option => _variables.ContainsKey(VariableOf(option)) && parsed.GetResult(option) is not { Implicit: false }).ToList();
+        var pending = OptionsOf(verb).Where(option => _variables.ContainsKey(VariableOf(option)) && parsed.GetResult(option) is not { Implicit: false }).ToList();
 
         // Some options require another option, so retry the remaining ones after each addition.
-        while (SinglesAndPairs(waiting).FirstOrDefault(options => ErrorWith(options) is null) is { } fitting)
+        while (SinglesAndPairs(pending).FirstOrDefault(options => ErrorWith(options) is null) is { } accepted)
         {
-            waiting = [.. waiting.Except(fitting)];
-            _inUse.AddRange(fitting.Select(VariableOf));
-            args = With(fitting);
+            pending = [.. pending.Except(accepted)];
+            _inUse.AddRange(accepted.Select(VariableOf));
+            args = With(accepted);
             parsed = ParseOnly(root, args);
         }
 
-        foreach (var option in waiting)
+        foreach (var option in pending)
             Warn(VariableOf(option), ErrorWith([option])!);
 
-        WarnOfUnknown(root, parsed);
+        WarnAboutUnknownVariables(root, parsed);
         return parsed;
 
         string[] With(Option[] options) => [args[0], .. options.Select(option => $"{option.Name}={ValueOf(option)}"), .. args[1..]];
@@ -88,7 +88,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
         };
     }
 
-    private void WarnOfUnknown(RootCommand root, ParseResult parsed)
+    private void WarnAboutUnknownVariables(RootCommand root, ParseResult parsed)
     {
         // The other verbs often run in the container of a peer or relay, and see its variables.
         var verb = parsed.CommandResult.Command;
@@ -109,13 +109,13 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
 
     private static bool IsMeantAsOption(string name, string value) =>
         name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) && !string.IsNullOrWhiteSpace(value)
-        && !Defaults.Contains(name) && !OfOtherReaders().IsMatch(name) && !OfKubernetes().IsMatch($"{name}={value}");
+        && !Defaults.Contains(name) && !UsedElsewherePattern().IsMatch(name) && !KubernetesPattern().IsMatch($"{name}={value}");
 
     /// <summary>The variables of <see cref="EnvironmentSettings"/>, of the stack for Docker Swarm, and of the tests.</summary>
     [GeneratedRegex($"^{Prefix}(_|IMAGE$|REQUIRE_)", RegexOptions.IgnoreCase)]
-    private static partial Regex OfOtherReaders();
+    private static partial Regex UsedElsewherePattern();
 
     /// <summary>Kubernetes defines these variables for every service, including services whose names start with <c>hypertoken</c>.</summary>
     [GeneratedRegex(@"^\w+_(SERVICE_(HOST|PORT)|PORT_[0-9]+_(TCP|UDP|SCTP)|PORT=(tcp|udp|sctp)://)")]
-    private static partial Regex OfKubernetes();
+    private static partial Regex KubernetesPattern();
 }

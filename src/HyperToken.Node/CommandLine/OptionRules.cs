@@ -6,9 +6,9 @@ namespace HyperToken.Node.CommandLine;
 internal static class OptionRules
 {
     /// <summary>Rejects an option that is given without another one.</summary>
-    public static void Needs(this Option option, Option other, string refusal) => option.Validators.Add(result =>
+    public static void Requires(this Option option, Option other, string message) => option.Validators.Add(result =>
     {
         if (result.GetResult(other) is null)
-            result.AddError(refusal);
+            result.AddError(message);
     });
 }

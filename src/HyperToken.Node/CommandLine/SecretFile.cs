@@ -13,9 +13,9 @@ internal static class SecretFile
     /// <summary>Reads the secrets of a file, one on each line.</summary>
     /// <param name="option">The option that names the file.</param>
     /// <param name="path">The file.</param>
-    /// <param name="most">The maximum number of secrets.</param>
+    /// <param name="maxCount">The maximum number of secrets.</param>
     /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>
-    public static string[] Read(string option, string path, int most)
+    public static string[] Read(string option, string path, int maxCount)
     {
         try
         {
@@ -25,7 +25,7 @@ internal static class SecretFile
                 throw new UsageException($"{option} {path} is empty. Make a secret with: openssl rand -hex 32 > {path}");
 
             var problem = SavedText.ProblemOf(text) is { } encoding ? $"it {encoding}"
-                : secrets.Length > most ? $"it has more than {(most == 1 ? "one line" : $"{most} lines")}. {Rule}"
+                : secrets.Length > maxCount ? $"it has more than {(maxCount == 1 ? "one line" : $"{maxCount} lines")}. {Rule}"
                 : secrets is [var only] ? ProblemOf(only)
                 : secrets.Any(secret => secret is ['#', ..] or ['/', '/', ..]) ? "a line looks like a comment, but would count as a secret. Delete it."
                 : secrets.Select((secret, index) => ProblemOf(secret) is { } found ? $"in secret {index + 1} of {secrets.Length}, {found}" : null).FirstOrDefault(found => found is not null);
@@ -43,8 +43,8 @@ internal static class SecretFile
 
     /// <summary>Converts the secrets in a file to a HOCON setting; empty if there is no file.</summary>
     /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>
-    public static string ToSetting(string setting, string option, string? path, int most) =>
-        path is null ? "" : $"{setting} = {HoconVariables.Quote(string.Join(' ', Read(option, path, most)))}\n";
+    public static string ToSetting(string setting, string option, string? path, int maxCount) =>
+        path is null ? "" : $"{setting} = {HoconVariables.Quote(string.Join(' ', Read(option, path, maxCount)))}\n";
 
     /// <summary>Describes why a secret is invalid without revealing any of it; null if it is valid.</summary>
     private static string? ProblemOf(string secret) =>

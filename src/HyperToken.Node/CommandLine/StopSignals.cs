@@ -11,20 +11,20 @@ namespace HyperToken.Node.CommandLine;
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
-    private static readonly TimeSpan AtOnce = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DuplicateSignalWindow = TimeSpan.FromMilliseconds(500);
     private readonly CancellationTokenSource _stop;
     private readonly PosixSignalRegistration _interrupt;
     private readonly PosixSignalRegistration _terminate;
     private readonly PosixSignalRegistration _hangUp;
-    private long _firstAt;
+    private long _firstSignalAt;
 
     /// <param name="cancellation">Stops the program too.</param>
     public StopSignals(params ReadOnlySpan<CancellationToken> cancellation)
     {
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, End);
-        _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, End);
-        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, HangUp);
+        _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnStopSignal);
+        _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnStopSignal);
+        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnHangUp);
     }
 
     /// <summary>Cancelled by the first signal.</summary>
@@ -41,17 +41,17 @@ internal sealed class StopSignals : IDisposable
         _stop.Dispose();
     }
 
-    private void HangUp(PosixSignalContext signal)
+    private void OnHangUp(PosixSignalContext signal)
     {
         signal.Cancel = true;
         _ = _stop.CancelAsync();
     }
 
-    private void End(PosixSignalContext signal)
+    private void OnStopSignal(PosixSignalContext signal)
     {
         var now = Stopwatch.GetTimestamp();
-        var first = Interlocked.CompareExchange(ref _firstAt, now, 0);
-        signal.Cancel = first == 0 || Stopwatch.GetElapsedTime(first, now) < AtOnce;
+        var first = Interlocked.CompareExchange(ref _firstSignalAt, now, 0);
+        signal.Cancel = first == 0 || Stopwatch.GetElapsedTime(first, now) < DuplicateSignalWindow;
         _ = _stop.CancelAsync();
     }
 }

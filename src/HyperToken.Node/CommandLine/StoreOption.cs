@@ -19,9 +19,9 @@ internal sealed class StoreOption : Option<string?>
         });
     }
 
-    /// <param name="more">Verb-specific text to append to the description.</param>
-    public static StoreOption Claims(string more) =>
-        new("--claims", "hypertoken.claims.file", $"File in which stored claims persist across restarts; created if it does not exist. {more}");
+    /// <param name="extraHelp">Verb-specific text to append to the description.</param>
+    public static StoreOption Claims(string extraHelp) =>
+        new("--claims", "hypertoken.claims.file", $"File in which stored claims persist across restarts; created if it does not exist. {extraHelp}");
 
     public static StoreOption MessageLog() => new(
         "--message-log", "hypertoken.log.path",

@@ -17,30 +17,30 @@ internal static class AkkaNumbers
         .WithFallback(HyperTokenSettings.DefaultConfig));
 
     /// <summary>Converts units to those that Akka.NET accepts. Removes numeric settings that have no value, with a warning.</summary>
-    public static void Prepare(Config file, Action<string> warn)
+    public static void Normalize(Config file, Action<string> warn)
     {
         var root = file.Root?.GetObject()?.Items;
-        Prepare(root?.GetValueOrDefault("akka"), "akka", warn);
-        Prepare(root?.GetValueOrDefault("hypertoken")?.GetObject()?.Items.GetValueOrDefault("dispatcher"), HyperTokenSettings.Dispatcher, warn);
+        Normalize(root?.GetValueOrDefault("akka"), "akka", warn);
+        Normalize(root?.GetValueOrDefault("hypertoken")?.GetObject()?.Items.GetValueOrDefault("dispatcher"), HyperTokenSettings.Dispatcher, warn);
     }
 
-    private static void Prepare(HoconValue? section, string path, Action<string> warn)
+    private static void Normalize(HoconValue? section, string path, Action<string> warn)
     {
         if (section?.GetObject() is not { } given || Defaults.Value.GetValue(path)?.GetObject() is not { } known)
             return;
 
         foreach (var (name, value) in given.Items.Where(item => known.Items.ContainsKey(item.Key)).ToArray())
         {
-            if (known.Items[name].GetString() is not ([>= '0' and <= '9', ..] and var byDefault))
+            if (known.Items[name].GetString() is not ([>= '0' and <= '9', ..] and var defaultValue))
             {
-                Prepare(value, $"{path}.{name}", warn);
+                Normalize(value, $"{path}.{name}", warn);
             }
             else if (value.GetString() is not { } text)
             {
                 given.Items.Remove(name);
                 warn($"{path}.{name} has no value, so its default applies");
             }
-            else if (Convert(text, byDefault) is { } converted)
+            else if (Convert(text, defaultValue) is { } converted)
             {
                 value.NewValue(new HoconLiteral { Value = converted });
             }
@@ -48,13 +48,13 @@ internal static class AkkaNumbers
     }
 
     /// <summary>The default value shows whether the setting is a duration or a size. The ambiguous unit <c>m</c> is left to Akka.NET.</summary>
-    private static string? Convert(string text, string byDefault)
+    private static string? Convert(string text, string defaultValue)
     {
         if (text.EndsWith('m'))
             return null;
-        if (Units.ReadTime(byDefault) is not null && Units.ReadTime(text) is { } time)
+        if (Units.ParseDuration(defaultValue) is not null && Units.ParseDuration(text) is { } time)
             return FormattableString.Invariant($"{time.TotalMilliseconds:0.####}ms");
 
-        return Units.ReadBytes(byDefault) is not null && Units.ReadBytes(text) is { } bytes ? $"{bytes}b" : null;
+        return Units.ParseBytes(defaultValue) is not null && Units.ParseBytes(text) is { } bytes ? $"{bytes}b" : null;
     }
 }

@@ -18,7 +18,7 @@ internal static partial class ConfigFile
     public static Config Read(string path, Func<string, string?> variable, TextWriter error)
     {
         var hocon = ReadText(path);
-        if (SavedText.FindWrongLine(HoconSyntax.WithoutComments(hocon)) is { } wrongLine)
+        if (SavedText.FindUndecodableLine(HoconSyntax.WithoutComments(hocon)) is { } wrongLine)
             error.WriteLine($"hypertoken: --config {path}: {wrongLine}");
 
         hocon = SavedText.ReplaceUndecodable(hocon);
@@ -28,16 +28,16 @@ internal static partial class ConfigFile
 
         try
         {
-            var config = Parse(HoconVariables.Insert(hocon, Parse, variable));
-            if (IsEndless(config.Root, new HashSet<HoconValue>(ReferenceEqualityComparer.Instance)))
+            var config = Parse(HoconVariables.Substitute(hocon, Parse, variable));
+            if (IsCyclic(config.Root, new HashSet<HoconValue>(ReferenceEqualityComparer.Instance)))
                 throw NotHocon("a ${…} in it refers to itself");
             if (config.Root?.GetObject()?.Items.FirstOrDefault(item => item.Value.Values.Count == 0) is { Key: { } name })
                 throw NotHocon($"'{name}' has no value; settings look like NAME = VALUE");
-            if (MisplacedSettings.Find(config) is var (found, place))
+            if (MisplacedSettings.Find(config) is var (found, correctPath))
             {
                 throw syntax.FirstMistake is { } cause
                     ? NotHocon(cause)
-                    : new UsageException($"--config {path}: {found} has no effect where it stands; it belongs at {place}.");
+                    : new UsageException($"--config {path}: {found} has no effect where it stands; it belongs at {correctPath}.");
             }
 
             if (syntax.FirstMistake is { } mistake)
@@ -47,8 +47,8 @@ internal static partial class ConfigFile
                 error.WriteLine($"hypertoken: --config {path} may be misread: {mistake}.");
             }
 
-            AkkaNumbers.Prepare(config, warning => error.WriteLine($"hypertoken: --config {path}: {warning}."));
-            TimeUnits.Complete(config, setting => $"--config {path}: {setting}", error);
+            AkkaNumbers.Normalize(config, warning => error.WriteLine($"hypertoken: --config {path}: {warning}."));
+            TimeUnits.AddMissing(config, setting => $"--config {path}: {setting}", error);
             return config;
         }
         catch (Exception wrong) when (wrong is FormatException or NotSupportedException or ArgumentException or ConfigurationException or HyperTokenConfigurationException)
@@ -118,11 +118,11 @@ internal static partial class ConfigFile
     }
 
     /// <summary>Whether a value contains itself. Reading such a value with Akka.NET would crash the process.</summary>
-    private static bool IsEndless(HoconValue? value, HashSet<HoconValue> around)
+    private static bool IsCyclic(HoconValue? value, HashSet<HoconValue> ancestors)
     {
         if (value is null)
             return false;
-        if (!around.Add(value))
+        if (!ancestors.Add(value))
             return true;
 
         var inner = value.Values.SelectMany(element => element switch
@@ -132,9 +132,9 @@ internal static partial class ConfigFile
             HoconArray list => list,
             _ => Enumerable.Empty<HoconValue?>(),
         });
-        var isEndless = inner.Any(one => IsEndless(one, around));
-        around.Remove(value);
-        return isEndless;
+        var isCyclic = inner.Any(one => IsCyclic(one, ancestors));
+        ancestors.Remove(value);
+        return isCyclic;
     }
 
     [GeneratedRegex("^Unknown token at position (?<position>[0-9]+)")]

@@ -47,7 +47,7 @@ internal sealed class EnvironmentSettings
     /// <summary>Returns the settings, and warns about each duration that lacks a unit.</summary>
     public Config Read(TextWriter error)
     {
-        TimeUnits.Complete(Config, path => _names[path], error);
+        TimeUnits.AddMissing(Config, path => _names[path], error);
         return Config;
     }
 

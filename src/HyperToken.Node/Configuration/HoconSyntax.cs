@@ -12,11 +12,11 @@ internal sealed partial class HoconSyntax
     private const string NoValue = "has no value; settings look like NAME = VALUE, sections like NAME { … }, and comments begin with #";
     private const string NeedsQuotes = "has a value with ':' or '='; put it in double quotes, as in \"https://a.example\"";
 
-    private const string LineThatIsNoValue = @"^(?<![=:]\s*)[ \t]*";
+    private const string StartOfKeyLine = @"^(?<![=:]\s*)[ \t]*";
     private static readonly (string Pattern, string Problem)[] MistakesOutsideLists =
     [
-        (LineThatIsNoValue + @"\[", "begins a section with [, as INI files do; write NAME { … }"),
-        (LineThatIsNoValue + @"(?!include\b)[^\s=:{}\[,][^\n=:{}\[]*$(?!\s*[=:{])", NoValue),
+        (StartOfKeyLine + @"\[", "begins a section with [, as INI files do; write NAME { … }"),
+        (StartOfKeyLine + @"(?!include\b)[^\s=:{}\[,][^\n=:{}\[]*$(?!\s*[=:{])", NoValue),
         (@"[=:][ \t]*\n\s*[\w.-]+[ \t]*[=:{]", NoValue),
         (@"[=:][^\n=:{}\[,]*[=:]", NeedsQuotes),
         (@"[=:][ \t]*['‘“„]", "has quotes that become a part of the value; write \"…\""),
@@ -27,10 +27,10 @@ internal sealed partial class HoconSyntax
     /// <param name="hocon">The text, with line feeds as line ends.</param>
     public HoconSyntax(string hocon)
     {
-        var outline = CheckAndHideLists(CommentOrText().Replace(hocon, CheckAndHide));
+        var masked = CheckAndMaskLists(CommentOrString().Replace(hocon, CheckAndMask));
         foreach (var (pattern, problem) in MistakesOutsideLists)
         {
-            if (Regex.Match(outline, pattern, RegexOptions.Multiline) is { Success: true } found)
+            if (Regex.Match(masked, pattern, RegexOptions.Multiline) is { Success: true } found)
                 _mistakes.Add((found.Index, problem));
         }
 
@@ -45,13 +45,13 @@ internal sealed partial class HoconSyntax
 
     /// <summary>Returns the text with spaces in place of its comments.</summary>
     public static string WithoutComments(string hocon) =>
-        CommentOrText().Replace(hocon, part => part.Groups["comment"].Success ? " " : part.Value);
+        CommentOrString().Replace(hocon, part => part.Groups["comment"].Success ? " " : part.Value);
 
     /// <summary>Returns the one-based line number of a position.</summary>
     public static int LineAt(string text, int position) => 1 + text.AsSpan(0, position).Count('\n');
 
     /// <summary>Masks a comment, a quoted string or a substitution, so that its characters do not count as syntax. Positions are preserved.</summary>
-    private string CheckAndHide(Match part)
+    private string CheckAndMask(Match part)
     {
         var quoted = part.Groups["quoted"].Value;
         if (quoted.Contains('\n', StringComparison.Ordinal))
@@ -63,9 +63,9 @@ internal sealed partial class HoconSyntax
     }
 
     /// <summary>Finds reserved characters and unclosed lists. Masks list entries, which would look like names without a value.</summary>
-    private string CheckAndHideLists(string text)
+    private string CheckAndMaskLists(string text)
     {
-        var outline = text.ToCharArray();
+        var masked = text.ToCharArray();
         var opened = new Stack<int>();
         for (var at = 0; at < text.Length; at++)
         {
@@ -76,7 +76,7 @@ internal sealed partial class HoconSyntax
                     opened.Push(at);
                     break;
                 case ']' when isInList:
-                    outline.AsSpan((opened.Pop() + 1)..at).Fill('_');
+                    masked.AsSpan((opened.Pop() + 1)..at).Fill('_');
                     break;
                 case '}' when isInList:
                     HasBrokenList = true;
@@ -96,12 +96,12 @@ internal sealed partial class HoconSyntax
         }
 
         _mistakes.AddRange(opened.Where(at => text[at] == '[').Select(at => (at, "opens a list that no ] closes")));
-        return new string(outline);
+        return new string(masked);
     }
 
     /// <summary>The slashes in an unquoted URL do not count as the start of a comment.</summary>
     [GeneratedRegex("""(?<comment>(#|(?<!:)//).*)|"{3}[\s\S]*?"{3}|(?<quoted>"(\\[\s\S]|[^"\\])*"?)|\$\{[^}]*\}""")]
-    private static partial Regex CommentOrText();
+    private static partial Regex CommentOrString();
 
     [GeneratedRegex("""\\(["\\/bfnrt]|u[0-9A-Fa-f]{4})""")]
     private static partial Regex Escape();

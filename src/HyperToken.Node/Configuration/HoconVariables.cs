@@ -14,17 +14,17 @@ internal static class HoconVariables
     /// <param name="parse">Parses HOCON.</param>
     /// <param name="variable">Returns the value of an environment variable, or null.</param>
     /// <exception cref="ConfigurationException">A <c>${NAME}</c> is undefined.</exception>
-    public static string Insert(string hocon, Func<string, Config> parse, Func<string, string?> variable)
+    public static string Substitute(string hocon, Func<string, Config> parse, Func<string, string?> variable)
     {
         while (true)
         {
-            var defined = parse(new Scan(hocon, (_, _) => "\"\"").Result);
-            var inserted = new Scan(hocon, ValueOf).Result;
-            if (inserted == hocon)
-                return new Scan(hocon, (name, _) => $"${{{name}}}").Result;
+            var defined = parse(new Scanner(hocon, (_, _) => "\"\"").Result);
+            var substituted = new Scanner(hocon, ValueOf).Result;
+            if (substituted == hocon)
+                return new Scanner(hocon, (name, _) => $"${{{name}}}").Result;
 
             // Repeat, because another ${?…} may refer to a setting that this pass removed.
-            hocon = inserted;
+            hocon = substituted;
 
             string? ValueOf(string name, bool isOptional) =>
                 Has(defined, name) ? $"${{{(isOptional ? "?" : "")}{name}}}"
@@ -58,46 +58,46 @@ internal static class HoconVariables
     /// Copies HOCON without its comments, and replaces every substitution. If an undefined substitution is the only value of a setting, the
     /// whole setting is removed. Rejects text after the final closing brace, which Akka.NET would ignore.
     /// </summary>
-    private sealed class Scan
+    private sealed class Scanner
     {
         private readonly string _text;
         private readonly Func<string, bool, string?> _valueOf;
         private readonly StringBuilder _result = new();
-        private int _at;
-        private int _setting;
-        private int _value;
+        private int _position;
+        private int _settingStart;
+        private int _valueStart;
         private int _depth;
-        private int? _end;
+        private int? _rootEnd;
 
         /// <param name="text">The HOCON.</param>
         /// <param name="valueOf">Takes a name and whether it is optional. Returns the replacement HOCON, or null if the name is undefined.</param>
-        public Scan(string text, Func<string, bool, string?> valueOf)
+        public Scanner(string text, Func<string, bool, string?> valueOf)
         {
             _text = text;
             _valueOf = valueOf;
-            while (_at < _text.Length)
+            while (_position < _text.Length)
                 Next();
 
-            if (_end is { } end && !string.IsNullOrWhiteSpace(_result.ToString(end, _result.Length - end)))
+            if (_rootEnd is { } end && !string.IsNullOrWhiteSpace(_result.ToString(end, _result.Length - end)))
                 throw new ConfigurationException($"line {HoconSyntax.LineAt(Result, end)} closes more than was opened, so nothing after it would count");
         }
 
         public string Result => _result.ToString();
 
-        private bool HasValue => !string.IsNullOrWhiteSpace(_result.ToString(_value, _result.Length - _value));
+        private bool HasValue => !string.IsNullOrWhiteSpace(_result.ToString(_valueStart, _result.Length - _valueStart));
 
         private void Next()
         {
             if (IsAt("\"\"\""))
-                CopyTo(_text.IndexOf("\"\"\"", _at + 3, StringComparison.Ordinal), 3);
+                CopyTo(_text.IndexOf("\"\"\"", _position + 3, StringComparison.Ordinal), 3);
             else if (IsAt("\""))
                 CopyTo(EndOfQuotes(), 1);
             else if (IsAt("#") || IsAt("//"))
-                _at = IndexOrEnd(_text.IndexOf('\n', _at));
-            else if (IsAt("${") && _text.IndexOf('}', _at) is > 0 and var end)
+                _position = IndexOrEnd(_text.IndexOf('\n', _position));
+            else if (IsAt("${") && _text.IndexOf('}', _position) is > 0 and var end)
                 Replace(end);
             else
-                Copy(_text[_at++]);
+                Copy(_text[_position++]);
         }
 
         private void Copy(char character)
@@ -108,25 +108,25 @@ internal static class HoconVariables
 
             _result.Append(character);
             if (character == '}' && --_depth < 0)
-                _end ??= _result.Length;
+                _rootEnd ??= _result.Length;
 
-            var isEnd = character is ',' or '{' or '}' or '[' or ']' || (character == '\n' && (_value == _setting || HasValue));
+            var isEnd = character is ',' or '{' or '}' or '[' or ']' || (character == '\n' && (_valueStart == _settingStart || HasValue));
             if (isEnd)
-                _setting = _value = _result.Length;
-            else if (character is '=' or ':' && _value == _setting)
-                _value = _result.Length;
+                _settingStart = _valueStart = _result.Length;
+            else if (character is '=' or ':' && _valueStart == _settingStart)
+                _valueStart = _result.Length;
         }
 
         private void Replace(int end)
         {
-            var name = _text[(_at + 2)..end];
+            var name = _text[(_position + 2)..end];
             var isOptional = name.StartsWith('?');
             var value = _valueOf(name.TrimStart('?').Trim(), isOptional);
-            _at = end + 1;
-            if (value is null && !HasValue && IsLast())
+            _position = end + 1;
+            if (value is null && !HasValue && IsAtEndOfValue())
             {
-                _result.Length = _setting;
-                _value = _setting;
+                _result.Length = _settingStart;
+                _valueStart = _settingStart;
                 SkipComma();
                 return;
             }
@@ -134,25 +134,25 @@ internal static class HoconVariables
             _result.Append(value ?? "\"\"");
         }
 
-        private bool IsLast()
+        private bool IsAtEndOfValue()
         {
-            var rest = _text.AsSpan(_at).TrimStart(" \t");
+            var rest = _text.AsSpan(_position).TrimStart(" \t");
             return rest.IsEmpty || rest[0] is '\n' or ',' or '}' or ']' or '#' || rest.StartsWith("//");
         }
 
         private void SkipComma()
         {
-            var next = _at;
+            var next = _position;
             while (next < _text.Length && _text[next] is ' ' or '\t')
                 next++;
 
             if (next < _text.Length && _text[next] == ',')
-                _at = next + 1;
+                _position = next + 1;
         }
 
         private int EndOfQuotes()
         {
-            var end = _at + 1;
+            var end = _position + 1;
             while (end < _text.Length && _text[end] != '"')
                 end += _text[end] == '\\' ? 2 : 1;
 
@@ -162,12 +162,12 @@ internal static class HoconVariables
         private void CopyTo(int end, int quotes)
         {
             var next = end < 0 ? _text.Length : end + quotes;
-            _result.Append(_text, _at, next - _at);
-            _at = next;
+            _result.Append(_text, _position, next - _position);
+            _position = next;
         }
 
         private int IndexOrEnd(int index) => index < 0 ? _text.Length : index;
 
-        private bool IsAt(string text) => string.CompareOrdinal(_text, _at, text, 0, text.Length) == 0;
+        private bool IsAt(string text) => string.CompareOrdinal(_text, _position, text, 0, text.Length) == 0;
     }
 }

@@ -25,28 +25,28 @@ internal static class MisplacedSettings
                 continue;
 
             var rest = FirstSettingIn(value);
-            if (PlaceOf(name, value) is { } place)
-                return ($"{name}{rest}", $"{place}{rest}");
+            if (CorrectPathOf(name, value) is { } correctPath)
+                return ($"{name}{rest}", $"{correctPath}{rest}");
         }
 
         return null;
     }
 
-    private static string? PlaceOf(string name, HoconValue value)
+    private static string? CorrectPathOf(string name, HoconValue value)
     {
-        if (Array.Find(Sections, section => IsNearly(name, section)) is { } misspelt)
+        if (Array.Find(Sections, section => IsMisspellingOf(name, section)) is { } misspelt)
             return misspelt;
 
         // Another program may use the same section name. Treat the section as ours only if it contains one of our settings.
         if (value.GetObject() is { } section)
             return Known.Any(known => known.Items.GetValueOrDefault(name)?.GetObject() is { } own && own.Items.Keys.Intersect(section.Items.Keys).Any()) ? $"{Root}.{name}" : null;
 
-        string[] places = [.. Known.SelectMany(known => PlacesOf(name, known, Root))];
-        return places.Contains($"{Root}.{name}") ? $"{Root}.{name}" : places is [var only] ? only : null;
+        string[] paths = [.. Known.SelectMany(known => PathsOf(name, known, Root))];
+        return paths.Contains($"{Root}.{name}") ? $"{Root}.{name}" : paths is [var only] ? only : null;
     }
 
-    private static IEnumerable<string> PlacesOf(string name, HoconObject section, string path) => section.Items.SelectMany(item =>
-        item.Value.GetObject() is { } inner ? PlacesOf(name, inner, $"{path}.{item.Key}")
+    private static IEnumerable<string> PathsOf(string name, HoconObject section, string path) => section.Items.SelectMany(item =>
+        item.Value.GetObject() is { } inner ? PathsOf(name, inner, $"{path}.{item.Key}")
         : item.Key == name ? [$"{path}.{name}"]
         : Enumerable.Empty<string>());
 
@@ -56,10 +56,10 @@ internal static class MisplacedSettings
     private static HoconObject SectionOf(Config defaults) => defaults.Root.GetObject().Items[Root].GetObject();
 
     /// <summary>Whether a name is a misspelling of another: about one edit per five letters, ignoring case, hyphens and underscores.</summary>
-    private static bool IsNearly(string name, string meant) =>
-        Distance(name.Replace("-", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal).ToLowerInvariant(), meant) <= Math.Max(1, meant.Length / 5);
+    private static bool IsMisspellingOf(string name, string intended) =>
+        LevenshteinDistance(name.Replace("-", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal).ToLowerInvariant(), intended) <= Math.Max(1, intended.Length / 5);
 
-    private static int Distance(string one, string other)
+    private static int LevenshteinDistance(string one, string other)
     {
         var row = Enumerable.Range(0, other.Length + 1).ToArray();
         for (var i = 1; i <= one.Length; i++)

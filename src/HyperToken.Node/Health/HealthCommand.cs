@@ -24,7 +24,7 @@ internal static class HealthCommand
 
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     public static Command Create()
     {
@@ -65,24 +65,24 @@ internal static class HealthCommand
             // The certificate is for the public host name, not for this address. Neither the request nor the response is sensitive.
             SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true },
         })
-        { Timeout = Patience };
+        { Timeout = RequestTimeout };
         try
         {
-            using var response = await AskAsync(http, listener, stop);
-            var answer = Printable.Of((await response.Content.ReadAsStringAsync(stop)).Trim());
-            await (response.IsSuccessStatusCode ? output : error).WriteLineAsync(response.IsSuccessStatusCode ? answer : $"hypertoken: {answer}");
+            using var response = await GetHealthAsync(http, listener, stop);
+            var body = Printable.Of((await response.Content.ReadAsStringAsync(stop)).Trim());
+            await (response.IsSuccessStatusCode ? output : error).WriteLineAsync(response.IsSuccessStatusCode ? body : $"hypertoken: {body}");
             return response.IsSuccessStatusCode ? ExitCode.Success : ExitCode.Failure;
         }
         catch (Exception failed) when (failed is HttpRequestException || (failed is OperationCanceledException && !stop.IsCancellationRequested))
         {
-            var reason = failed is HttpRequestException ? failed.GetBaseException().Message.TrimEnd('.') : $"no answer within {Patience.TotalSeconds:0} s";
+            var reason = failed is HttpRequestException ? failed.GetBaseException().Message.TrimEnd('.') : $"no answer within {RequestTimeout.TotalSeconds:0} s";
             await error.WriteLineAsync($"hypertoken: no peer or relay answers at {listener}: {reason}.");
             return ExitCode.Failure;
         }
     }
 
     /// <summary>Tries HTTP first, then HTTPS: the image's health check does not know whether the relay has a certificate.</summary>
-    private static async Task<HttpResponseMessage> AskAsync(HttpClient http, IPEndPoint listener, CancellationToken stop)
+    private static async Task<HttpResponseMessage> GetHealthAsync(HttpClient http, IPEndPoint listener, CancellationToken stop)
     {
         try
         {

@@ -9,7 +9,7 @@ namespace HyperToken.Node.Inspect;
 internal sealed class AdminCaller : IDisposable
 {
     /// <summary>Longer than an endpoint waits for its peer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(35);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(35);
 
     private const int MaxAnswerBytes = 64 << 20;
     private readonly InspectSettings _settings;
@@ -22,7 +22,7 @@ internal sealed class AdminCaller : IDisposable
         // Send the token to the named endpoint only: not to where it redirects, and not through a proxy.
         _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false })
         {
-            Timeout = Patience,
+            Timeout = RequestTimeout,
             MaxResponseContentBufferSize = MaxAnswerBytes,
         };
         if (settings.Token is { } token)
@@ -36,7 +36,7 @@ internal sealed class AdminCaller : IDisposable
     {
         try
         {
-            using var response = await (_settings.IsCommand ? _http.PostAsync(_settings.Question, content: null, stop) : _http.GetAsync(_settings.Question, stop));
+            using var response = await (_settings.IsCommand ? _http.PostAsync(_settings.RequestUri, content: null, stop) : _http.GetAsync(_settings.RequestUri, stop));
             var answer = Read(await response.Content.ReadAsByteArrayAsync(stop));
             if (response.IsSuccessStatusCode && answer is { } good)
                 return good;
@@ -49,7 +49,7 @@ internal sealed class AdminCaller : IDisposable
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new InspectFailure($"no answer from {_settings.Endpoint} within {Patience.TotalSeconds:0} s.");
+            throw new InspectFailure($"no answer from {_settings.Endpoint} within {RequestTimeout.TotalSeconds:0} s.");
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class AdminCaller : IDisposable
         var error = answer is { } json && json.TryGetProperty("error", out var text) && text.ValueKind == JsonValueKind.String ? Printable.Of(text.GetString()!) : null;
         if (error is null)
         {
-            return $"{_settings.Endpoint} is not an admin endpoint: it answers {_settings.Question.AbsolutePath} with {(int)response.StatusCode} and without the expected JSON. "
+            return $"{_settings.Endpoint} is not an admin endpoint: it answers {_settings.RequestUri.AbsolutePath} with {(int)response.StatusCode} and without the expected JSON. "
                 + "Name the address that the process was given with --admin.";
         }
 

@@ -27,7 +27,7 @@ internal sealed class AdminOptions
         command.Options.Add(_listen);
         command.Options.Add(_tokenFile);
         _listen.Validators.Add(ValidateAddress);
-        _tokenFile.Needs(_listen, "--admin-token-file makes no sense without --admin HOST:PORT");
+        _tokenFile.Requires(_listen, "--admin-token-file makes no sense without --admin HOST:PORT");
     }
 
     /// <summary>Returns the validated options, or null if no endpoint is wanted.</summary>

@@ -52,7 +52,7 @@ internal sealed class AskOptions
         Endpoint = InspectSettings.ReadEndpoint(url),
         Token = ReadToken(parsed.GetValue(_token)),
         Json = parsed.GetValue(_json),
-        Every = parsed.GetValue(_watch) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
+        WatchInterval = parsed.GetValue(_watch) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
     };
 
     private static string? ReadToken(string? given)

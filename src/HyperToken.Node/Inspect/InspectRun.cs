@@ -28,7 +28,7 @@ internal sealed class InspectRun
         {
             var answer = await caller.AskAsync(stop);
             Show(answer);
-            while (_settings.Every is { } interval)
+            while (_settings.WatchInterval is { } interval)
             {
                 await Task.Delay(interval, stop);
                 answer = await caller.AskAsync(stop);
@@ -49,7 +49,7 @@ internal sealed class InspectRun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            return _settings.Every is null ? ExitCode.Interrupted : ExitCode.Success;
+            return _settings.WatchInterval is null ? ExitCode.Interrupted : ExitCode.Success;
         }
     }
 

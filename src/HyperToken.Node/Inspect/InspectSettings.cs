@@ -39,13 +39,13 @@ internal sealed record InspectSettings
     public bool Json { get; init; }
 
     /// <summary>The time between two queries; null to ask once.</summary>
-    public TimeSpan? Every { get; init; }
+    public TimeSpan? WatchInterval { get; init; }
 
     /// <summary>Shows an answer as text.</summary>
     public Func<JsonElement, IEnumerable<string>> View { get; init; } = AnswerView.Of;
 
     /// <summary>The query's URL.</summary>
-    public Uri Question => new(
+    public Uri RequestUri => new(
         Endpoint,
         "admin" + (Query is null ? "" : $"/{Uri.EscapeDataString(Query)}") + (Argument is null ? "" : $"/{Uri.EscapeDataString(Argument)}")
         + string.Concat(Parameters.Select((each, index) => $"{(index == 0 ? '?' : '&')}{each.Name}={Uri.EscapeDataString(each.Value)}")));
@@ -58,8 +58,8 @@ internal sealed record InspectSettings
     /// <exception cref="UsageException">The text is not a URL.</exception>
     public static Uri ReadEndpoint(string text)
     {
-        var isWhole = text.Contains("://", StringComparison.Ordinal);
-        if (!Uri.TryCreate(isWhole ? text : $"http://{text}", UriKind.Absolute, out var uri) || uri.Host.Length == 0 || (uri.Scheme != "http" && uri.Scheme != "https"))
+        var hasScheme = text.Contains("://", StringComparison.Ordinal);
+        if (!Uri.TryCreate(hasScheme ? text : $"http://{text}", UriKind.Absolute, out var uri) || uri.Host.Length == 0 || (uri.Scheme != "http" && uri.Scheme != "https"))
             throw new UsageException($"URL is '{text}'; name the address that the process was given with --admin, as in 127.0.0.1:9100.");
 
         var path = uri.AbsolutePath.TrimEnd('/');

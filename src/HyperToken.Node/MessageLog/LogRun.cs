@@ -25,7 +25,7 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
         {
             await new LogFileView(path, since ?? DateTimeOffset.UnixEpoch, OnMessage, OnDamage).ReadAsync(follows, stop);
             if (!_hasShown)
-                Note($"{path} keeps no message{(topic is null ? "" : $" of the topic '{topic}'")}{(since is { } time && time > DateTimeOffset.UnixEpoch ? $" since {Timestamp.Of(time.UtcDateTime)}" : "")}.");
+                Warn($"{path} keeps no message{(topic is null ? "" : $" of the topic '{topic}'")}{(since is { } time && time > DateTimeOffset.UnixEpoch ? $" since {Timestamp.Of(time.UtcDateTime)}" : "")}.");
         }
         catch (LogFileException failure)
         {
@@ -43,9 +43,9 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
     private void OnMessage(EnvelopeBody message, DateTime at)
     {
         var published = TopicMessage.TryRead(message);
-        var isWanted = topic is null ? published is not null || !Interest.IsOfCompanions(message.Type, message.ClientId) : published?.Topic == topic;
+        var isWanted = topic is null ? published is not null || !Interest.IsInternal(message.Type, message.ClientId) : published?.Topic == topic;
         if (isWanted)
-            output.Report(KeptMessageEvent.Of(message, published, at));
+            output.Report(StoredMessageEvent.Of(message, published, at));
 
         _hasShown |= isWanted;
     }
@@ -53,8 +53,8 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
     private void OnDamage(string warning)
     {
         _isDamaged = true;
-        Note(warning);
+        Warn(warning);
     }
 
-    private void Note(string text) => error.WriteLine($"hypertoken: {text}");
+    private void Warn(string text) => error.WriteLine($"hypertoken: {text}");
 }

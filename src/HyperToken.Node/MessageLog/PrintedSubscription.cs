@@ -14,35 +14,35 @@ namespace HyperToken.Node.MessageLog;
 /// <param name="since">The value of <c>--since</c>, or null.</param>
 internal sealed class PrintedSubscription(string name, string? since)
 {
-    private const string NotRead =
+    private const string OutputBlockedReason =
         "Nobody reads its standard output. Let the program at the other end read; the subscription then goes on.";
 
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly SubscriptionStart _start = PastTime.TryParse(since, DateTimeOffset.UtcNow) is not { } time ? SubscriptionStart.Now
         : time > DateTimeOffset.UnixEpoch ? SubscriptionStart.At(time)
         : SubscriptionStart.Beginning;
 
-    private volatile string? _whyWaiting;
+    private volatile string? _stallReason;
 
     /// <summary>Subscribes until the peer stops. The task completes when the subscription has started.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="output">Standard output.</param>
     /// <param name="eventsOf">Returns the events that a message is printed as.</param>
-    public async Task BeginAsync(HyperTokenPeer peer, EventWriter output, Func<Confirmable<EnvelopeBody>, ProgramEvent[]> eventsOf)
+    public async Task StartAsync(HyperTokenPeer peer, EventWriter output, Func<Confirmable<EnvelopeBody>, ProgramEvent[]> eventsOf)
     {
-        peer.WhyStuck = () => _whyWaiting;
+        peer.StallReason = () => _stallReason;
         try
         {
             var subscriber = NamedStreams.SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), _start, OnGap)
                 .To(Sink.ForEachAsync<Confirmable<EnvelopeBody>>(parallelism: 1, message => PrintAsync(message, eventsOf(message), peer, output)))
                 .Run(peer.Extension.Materializer);
-            await subscriber.BegunAsync();
+            await subscriber.WaitUntilStartedAsync();
             if (since is not null && subscriber.HadCursor)
             {
                 output.Report(new PeerWarningEvent(
                     $"--since has no effect, because subscription '{name}' exists and resumes from its cursor. To move it, start the peer " +
-                    $"with --admin and run 'hypertoken subscriptions rewind {SubscriptionTroubles.ToType(name)} TIME'."));
+                    $"with --admin and run 'hypertoken subscriptions rewind {SubscriptionTroubles.ShellSafeName(name)} TIME'."));
             }
 
             output.Report(new SubscribedEvent(name));
@@ -59,19 +59,19 @@ internal sealed class PrintedSubscription(string name, string? since)
     {
         foreach (var line in events.SelectMany(output.LinesOf))
         {
-            _whyWaiting = NotRead;
+            _stallReason = OutputBlockedReason;
             while (await StandardStreams.WriteOutputAsync(line) is { } failure)
             {
                 if (peer.Stopped.IsCancellationRequested)
                     return;
 
-                _whyWaiting = $"Its standard output cannot be written: {failure}. Fix that; no restart is needed.";
+                _stallReason = $"Its standard output cannot be written: {failure}. Fix that; no restart is needed.";
                 peer.Extension.Limits.WarnOf(nameof(PrintedSubscription), $"Subscription '{name}' waits, because standard output cannot be written: {failure}.");
-                await Task.Delay(RetryAfter);
+                await Task.Delay(RetryInterval);
             }
         }
 
-        _whyWaiting = null;
+        _stallReason = null;
         if (!StandardStreams.OutputClosed.IsCancellationRequested)
             message.Confirm();
     }

@@ -18,7 +18,7 @@ internal sealed class SubscriptionOptions
 
     public SubscriptionOptions()
     {
-        _since.Needs(_name, "--since needs --subscription NAME");
+        _since.Requires(_name, "--since needs --subscription NAME");
         _name.Validators.Add(result =>
         {
             if (result.GetValue(_name) is { Length: 0 or > NamedSubscriber.MaxNameLength } name)

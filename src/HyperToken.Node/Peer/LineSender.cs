@@ -11,20 +11,20 @@ namespace HyperToken.Node.Peer;
 internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
 {
     /// <summary>Short lines are broadcast concurrently, so that the lines of one read are sent as one pack.</summary>
-    private const int MaxOpen = 64;
-    private const int ShortLine = 1 << 10;
+    private const int MaxInFlight = 64;
+    private const int MaxShortLineLength = 1 << 10;
 
     /// <summary>How long a stopping peer keeps broadcasting lines that were already written to the pipe.</summary>
-    private static readonly TimeSpan LastLines = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly Queue<Task> _open = [];
+    private readonly Queue<Task> _inFlight = [];
 
     /// <summary>Runs until the input ends or the program stops.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        using var late = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
+        using var drainDeadline = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         var leaveWait = peer.Settings.Publish.LeaveWait;
-        await using var stopping = stop.Register(() => late.CancelAfter(leaveWait > LastLines ? leaveWait : LastLines));
+        await using var stopping = stop.Register(() => drainDeadline.CancelAfter(leaveWait > DrainTimeout ? leaveWait : DrainTimeout));
 
         // The writer of a pipe considers its lines sent, so read them all. The pipe closes itself on shutdown.
         var pipe = InputPipe.Open(stop);
@@ -32,23 +32,23 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
         var unsent = 0;
         while (await lines.ReadAsync(Report, pipe is null ? stop : CancellationToken.None) is { } line)
         {
-            if (late.IsCancellationRequested)
+            if (drainDeadline.IsCancellationRequested)
                 unsent++;
             else
                 await BeginBroadcastAsync(line);
         }
 
-        await Task.WhenAll(_open);
+        await Task.WhenAll(_inFlight);
         if (unsent > 0)
             Report($"{Figure.Count(unsent, "line")} at the end of the input could not be broadcast before the peer stopped.");
     }
 
     private async Task BeginBroadcastAsync(string line)
     {
-        _open.Enqueue(BroadcastAsync(line));
-        var most = line.Length > ShortLine ? 1 : Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxOpen);
-        while (_open.Count >= most)
-            await _open.Dequeue();
+        _inFlight.Enqueue(BroadcastAsync(line));
+        var limit = line.Length > MaxShortLineLength ? 1 : Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxInFlight);
+        while (_inFlight.Count >= limit)
+            await _inFlight.Dequeue();
     }
 
     private async Task BroadcastAsync(string line)

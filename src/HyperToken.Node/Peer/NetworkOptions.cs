@@ -68,18 +68,18 @@ internal sealed class NetworkOptions
     }
 
     /// <summary>Adds the shared options and the verb's own options to a verb.</summary>
-    public void AddTo(Command command, params Option[] particular)
+    public void AddTo(Command command, params Option[] verbOptions)
     {
         command.Options.Add(_listen);
         _join.AddTo(command);
-        foreach (var option in (Option[])[_advertise, _key, _claims, _messageLog, _name, _secret, .. particular, _config, _json, _logJson])
+        foreach (var option in (Option[])[_advertise, _key, _claims, _messageLog, _name, _secret, .. verbOptions, _config, _json, _logJson])
             command.Options.Add(option);
 
         _logLevel.AddTo(command);
         _admin.AddTo(command);
         _pbm.AddTo(command);
         _cluster.AddTo(command);
-        _claims.Needs(_key, PeerSetup.ClaimsNeedKey);
+        _claims.Requires(_key, PeerSetup.ClaimsNeedKey);
         _name.Validators.Add(result =>
         {
             if (result.GetValue(_name) is { } name && (name.Length is 0 or > NodeStatus.MaxNameLength || name.Any(char.IsControl)))

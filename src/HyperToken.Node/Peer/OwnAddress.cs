@@ -11,11 +11,11 @@ namespace HyperToken.Node.Peer;
 internal static class OwnAddress
 {
     /// <summary>The only IPv4 address that other machines may reach; null if there are none or several.</summary>
-    public static IPAddress? Only() => OnlyOf(All());
+    public static IPAddress? FindSingle() => FindSingleIn(All());
 
-    /// <inheritdoc cref="Only"/>
+    /// <inheritdoc cref="FindSingle"/>
     /// <param name="addresses">All addresses of the machine.</param>
-    public static IPAddress? OnlyOf(IEnumerable<IPAddress> addresses)
+    public static IPAddress? FindSingleIn(IEnumerable<IPAddress> addresses)
     {
         try
         {
@@ -30,8 +30,8 @@ internal static class OwnAddress
 
     private static IEnumerable<IPAddress> All()
     {
-        var cards = NetworkInterface.GetAllNetworkInterfaces().Where(card => card.OperationalStatus != OperationalStatus.Down);
-        foreach (var own in cards.SelectMany(card => card.GetIPProperties().UnicastAddresses))
+        var interfaces = NetworkInterface.GetAllNetworkInterfaces().Where(adapter => adapter.OperationalStatus != OperationalStatus.Down);
+        foreach (var own in interfaces.SelectMany(adapter => adapter.GetIPProperties().UnicastAddresses))
             yield return own.Address;
     }
 

@@ -16,7 +16,7 @@ internal sealed class PeerRun
     private readonly PeerSettings _settings;
     private readonly bool _isLeaf;
     private readonly FileSender _sender;
-    private readonly FileFolder? _folder;
+    private readonly DownloadFolder? _folder;
     private readonly PrintedSubscription? _subscription;
     private readonly EventWriter _output;
 
@@ -26,7 +26,7 @@ internal sealed class PeerRun
     /// <param name="folder">Stores received files; null if they are not saved.</param>
     /// <param name="subscription">Prints the broadcasts; null: they are printed as they arrive.</param>
     /// <param name="output">Standard output.</param>
-    public PeerRun(PeerSettings settings, bool isLeaf, IReadOnlyList<FileToSend> files, FileFolder? folder, PrintedSubscription? subscription, EventWriter output)
+    public PeerRun(PeerSettings settings, bool isLeaf, IReadOnlyList<FileToSend> files, DownloadFolder? folder, PrintedSubscription? subscription, EventWriter output)
     {
         _settings = settings;
         _isLeaf = isLeaf;
@@ -48,16 +48,16 @@ internal sealed class PeerRun
         listener?.Serve(peer);
         await using var telemetry = await Telemetry.StartAsync(peer, _settings.Name);
         string? failure = null;
-        await using (await peer.SubscribeAsync(Hear))
+        await using (await peer.SubscribeAsync(OnPeerEvent))
         await using (var admin = await PeerSetup.OpenAdminAsync(_settings, peer, new Reloader(_settings, peer, config => listener?.Reload(OverlayListenerSettings.Create(config)), _output)))
         {
             PbmHost.Start(_settings, system);
             _output.Report(new PeerReadyEvent(Engine.Name, peer.Id.ToString(), address is null ? null : PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
             PbmHost.Announce(_settings.Pbm, _output);
             if (!_isLeaf)
-                PeerSetup.WarnOfListening(_settings, HyperTokenExtension.For(system).Settings, _output);
+                PeerSetup.WarnAboutListenAddress(_settings, HyperTokenExtension.For(system).Settings, _output);
 
-            var subscribing = _subscription?.BeginAsync(peer, _output, message => EventsOf(message, peer)) ?? Task.CompletedTask;
+            var subscribing = _subscription?.StartAsync(peer, _output, message => EventsOf(message, peer)) ?? Task.CompletedTask;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, peer.Stopped);
             await WorkAsync(system, peer, end.Token);
             if (peer.Stopped.IsCancellationRequested)
@@ -68,7 +68,7 @@ internal sealed class PeerRun
         }
 
         await PeerSetup.StopAsync(_settings, system);
-        return PeerSetup.End(failure, _output);
+        return PeerSetup.ReportExit(failure, _output);
     }
 
     private async Task WorkAsync(ActorSystem system, HyperTokenPeer peer, CancellationToken stop)
@@ -80,9 +80,9 @@ internal sealed class PeerRun
         await sending;
     }
 
-    private void Hear(IPeerEvent happened)
+    private void OnPeerEvent(IPeerEvent peerEvent)
     {
-        switch (happened)
+        switch (peerEvent)
         {
             case MessageReceived message when _subscription is null || message.Body.Target is not null:
                 Array.ForEach(IsFile(message.Body) ? Save(message.Body) : [PeerMessageEvent.Of(message.Body, message.Hops)], _output.Report);

@@ -21,7 +21,7 @@ internal static class PeerSetup
 {
     public const string ClaimsNeedKey = "--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.";
 
-    private static readonly TimeSpan ClusterLeaveLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ClusterLeaveTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Starts the peer.</summary>
     /// <exception cref="UsageException">A claims file is configured without a key file.</exception>
@@ -38,7 +38,7 @@ internal static class PeerSetup
 
         // The listener already serves /ready, so mark the peer as not ready until it has tried to join.
         if (settings.IsInCluster || settings.Seeds is { Sources.Count: > 0 } or { ContactsPath: not null })
-            peer.Obstacle = SeedKeeper.NotTriedYet;
+            peer.NotReadyReason = SeedKeeper.NotTriedYet;
 
         return peer;
     }
@@ -64,7 +64,7 @@ internal static class PeerSetup
     public static async Task StopAsync(PeerSettings settings, ActorSystem system)
     {
         if (settings.IsInCluster)
-            await system.Terminate().WaitAsync(ClusterLeaveLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await system.Terminate().WaitAsync(ClusterLeaveTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Reads the peer's key from its file, or generates one.</summary>
@@ -84,7 +84,7 @@ internal static class PeerSetup
         {
             throw new UsageException(wrong.Message);
         }
-        catch (Exception refused) when (KeyImport.IsRefusal(refused))
+        catch (Exception refused) when (KeyImport.IsInvalidKey(refused))
         {
             throw new UsageException($"This system cannot make a key for ECDSA on the curve P-256, which a peer needs: {refused.Message}");
         }
@@ -108,19 +108,19 @@ internal static class PeerSetup
     /// <param name="scheme">How others connect: ws or wss.</param>
     public static string AdvertisedAddress(PeerSettings settings, IPEndPoint listener, string scheme)
     {
-        var reachable = IsEverywhere(listener.Address) && OwnAddress.Only() is { } own ? new IPEndPoint(own, listener.Port) : listener;
+        var reachable = IsWildcard(listener.Address) && OwnAddress.FindSingle() is { } own ? new IPEndPoint(own, listener.Port) : listener;
         return settings.Advertise ?? $"{scheme}://{reachable}{OverlayListener.Path}";
     }
 
     /// <summary>
     /// Warns if anyone can join the network, or if the peer listens on all interfaces and has no reachable address to advertise.
     /// </summary>
-    public static void WarnOfListening(PeerSettings settings, HyperTokenSettings network, EventWriter output)
+    public static void WarnAboutListenAddress(PeerSettings settings, HyperTokenSettings network, EventWriter output)
     {
         if (network.NetworkSecret is null && network.AllowedPeers.Count == 0 && !IPAddress.IsLoopback(settings.Listen.Address))
             output.Report(new PeerWarningEvent($"anybody who reaches {settings.Listen} can join this network, read all broadcasts and publish; --secret-file keeps others out."));
 
-        if (settings.Advertise is null && IsEverywhere(settings.Listen.Address) && OwnAddress.Only() is null)
+        if (settings.Advertise is null && IsWildcard(settings.Listen.Address) && OwnAddress.FindSingle() is null)
             output.Report(new PeerWarningEvent($"other machines cannot connect to {settings.Listen.Address}; use --advertise to name the address at which they reach this one."));
     }
 
@@ -130,7 +130,7 @@ internal static class PeerSetup
         try
         {
             var sources = settings.IsInCluster ? [.. settings.Seeds.Sources, new ClusterMembers(system)] : settings.Seeds.Sources;
-            return await SeedKeeper.StartAsync(peer, settings.Seeds with { Sources = sources, Report = happened => output.Report(EventOf(happened)) });
+            return await SeedKeeper.StartAsync(peer, settings.Seeds with { Sources = sources, Report = seedEvent => output.Report(EventOf(seedEvent)) });
         }
         catch (SeedException wrong)
         {
@@ -139,13 +139,13 @@ internal static class PeerSetup
     }
 
     /// <summary>Starts responding to the status requests of other peers, and opens the admin endpoint if one is configured.</summary>
-    public static async Task<AdminServer?> OpenAdminAsync(PeerSettings settings, HyperTokenPeer peer, Reloader reloader, params IReadOnlyList<IInspectionQuery> more)
+    public static async Task<AdminServer?> OpenAdminAsync(PeerSettings settings, HyperTokenPeer peer, Reloader reloader, params IReadOnlyList<IInspectionQuery> extraQueries)
     {
         var status = await NetworkStatus.StartAsync(peer, settings.Name);
         try
         {
             return settings.Admin is { } admin
-                ? reloader.Admin = await AdminServer.StartAsync(admin, peer, [new NetworkQuery(status), new ClusterQuery(peer.Extension.System), reloader, .. more])
+                ? reloader.Admin = await AdminServer.StartAsync(admin, peer, [new NetworkQuery(status), new ClusterQuery(peer.Extension.System), reloader, .. extraQueries])
                 : null;
         }
         catch (AdminSettingsException wrong)
@@ -159,7 +159,7 @@ internal static class PeerSetup
     {
         CoordinatedShutdown.ClusterLeavingReason => null,
         CoordinatedShutdown.ClusterDowningReason => "the cluster has downed this node; restart it to join again.",
-        null when peer.WasToldToLeave => null,
+        null when peer.IsLeaveRequested => null,
         _ => "the peer has crashed too often and has stopped; the log says why.",
     };
 
@@ -167,18 +167,18 @@ internal static class PeerSetup
     /// <param name="failure">Why it failed; null if it did not.</param>
     /// <param name="output">Standard output.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    public static int End(string? failure, EventWriter output)
+    public static int ReportExit(string? failure, EventWriter output)
     {
         output.Report(failure is null ? new PeerLeftEvent() : new ErrorEvent(failure));
         return failure is null ? ExitCode.Success : ExitCode.Failure;
     }
 
-    private static bool IsEverywhere(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+    private static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    private static ProgramEvent EventOf(ISeedEvent happened) => happened switch
+    private static ProgramEvent EventOf(ISeedEvent seedEvent) => seedEvent switch
     {
         SeedJoined joined => new PeerJoinedEvent(joined.Address, joined.Contacts),
         SeedFailed failed => new SeedFailedEvent(failed.Message, Math.Round(failed.RetryAfter.TotalSeconds, 1), failed.HasJoined),
-        _ => throw new ArgumentOutOfRangeException(nameof(happened), happened, "There is no such event."),
+        _ => throw new ArgumentOutOfRangeException(nameof(seedEvent), seedEvent, "There is no such event."),
     };
 }

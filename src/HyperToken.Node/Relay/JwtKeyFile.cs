@@ -17,10 +17,10 @@ internal static class JwtKeyFile
     /// <summary>RFC 7518 requires a secret at least as long as the hash.</summary>
     private const int MinSecretLength = 32;
 
-    private const string PemMark = "-----";
+    private const string PemDelimiter = "-----";
 
     /// <summary>Substrings that identify a JWK, an XML key or the URL of a key.</summary>
-    private static readonly string[] PublicMarks = ["\"kty\"", "<RSAKeyValue>", "https://", "http://"];
+    private static readonly string[] PublicKeyMarkers = ["\"kty\"", "<RSAKeyValue>", "https://", "http://"];
 
     /// <exception cref="UsageException">The file cannot be used.</exception>
     public static List<SecurityKey> Read(string path)
@@ -28,7 +28,7 @@ internal static class JwtKeyFile
         try
         {
             var text = SavedText.Read(path);
-            return text.Contains(PemMark, StringComparison.Ordinal) ? ReadPublicKeys(path, text) : ReadSecrets(path, text);
+            return text.Contains(PemDelimiter, StringComparison.Ordinal) ? ReadPublicKeys(path, text) : ReadSecrets(path, text);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -55,7 +55,7 @@ internal static class JwtKeyFile
         {
             foreach (var line in text[from..to].Split('\n'))
             {
-                if (!line.TrimStart().StartsWith('#') && (line.Contains(PemMark, StringComparison.Ordinal) || LooksSecret(line.Trim())))
+                if (!line.TrimStart().StartsWith('#') && (line.Contains(PemDelimiter, StringComparison.Ordinal) || LooksLikeSecret(line.Trim())))
                     throw NoKey(from);
 
                 from += line.Length + 1;
@@ -67,7 +67,7 @@ internal static class JwtKeyFile
             + "A file has either keys or secrets. Make a key with: openssl pkey -in KEY -pubout");
     }
 
-    private static bool LooksSecret(string line) => line.Length >= MinSecretLength && !line.Any(char.IsWhiteSpace);
+    private static bool LooksLikeSecret(string line) => line.Length >= MinSecretLength && !line.Any(char.IsWhiteSpace);
 
     private static SecurityKey? PublicKeyOf(string pem) =>
         Import(RSA.Create(), pem) is { } rsa ? new RsaSecurityKey(rsa)
@@ -92,7 +92,7 @@ internal static class JwtKeyFile
     private static List<SecurityKey> ReadSecrets(string path, string text)
     {
         // A public key must not be used as a secret: anyone could forge JWTs with it.
-        if (PublicMarks.Any(mark => text.Contains(mark, StringComparison.Ordinal)) || text.Split('\n').Append(text).Any(IsBareKey))
+        if (PublicKeyMarkers.Any(mark => text.Contains(mark, StringComparison.Ordinal)) || text.Split('\n').Append(text).Any(IsBareKey))
         {
             throw new UsageException($"{Option} {path} seems to have a public key or its address. "
                 + "Save the key in PEM, which begins with -----BEGIN PUBLIC KEY-----.");

@@ -111,27 +111,27 @@ internal sealed class RelayCommand
     /// <summary>Reads the configuration, and rejects invalid settings before anything runs with them.</summary>
     private Config Compose(ParseResult parsed)
     {
-        var others = _network.Configure(parsed, UpSettings.Compose(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
+        var baseConfig = _network.Configure(parsed, UpSettings.Compose(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
             .WithFallback(Defaults);
-        var ofClients = RateLimit(parsed.GetValue(_rateLimit), others)
+        var clientHocon = RateLimit(parsed.GetValue(_rateLimit), baseConfig)
             + SecretFile.ToSetting("hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
-            + SecretFile.ToSetting("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), most: 1)
+            + SecretFile.ToSetting("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)
             + (parsed.GetValue(_roomFolder) is { } folder ? $"hypertoken.relay.room.folder = {HoconVariables.Quote(folder)}\n" : "");
-        var config = ConfigurationFactory.ParseString(ofClients).WithFallback(others);
+        var config = ConfigurationFactory.ParseString(clientHocon).WithFallback(baseConfig);
         HyperTokenSettings.Create(config);
         OverlayListenerSettings.Create(config);
         return config;
     }
 
     /// <summary>Converts the option into settings. A limit holds even if the other settings turn limits off.</summary>
-    private static string RateLimit(string? limit, Config others)
+    private static string RateLimit(string? limit, Config baseConfig)
     {
         const string OnExceeded = "hypertoken.relay.rate-limit.on-exceeded";
         return limit switch
         {
             null => "",
             "off" => $"{OnExceeded} = off\n",
-            _ => $"hypertoken.relay.rate-limit {{ max-messages = {limit}, window = 1 s }}\n" + (others.GetString(OnExceeded) == "off" ? $"{OnExceeded} = close\n" : ""),
+            _ => $"hypertoken.relay.rate-limit {{ max-messages = {limit}, window = 1 s }}\n" + (baseConfig.GetString(OnExceeded) == "off" ? $"{OnExceeded} = close\n" : ""),
         };
     }
 }

@@ -14,8 +14,8 @@ namespace HyperToken.Node.Relay;
 /// <summary>One run of <c>relay</c>: listens, joins, forwards clients' messages, leaves.</summary>
 internal sealed class RelayRun
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
-    private const int LooksPerReport = 5;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private const int PollsPerReport = 5;
     private readonly RelayRunSettings _settings;
     private readonly EventWriter _output;
 
@@ -34,7 +34,7 @@ internal sealed class RelayRun
         await using var server = await PeerSetup.ListenAsync(peerSettings, ListenAsync);
         using var system = ActorSystem.Create(peerSettings.SystemName, peerSettings.Config);
         var scheme = _settings.Certificate is null ? "ws" : "wss";
-        var own = $"{scheme}://{server.Endpoint}";
+        var clientAddress = $"{scheme}://{server.Endpoint}";
         var address = peerSettings.Advertise ?? server.CertifiedAddress(PeerSetup.AdvertisedAddress(peerSettings, server.Endpoint, scheme));
         var peer = await PeerSetup.StartAsync(peerSettings, system, new PeerOptions { Keys = keys, Address = address });
         await using var telemetry = await Telemetry.StartAsync(peer, peerSettings.Name);
@@ -43,9 +43,9 @@ internal sealed class RelayRun
         await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, ReloaderOf(server, peer, relay), new RelayQuery(relay)))
         {
             PbmHost.Start(peerSettings, system);
-            _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), own, PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
+            _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), clientAddress, PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
             PbmHost.Announce(peerSettings.Pbm, _output);
-            PeerSetup.WarnOfListening(peerSettings, HyperTokenExtension.For(system).Settings, _output);
+            PeerSetup.WarnAboutListenAddress(peerSettings, HyperTokenExtension.For(system).Settings, _output);
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, relay.Stopped, peer.Stopped);
             await WorkAsync(system, peer, relay, end.Token);
             if (relay.Stopped.IsCancellationRequested || peer.Stopped.IsCancellationRequested)
@@ -54,7 +54,7 @@ internal sealed class RelayRun
 
         await PeerSetup.LeaveAsync(peer);
         await PeerSetup.StopAsync(peerSettings, system);
-        return PeerSetup.End(failure, _output);
+        return PeerSetup.ReportExit(failure, _output);
     }
 
     private async Task<RelayServer> ListenAsync(IPEndPoint endpoint)
@@ -75,11 +75,11 @@ internal sealed class RelayRun
     /// <summary>Applies new settings. A half-written file must not switch off the relay's token or origin checks.</summary>
     private void Reload(RelayServer server, ClientRelay relay, Config config)
     {
-        var (running, read) = (relay.Memory.Settings, ClientSettings.Create(config));
-        if ((running.ClientToken is not null && read.ClientToken is null) || (running.AllowedOrigins.Count > 0 && read.AllowedOrigins.Count == 0))
+        var (running, reloaded) = (relay.Memory.Settings, ClientSettings.Create(config));
+        if ((running.ClientToken is not null && reloaded.ClientToken is null) || (running.AllowedOrigins.Count > 0 && reloaded.AllowedOrigins.Count == 0))
             throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");
 
-        server.Reload(_settings.Jwt?.ApplyTo(read) ?? read, OverlayListenerSettings.Create(config));
+        server.Reload(_settings.Jwt?.ApplyTo(reloaded) ?? reloaded, OverlayListenerSettings.Create(config));
     }
 
     private async Task WorkAsync(ActorSystem system, HyperTokenPeer peer, ClientRelay relay, CancellationToken stop)
@@ -98,13 +98,13 @@ internal sealed class RelayRun
     /// <summary>Reports each change in the number of relays, but changes in the number of clients only every few seconds.</summary>
     private async Task ReportAsync(ClientRelay relay, CancellationToken stop)
     {
-        var told = new RelayNetworkEvent(0, 0, 0);
-        for (var look = 1; ; look++)
+        var lastReported = new RelayNetworkEvent(0, 0, 0);
+        for (var poll = 1; ; poll++)
         {
-            await Task.Delay(LookEvery, stop);
-            var now = new RelayNetworkEvent(relay.Report.Clients, relay.Report.Relays, relay.Report.RemoteClients);
-            if (now.Relays != told.Relays || (now != told && look % LooksPerReport == 0))
-                _output.Report(told = now);
+            await Task.Delay(PollInterval, stop);
+            var current = new RelayNetworkEvent(relay.Report.Clients, relay.Report.Relays, relay.Report.RemoteClients);
+            if (current.Relays != lastReported.Relays || (current != lastReported && poll % PollsPerReport == 0))
+                _output.Report(lastReported = current);
         }
     }
 }

@@ -34,13 +34,13 @@ internal static class ReloadCommand
 
     public static Command Create()
     {
-        var (ask, url) = (new AskOptions(), AskOptions.Url());
+        var (requestOptions, url) = (new AskOptions(), AskOptions.Url());
         var command = new Command("reload", "Reloads the secrets, tokens, limits and log level of a running peer or relay.");
         command.Arguments.Add(url);
-        ask.AddWithoutWatchTo(command);
+        requestOptions.AddWithoutWatchTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var settings = ask.Read(parsed, parsed.GetValue(url)!) with { Query = "reload", IsCommand = true, View = LinesOf };
+            var settings = requestOptions.Read(parsed, parsed.GetValue(url)!) with { Query = "reload", IsCommand = true, View = LinesOf };
             using var signals = StopSignals.OrClosedOutput(cancellation);
             return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error).RunAsync(signals.Token);
         });
@@ -48,5 +48,5 @@ internal static class ReloadCommand
         return command;
     }
 
-    private static IEnumerable<string> LinesOf(JsonElement answer) => answer.Deserialize<ReloadedEvent>(JsonSerializerOptions.Web)!.ToLines().Select(Printable.Of);
+    private static IEnumerable<string> LinesOf(JsonElement response) => response.Deserialize<ReloadedEvent>(JsonSerializerOptions.Web)!.ToLines().Select(Printable.Of);
 }

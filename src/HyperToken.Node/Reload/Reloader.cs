@@ -13,11 +13,11 @@ using HyperToken.Relay.Clients;
 namespace HyperToken.Node.Reload;
 
 /// <summary>Reloads the settings of a running peer or relay. Validates all settings first, then applies those that can change at run time.</summary>
-/// <param name="started">The settings with which the process has started.</param>
+/// <param name="startupSettings">The settings with which the process has started.</param>
 /// <param name="peer">Its peer.</param>
 /// <param name="applyLimits">Applies the limits in a configuration to the server, or throws and changes nothing.</param>
 /// <param name="output">Standard output.</param>
-internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action<Config> applyLimits, EventWriter output) : IAdminCommand
+internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer, Action<Config> applyLimits, EventWriter output) : IAdminCommand
 {
     private const string Secret = "hypertoken.network-secret", AllowedPeers = "hypertoken.allowed-peers", AdminToken = "--admin-token-file";
 
@@ -28,7 +28,7 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
     ];
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, string> _inEffect = ValuesOf(started);
+    private readonly Dictionary<string, string> _inEffect = ValuesOf(startupSettings);
 
     public string Name => "reload";
 
@@ -49,8 +49,8 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
         {
             lock (_lock)
             {
-                ConfigFile.CheckForReload(started.ConfigPath);
-                return Apply(started.ReadAgain());
+                ConfigFile.CheckForReload(startupSettings.ConfigPath);
+                return Apply(startupSettings.ReadAgain());
             }
         }
         catch (Exception wrong) when (wrong is UsageException or HyperTokenConfigurationException or AdminSettingsException)
@@ -60,22 +60,22 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
         }
     }
 
-    private ReloadedEvent Apply(PeerSettings read)
+    private ReloadedEvent Apply(PeerSettings newSettings)
     {
-        var network = HyperTokenSettings.Create(read.Config);
-        var values = ValuesOf(read);
+        var network = HyperTokenSettings.Create(newSettings.Config);
+        var values = ValuesOf(newSettings);
         var changed = values.Keys.Union(_inEffect.Keys).Where(name => values.GetValueOrDefault(name) != _inEffect.GetValueOrDefault(name)).Order(StringComparer.Ordinal).ToArray();
 
         // Switching between an open and a private network needs a restart: the peer decides at startup who may read its log.
         var keepsPrivacy = IsPrivate(network) == IsPrivate(peer.Settings);
         var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Secret or AllowedPeers))).ToArray();
         var jwtKeys = Jwt?.Thumbprints;
-        applyLimits(read.Config);
+        applyLimits(newSettings.Config);
         if (keepsPrivacy)
             peer.ReloadAdmission(network);
 
-        Admin?.Reload(read.Admin!);
-        LogLevelOption.Change(peer.Extension.System, read.LogLevel);
+        Admin?.Reload(newSettings.Admin!);
+        LogLevelOption.Change(peer.Extension.System, newSettings.LogLevel);
         foreach (var name in applied)
             _inEffect[name] = values[name];
 

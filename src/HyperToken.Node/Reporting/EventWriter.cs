@@ -17,9 +17,9 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
     public static EventWriter QueueStandardOutput(bool isJson) =>
         Reserve(StandardStreams.QueueOutput(gap => LinesOf(new PeerWarningEvent($"{gap}."), isJson).Single()), isJson);
 
-    public void Report(ProgramEvent happened)
+    public void Report(ProgramEvent programEvent)
     {
-        var lines = LinesOf(happened);
+        var lines = LinesOf(programEvent);
         lock (_lock)
         {
             foreach (var line in lines)
@@ -30,7 +30,7 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
     }
 
     /// <summary>Returns the lines that <see cref="Report"/> would write.</summary>
-    public IEnumerable<string> LinesOf(ProgramEvent happened) => LinesOf(happened, isJson);
+    public IEnumerable<string> LinesOf(ProgramEvent programEvent) => LinesOf(programEvent, isJson);
 
     public void Dispose() => output.Dispose();
 
@@ -42,5 +42,5 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
         return new EventWriter(output, isJson);
     }
 
-    private static IEnumerable<string> LinesOf(ProgramEvent happened, bool isJson) => isJson ? [happened.ToJson()] : happened.ToLines().Select(Printable.Of);
+    private static IEnumerable<string> LinesOf(ProgramEvent programEvent, bool isJson) => isJson ? [programEvent.ToJson()] : programEvent.ToLines().Select(Printable.Of);
 }

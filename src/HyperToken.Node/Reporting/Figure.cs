@@ -12,8 +12,8 @@ internal static class Figure
     public static string Of(double value, string format) => value == 0 ? None : value.ToString(format, CultureInfo.InvariantCulture);
 
     /// <summary>A number of things, as in <c>1 peer</c> and <c>2 peers</c>.</summary>
-    public static string Count(int number, string thing) =>
-        string.Create(CultureInfo.InvariantCulture, $"{number} {thing}{(number == 1 ? "" : "s")}");
+    public static string Count(int number, string noun) =>
+        string.Create(CultureInfo.InvariantCulture, $"{number} {noun}{(number == 1 ? "" : "s")}");
 
     /// <summary>A number of bytes with up to four digits, as in <c>640 KB</c>.</summary>
     public static string Bytes(long bytes) => bytes switch
@@ -25,6 +25,6 @@ internal static class Figure
     };
 
     /// <summary>Formats a fraction as a percentage, rounded down so that less than 1 never shows as 100 %. The epsilon compensates for floating-point error in values such as 0.57.</summary>
-    public static string Percent(double share) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Math.Floor((share * 10_000) + 1e-6) / 100:0.##} %");
+    public static string Percent(double fraction) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Math.Floor((fraction * 10_000) + 1e-6) / 100:0.##} %");
 }

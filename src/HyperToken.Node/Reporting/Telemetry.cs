@@ -14,10 +14,10 @@ internal sealed class Telemetry : IAsyncDisposable
     private const string RuntimeMeter = "System.Runtime";
 
     /// <summary>Samples 1 % of the broadcasts, unless the operator configures a sampler.</summary>
-    private const double DefaultShare = 0.01;
+    private const double DefaultSamplingRatio = 0.01;
 
     /// <summary>How long shutdown waits for the collector. Supervisors kill a process that takes ten seconds to stop.</summary>
-    private static readonly TimeSpan LastExport = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(3);
 
     private readonly IDisposable[] _running;
 
@@ -38,8 +38,8 @@ internal sealed class Telemetry : IAsyncDisposable
         foreach (var (variable, value) in variables.Corrected)
             Environment.SetEnvironmentVariable(variable, value);
 
-        var failures = new ExportFailures(log);
-        var figures = await PeerMetrics.StartAsync(peer);
+        var failures = new ExportFailureListener(log);
+        var peerMetrics = await PeerMetrics.StartAsync(peer);
         var services = Configure(name, variables.HasSampler).BuildServiceProvider();
 
         // A provider starts exporting when it is first resolved.
@@ -48,7 +48,7 @@ internal sealed class Telemetry : IAsyncDisposable
         if (variables.SendsTraces)
             services.GetRequiredService<TracerProvider>();
 
-        return new Telemetry(services, figures, failures);
+        return new Telemetry(services, peerMetrics, failures);
     }
 
     /// <summary>Flushes pending telemetry. Call this after the peer has left its network, because a collector may hang.</summary>
@@ -56,11 +56,11 @@ internal sealed class Telemetry : IAsyncDisposable
     {
         try
         {
-            await Task.Run(() => Array.ForEach(_running, running => running.Dispose())).WaitAsync(LastExport);
+            await Task.Run(() => Array.ForEach(_running, running => running.Dispose())).WaitAsync(FlushTimeout);
         }
         catch (TimeoutException)
         {
-            Console.Error.WriteLine($"hypertoken: the collector did not take the last metrics and traces within {LastExport.TotalSeconds} s.");
+            Console.Error.WriteLine($"hypertoken: the collector did not take the last metrics and traces within {FlushTimeout.TotalSeconds} s.");
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class Telemetry : IAsyncDisposable
             .WithMetrics(metrics => metrics.AddMeter(PeerMetrics.MeterName, RuntimeMeter))
             .WithTracing(traces => traces.AddSource(PeerMetrics.MeterName));
         if (!hasSampler)
-            sdk.WithTracing(traces => traces.SetSampler(new TraceIdRatioBasedSampler(DefaultShare)));
+            sdk.WithTracing(traces => traces.SetSampler(new TraceIdRatioBasedSampler(DefaultSamplingRatio)));
 
         // Unlike AddOtlpExporter, this also reads the variables specific to metrics or traces.
         return sdk.UseOtlpExporter().Services;

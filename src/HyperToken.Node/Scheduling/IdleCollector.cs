@@ -6,21 +6,21 @@ namespace HyperToken.Node.Scheduling;
 /// </summary>
 internal sealed class IdleCollector
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>A process that allocates less than this between two checks is idle, so a GC pause does no harm.</summary>
     private const long IdleBytes = 4 << 20;
 
     /// <summary>Retained messages expire later, so collect again after 2, 4, 8 … checks, backing off to about once in three hours.</summary>
-    private const int MaxWait = 1024;
+    private const int MaxBackoffChecks = 1024;
 
     private long _allocated;
-    private int _wait = 1, _left = 1;
+    private int _backoffChecks = 1, _checksLeft = 1;
 
     public static async Task RunAsync(CancellationToken stop)
     {
         var collector = new IdleCollector();
-        using var timer = new PeriodicTimer(LookEvery);
+        using var timer = new PeriodicTimer(CheckInterval);
         await using var stopping = stop.Register(timer.Dispose);
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
@@ -35,11 +35,11 @@ internal sealed class IdleCollector
         var isIdle = totalAllocated - _allocated < IdleBytes;
         _allocated = totalAllocated;
         if (!isIdle)
-            (_wait, _left) = (1, 1);
-        if (!isIdle || --_left > 0)
+            (_backoffChecks, _checksLeft) = (1, 1);
+        if (!isIdle || --_checksLeft > 0)
             return false;
 
-        _left = _wait = Math.Min(2 * _wait, MaxWait);
+        _checksLeft = _backoffChecks = Math.Min(2 * _backoffChecks, MaxBackoffChecks);
         return true;
     }
 }

@@ -15,7 +15,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 {
     private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly object _gate = new();
-    private readonly Timetable _timetable;
+    private readonly TimerQueue _jobs;
     private readonly TimeSpan _shutdownTimeout;
     private readonly Thread _thread;
     private bool _isStopped;
@@ -27,7 +27,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
         if (tick < TimeSpan.FromMilliseconds(1))
             throw new ConfigurationException("akka.scheduler.tick-duration must be at least 1 ms.");
 
-        _timetable = new Timetable(tick);
+        _jobs = new TimerQueue(tick);
         _shutdownTimeout = config.GetTimeSpan("akka.scheduler.shutdown-timeout");
         _thread = new Thread(Work) { Name = "Scheduler", IsBackground = true };
         _thread.UnsafeStart();
@@ -66,21 +66,21 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
         InternalScheduleRepeatedly(initialDelay, interval, action.Run, cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
-        Add(new Timetable.Job(action, Interval: null, cancelable), delay);
+        Add(new TimerQueue.Job(action, Interval: null, cancelable), delay);
 
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable) =>
-        Add(new Timetable.Job(action, interval, cancelable), initialDelay);
+        Add(new TimerQueue.Job(action, interval, cancelable), initialDelay);
 
-    private void Add(Timetable.Job job, TimeSpan delay)
+    private void Add(TimerQueue.Job job, TimeSpan delay)
     {
         lock (_gate)
         {
             if (_isStopped)
                 throw new SchedulerException("The actor system has stopped, and takes no more timers.");
 
-            var wakesAt = _timetable.NextDeadline;
-            _timetable.Add(job, MonotonicClock, delay);
-            if (_timetable.NextDeadline < wakesAt)
+            var wakesAt = _jobs.NextDeadline;
+            _jobs.Add(job, MonotonicClock, delay);
+            if (_jobs.NextDeadline < wakesAt)
                 Monitor.Pulse(_gate);
         }
     }
@@ -90,29 +90,29 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
         while (WaitForJob() is { } job)
             Run(job);
 
-        foreach (var job in _timetable.Remaining)
+        foreach (var job in _jobs.Remaining)
             Run(job);
     }
 
     /// <returns>The next job as soon as it is due; null if the scheduler has stopped.</returns>
-    private Timetable.Job? WaitForJob()
+    private TimerQueue.Job? WaitForJob()
     {
         lock (_gate)
         {
             while (!_isStopped)
             {
                 var now = MonotonicClock;
-                if (_timetable.TakeDue(now) is { } job)
+                if (_jobs.TakeDue(now) is { } job)
                     return job;
 
-                Monitor.Wait(_gate, (int)Math.Min(int.MaxValue, Math.Ceiling((_timetable.NextDeadline - now).TotalMilliseconds)));
+                Monitor.Wait(_gate, (int)Math.Min(int.MaxValue, Math.Ceiling((_jobs.NextDeadline - now).TotalMilliseconds)));
             }
 
             return null;
         }
     }
 
-    private void Run(Timetable.Job job)
+    private void Run(TimerQueue.Job job)
     {
         try
         {

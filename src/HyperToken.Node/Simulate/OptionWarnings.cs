@@ -13,39 +13,39 @@ internal static partial class OptionWarnings
     private static readonly SimulationOptions Defaults = new();
 
     /// <summary>Warns about options that are set but affect none of the runs.</summary>
-    public static IEnumerable<string> OfIdleOptions(IReadOnlyList<PlannedRun> runs) => SimulationSettings.All
-        .Where(setting => runs.All(run => WhyIdle(setting, run.Options) is not null) && runs.Any(run => setting.Get(run.Options) != setting.Get(Defaults)))
-        .Select(setting => $"{setting.OptionName} changes nothing here: {WhyIdle(setting, runs[0].Options)}.");
+    public static IEnumerable<string> ForIneffectiveOptions(IReadOnlyList<PlannedRun> runs) => SimulationSettings.All
+        .Where(setting => runs.All(run => WhyIneffective(setting, run.Options) is not null) && runs.Any(run => setting.Get(run.Options) != setting.Get(Defaults)))
+        .Select(setting => $"{setting.OptionName} changes nothing here: {WhyIneffective(setting, runs[0].Options)}.");
 
     /// <summary>Warns about lists that look like one number, such as <c>1,500</c> or <c>2,5</c>.</summary>
-    public static IEnumerable<string> OfCommas(IEnumerable<KeyValuePair<SimulationSetting, string>> given)
+    public static IEnumerable<string> ForAmbiguousCommas(IEnumerable<KeyValuePair<SimulationSetting, string>> given)
     {
         // Random seeds are often listed, and which one is used does not matter.
         foreach (var (setting, text) in given.Where(one => one.Key is { Kind: SettingKind.Number, Name: not "seed" }))
         {
-            if (string.Join(" or ", ReadingsOf(text).Where(number => Allows(setting, number))) is { Length: > 0 } meant)
+            if (string.Join(" or ", InterpretationsOf(text).Where(number => Allows(setting, number))) is { Length: > 0 } meant)
                 yield return $"{setting.OptionName} {text} is a list of {text.Split(',').Length} values, each for a run of its own; for one number, write {meant}.";
         }
     }
 
     /// <summary>Warns about durations without a unit that are too short to be meant as milliseconds.</summary>
-    public static IEnumerable<string> OfMilliseconds(IEnumerable<KeyValuePair<SimulationSetting, string>> given) =>
+    public static IEnumerable<string> ForMissingUnits(IEnumerable<KeyValuePair<SimulationSetting, string>> given) =>
         from one in given
-        let plausible = LeastPlausibleMs(one.Key)
-        from time in BareEnd().Matches(one.Value).Select(match => match.Value)
+        let plausible = MinPlausibleMs(one.Key)
+        from time in EndWithoutUnit().Matches(one.Value).Select(match => match.Value)
         where double.Parse(time, CultureInfo.InvariantCulture) is > 0 and var milliseconds && milliseconds < plausible
         select $"{one.Key.OptionName} {one.Value}: {time} has no unit, and is read as {time} ms. "
             + $"Write {time}s for seconds, or {time}ms to keep it.";
 
     /// <summary>Peers hardly notice a shorter partition, and a shorter window is over before most frames have made one hop.</summary>
-    private static double LeastPlausibleMs(SimulationSetting setting) => setting.Name switch
+    private static double MinPlausibleMs(SimulationSetting setting) => setting.Name switch
     {
         "partition" => 1_000,
         "crashWindow" => 50,
         _ => 0,
     };
 
-    private static string? WhyIdle(SimulationSetting setting, SimulationOptions run) => setting.Name switch
+    private static string? WhyIneffective(SimulationSetting setting, SimulationOptions run) => setting.Name switch
     {
         "fanOut" when run.EffectivePlan != BroadcastPlan.Epidemic => "only --plan epidemic uses it",
         "ttl" when run.EffectivePlan is BroadcastPlan.Tree or BroadcastPlan.Supernode => "broadcasts along a tree always have 64 hops; try --plan epidemic",
@@ -60,7 +60,7 @@ internal static partial class OptionWarnings
         _ => null,
     };
 
-    private static IEnumerable<string> ReadingsOf(string text)
+    private static IEnumerable<string> InterpretationsOf(string text)
     {
         if (Thousands().IsMatch(text))
             yield return text.Replace(",", "", StringComparison.Ordinal);
@@ -87,7 +87,7 @@ internal static partial class OptionWarnings
 
     /// <summary>The end of <c>A..B</c> or <c>START+LENGTH</c>.</summary>
     [GeneratedRegex(@"(?<=\.\.|\+)[0-9]+(\.[0-9]+)?(?=,|$)")]
-    private static partial Regex BareEnd();
+    private static partial Regex EndWithoutUnit();
 
     [GeneratedRegex("^[0-9]+,[0-9]+$")]
     private static partial Regex Fraction();

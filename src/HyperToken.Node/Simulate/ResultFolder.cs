@@ -12,7 +12,7 @@ internal sealed class ResultFolder(string path, string option)
         try
         {
             Directory.CreateDirectory(path);
-            var probe = Path.Combine(path, $"{Guid.NewGuid():N}{WholeFile.DraftExtension}");
+            var probe = Path.Combine(path, $"{Guid.NewGuid():N}{AtomicFile.TemporaryExtension}");
             File.WriteAllText(probe, "");
             File.Delete(probe);
         }
@@ -28,7 +28,7 @@ internal sealed class ResultFolder(string path, string option)
     public string Write(string name, byte[] content)
     {
         var file = Path.Combine(path, name);
-        WholeFile.Write(file, content);
+        AtomicFile.Write(file, content);
         return file;
     }
 }

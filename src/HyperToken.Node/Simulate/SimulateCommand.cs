@@ -77,9 +77,9 @@ internal sealed class SimulateCommand
 
         string[] warnings =
         [
-            .. OptionWarnings.OfCommas(Given(parsed)),
-            .. OptionWarnings.OfMilliseconds(Given(parsed)),
-            .. OptionWarnings.OfIdleOptions(settings.Runs),
+            .. OptionWarnings.ForAmbiguousCommas(Given(parsed)),
+            .. OptionWarnings.ForMissingUnits(Given(parsed)),
+            .. OptionWarnings.ForIneffectiveOptions(settings.Runs),
             .. settings.Runs.SelectMany(run => run.Options.GetFileWarnings()),
         ];
         foreach (var warning in warnings.Distinct())

@@ -9,7 +9,7 @@ namespace HyperToken.Node.Simulate;
 /// <summary>The help of <c>simulate</c>. It has too many options for one list, so they are grouped by subject.</summary>
 internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option search) : SynchronousCommandLineAction
 {
-    private const int MeaningColumn = 26;
+    private const int DescriptionColumn = 26;
 
     public override bool ClearsParseErrors => true;
 
@@ -104,8 +104,8 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
     private static string Rows(IEnumerable<(string Name, string Meaning)> rows) => string.Join('\n', rows.Select(row =>
     {
         var name = $"  {row.Name}";
-        var gap = name.Length + 2 <= MeaningColumn ? "" : $"\n{new string(' ', MeaningColumn)}";
-        return $"{name.PadRight(MeaningColumn)}{gap}{row.Meaning}";
+        var gap = name.Length + 2 <= DescriptionColumn ? "" : $"\n{new string(' ', DescriptionColumn)}";
+        return $"{name.PadRight(DescriptionColumn)}{gap}{row.Meaning}";
     }));
 
     private static (string Name, string Meaning) Row(Option option) =>
@@ -114,7 +114,7 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
     private static (string Name, string Meaning) Row(SimulationSetting setting)
     {
         string[] notes = [setting.Limits, setting.Default.Length == 0 ? "" : $"default: {setting.Default}"];
-        var said = string.Join("; ", notes.Where(note => note.Length > 0));
-        return ($"{setting.OptionName} {setting.ValueName}".TrimEnd(), said.Length == 0 ? setting.Description : $"{setting.Description} [{said}]");
+        var joinedNotes = string.Join("; ", notes.Where(note => note.Length > 0));
+        return ($"{setting.OptionName} {setting.ValueName}".TrimEnd(), joinedNotes.Length == 0 ? setting.Description : $"{setting.Description} [{joinedNotes}]");
     }
 }

@@ -26,7 +26,7 @@ internal sealed class SimulateRun(
         var check = new ExpectationCheck(settings.Runs, results);
         var isDrawn = settings.Plots is not { } plots || TryWrite("plots", () => Draw(plots, results));
         var isReported = settings.Report is not { } report || TryWrite("the report", () => Write(report, results, check));
-        var isKept = IsKept(check);
+        var isWithinLimits = ReportLimits(check);
         var done = results.Count(result => !result.IsPartial);
         if (done < settings.Runs.Count)
         {
@@ -34,13 +34,13 @@ internal sealed class SimulateRun(
             return ExitCode.Interrupted;
         }
 
-        return isDrawn && isReported && isKept ? ExitCode.Success : ExitCode.Failure;
+        return isDrawn && isReported && isWithinLimits ? ExitCode.Success : ExitCode.Failure;
     }
 
     private IReadOnlyList<SimulationOptions> Options => [.. settings.Runs.Select(run => run.Options)];
 
     /// <summary>Prints the violated limits of the scenario, and returns true if there are none.</summary>
-    private bool IsKept(ExpectationCheck check)
+    private bool ReportLimits(ExpectationCheck check)
     {
         foreach (var broken in check.Broken)
             error.WriteLine($"broken: {broken}");

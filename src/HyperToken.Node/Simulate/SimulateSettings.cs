@@ -41,12 +41,12 @@ internal sealed record SimulateSettings
                 return new SimulateSettings { Runs = [.. run.ToOptions().Select(options => new PlannedRun(options, null, Expectations.None))], Format = format, Plots = plots };
 
             var loaded = Scenario.Load(scenario);
-            return new SimulateSettings { Runs = loaded.ToRuns(run), Format = format, Plots = plots, Title = Head(loaded), ScenarioWarning = loaded.Warning };
+            return new SimulateSettings { Runs = loaded.ToRuns(run), Format = format, Plots = plots, Title = TitleOf(loaded), ScenarioWarning = loaded.Warning };
         }
         catch (SimulationOptionsException wrong)
         {
             var option = SimulationSettings.Find(wrong.Field)?.OptionName ?? wrong.Field;
-            var commas = OptionWarnings.OfCommas(given.Where(one => one.Key.Name == wrong.Field));
+            var commas = OptionWarnings.ForAmbiguousCommas(given.Where(one => one.Key.Name == wrong.Field));
             throw new UsageException(string.Join(". ", commas.Prepend($"{option} {wrong.Problem}; allowed: {wrong.Allowed}")));
         }
         catch (ScenarioException wrong)
@@ -55,6 +55,6 @@ internal sealed record SimulateSettings
         }
     }
 
-    private static string Head(Scenario scenario) =>
+    private static string TitleOf(Scenario scenario) =>
         scenario.Description is null ? scenario.Name : $"{scenario.Name}: {scenario.Description}";
 }

@@ -12,30 +12,30 @@ namespace HyperToken.Node.Soak;
 internal sealed class SoakRun
 {
     private const int Samples = 60;
-    private static readonly TimeSpan SayEvery = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan ChurnEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ChurnInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The default repair window. Short runs use a shorter window, so that the number of retained messages levels off early enough.</summary>
-    private static readonly TimeSpan LongestWindow = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxRepairWindow = TimeSpan.FromMinutes(2);
 
     private readonly UpSettings _settings;
-    private readonly TimeSpan _span;
-    private readonly TimeSpan _window;
+    private readonly TimeSpan _duration;
+    private readonly TimeSpan _repairWindow;
     private readonly TextWriter _output;
     private readonly BroadcastTracker _tracker = new();
     private readonly BroadcastTotals _totals = new();
     private readonly List<SoakSample> _samples = [];
 
     /// <param name="peers">How many peers there are.</param>
-    /// <param name="span">How long to measure.</param>
+    /// <param name="duration">How long to measure.</param>
     /// <param name="seed">The random seed.</param>
     /// <param name="output">Receives the result.</param>
-    public SoakRun(int peers, TimeSpan span, ulong seed, TextWriter output)
+    public SoakRun(int peers, TimeSpan duration, ulong seed, TextWriter output)
     {
-        _span = span;
+        _duration = duration;
         _output = output;
-        _window = TimeSpan.FromSeconds(Math.Clamp(span.TotalSeconds / 6, 10, LongestWindow.TotalSeconds));
-        var window = string.Create(CultureInfo.InvariantCulture, $"hypertoken.broadcast.repair {{ window = {_window.TotalSeconds:0} s, retention = {2 * _window.TotalSeconds:0} s }}");
+        _repairWindow = TimeSpan.FromSeconds(Math.Clamp(duration.TotalSeconds / 6, 10, MaxRepairWindow.TotalSeconds));
+        var window = string.Create(CultureInfo.InvariantCulture, $"hypertoken.broadcast.repair {{ window = {_repairWindow.TotalSeconds:0} s, retention = {2 * _repairWindow.TotalSeconds:0} s }}");
         var config = ConfigurationFactory.ParseString(window).WithFallback(UpSettings.Compose(null, strategy: null, links: "pipe", null, null, null));
         _settings = new UpSettings
         {
@@ -52,11 +52,11 @@ internal sealed class SoakRun
     public async Task<int> RunAsync(CancellationToken stop)
     {
         await using var network = new UpNetwork(_settings, _tracker);
-        network.Links.Pair = PoorLinks.Pair;
+        network.Links.Pair = FlakyLinks.Pair;
         try
         {
             await network.StartAsync(new StartProgress(_settings.Peers), stop);
-            _output.WriteLine($"{_settings.Peers} peers have joined; the measurement begins in {2 * _window.TotalSeconds:0} s and takes {_span.TotalMinutes:0} min");
+            _output.WriteLine($"{_settings.Peers} peers have joined; the measurement begins in {2 * _repairWindow.TotalSeconds:0} s and takes {_duration.TotalMinutes:0} min");
             await SoakAsync(network, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -70,26 +70,26 @@ internal sealed class SoakRun
     private async Task SoakAsync(UpNetwork network, CancellationToken stop)
     {
         using var window = new BroadcastWindow(_tracker, _totals, static _ => { });
-        using var pace = new PeriodicTimer(SayEvery);
-        var began = Stopwatch.GetTimestamp();
-        var (churned, next) = (TimeSpan.Zero, 2 * _window);
-        for (var line = 0; Stopwatch.GetElapsedTime(began) is var now && now < (2 * _window) + _span; line++)
+        using var timer = new PeriodicTimer(PublishInterval);
+        var startedAt = Stopwatch.GetTimestamp();
+        var (lastChurnAt, nextSampleAt) = (TimeSpan.Zero, 2 * _repairWindow);
+        for (var line = 0; Stopwatch.GetElapsedTime(startedAt) is var now && now < (2 * _repairWindow) + _duration; line++)
         {
-            if (now - churned >= ChurnEvery)
+            if (now - lastChurnAt >= ChurnInterval)
             {
-                churned = now;
+                lastChurnAt = now;
                 var killed = await network.KillAsync(network.Live, Math.Max(1, _settings.Peers / 100), stop);
                 await network.SpawnAsync(new StartProgress(killed.Length), stop);
             }
 
-            if (now >= next)
+            if (now >= nextSampleAt)
             {
-                next += _span / Samples;
+                nextSampleAt += _duration / Samples;
                 _samples.Add(SoakSample.Of(await network.InspectAsync(stop)));
             }
 
             await window.PublishAsync(network.RandomPeer(), $"line {line}", network.Live, stop);
-            await pace.WaitForNextTickAsync(stop);
+            await timer.WaitForNextTickAsync(stop);
         }
 
         await window.DrainAsync();
@@ -103,17 +103,17 @@ internal sealed class SoakRun
             return ExitCode.Failure;
         }
 
-        var figures = SoakFigure.All.Select(figure => new SoakCourse(figure, [.. _samples.Select(figure.Read)])).ToArray();
+        var allSeries = SoakMetric.All.Select(metric => new SoakSeries(metric, [.. _samples.Select(metric.Read)])).ToArray();
         _output.WriteLine();
         _output.WriteLine($"{"",-18} {"first third",12} {"last third",12}        the whole time");
-        foreach (var course in figures)
-            _output.WriteLine(course);
+        foreach (var series in allSeries)
+            _output.WriteLine(series);
 
         var missing = _totals.Expected - _totals.Delivered;
         _output.WriteLine();
         _output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
             $"{_totals.Broadcasts} lines, {Figure.Percent(_totals.DeliveryRate)} delivered ({missing} missing, {_tracker.DeliveredAgain} twice), {_totals.CopiesPerPeer:0.00} copies a peer; {_tracker.KilledCount} peers crashed and were replaced"));
-        return figures.All(course => course.IsFlat) && missing == 0 && _tracker.DeliveredAgain == 0 ? ExitCode.Success : ExitCode.Failure;
+        return allSeries.All(series => series.IsFlat) && missing == 0 && _tracker.DeliveredAgain == 0 ? ExitCode.Success : ExitCode.Failure;
     }
 }

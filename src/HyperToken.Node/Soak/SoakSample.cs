@@ -10,8 +10,8 @@ namespace HyperToken.Node.Soak;
 /// <param name="Threads">Threads.</param>
 /// <param name="Timers">Timers that have not fired.</param>
 /// <param name="Queued">Frames queued on links, plus messages queued for publishing.</param>
-/// <param name="Unanswered">Lookups in progress.</param>
-internal sealed record SoakSample(double HeapMiB, double ProcessMiB, int Handles, int Threads, long Timers, long Queued, int Unanswered)
+/// <param name="RunningLookups">Lookups in progress.</param>
+internal sealed record SoakSample(double HeapMiB, double ProcessMiB, int Handles, int Threads, long Timers, long Queued, int RunningLookups)
 {
     private const double MiB = 1 << 20;
 

@@ -30,7 +30,7 @@ internal static class StatusText
             yield return Printable.Of($"{network.Nodes[0].Name} is in region {region}");
 
         yield return "";
-        var nodes = Table([Columns, .. network.Nodes.Select(Row)], words: 3);
+        var nodes = Table([Columns, .. network.Nodes.Select(Row)], textColumns: 3);
         foreach (var line in nodes.Concat(Topics(network.Nodes)).Concat(Subscriptions(network.Nodes)).Concat(Unattended(network.Nodes)))
             yield return line;
 
@@ -47,7 +47,7 @@ internal static class StatusText
         var view = answer.Deserialize<ClientsView>(JsonSerializerOptions.Web)!;
         var (count, clients) = view;
         var summary = Figure.Count(count, "client") + (count > clients.Count ? $", of which these {clients.Count} are the busiest" : count > 1 ? ", the busiest first" : "");
-        IEnumerable<string> table = count == 0 ? [] : ["", .. Table([ClientColumns, .. clients.Select(Row)], words: 2)];
+        IEnumerable<string> table = count == 0 ? [] : ["", .. Table([ClientColumns, .. clients.Select(Row)], textColumns: 2)];
         return [summary, .. table, .. Rooms(view)];
     }
 
@@ -55,7 +55,7 @@ internal static class StatusText
     {
         var summary = $"{Figure.Count(view.RoomCount, "room")} at all relays"
             + (view.RoomCount > view.Rooms.Count ? $", of which these {view.Rooms.Count} are the largest" : "");
-        return view.RoomCount == 0 ? [] : ["", summary, "", .. Table([RoomColumns, .. view.Rooms.Select(Row)], words: 1)];
+        return view.RoomCount == 0 ? [] : ["", summary, "", .. Table([RoomColumns, .. view.Rooms.Select(Row)], textColumns: 1)];
     }
 
     private static IEnumerable<string> Absent(NetworkView network)
@@ -81,11 +81,11 @@ internal static class StatusText
     }
 
     /// <param name="rows">The names of the columns, and the rows.</param>
-    /// <param name="words">The number of leading text columns. The remaining columns are numeric and right-aligned.</param>
-    private static IEnumerable<string> Table(string[][] rows, int words)
+    /// <param name="textColumns">The number of leading text columns. The remaining columns are numeric and right-aligned.</param>
+    private static IEnumerable<string> Table(string[][] rows, int textColumns)
     {
         int[] widths = [.. rows[0].Select((_, column) => rows.Max(row => row[column].Length))];
-        return rows.Select(row => string.Join("  ", row.Select((cell, column) => column < words ? cell.PadRight(widths[column]) : cell.PadLeft(widths[column]))).TrimEnd());
+        return rows.Select(row => string.Join("  ", row.Select((cell, column) => column < textColumns ? cell.PadRight(widths[column]) : cell.PadLeft(widths[column]))).TrimEnd());
     }
 
     private static IEnumerable<string> Topics(IReadOnlyList<NodeView> nodes)
@@ -97,7 +97,7 @@ internal static class StatusText
         var rows = topics.Take(MaxTopics).Select(topic => (string[])
             [Printable.Of(topic.Name), topic.Nodes.Length > 2 ? Text($"{topic.Nodes.Length} nodes") : Printable.Of(string.Join(", ", topic.Nodes)), Text($"{topic.Count}")]);
         string[] omission = topics.Length > MaxTopics || nodes.Any(node => node.TopicCount > node.Topics.Count) ? ["There are more: 'hypertoken inspect topics' shows all"] : [];
-        return topics.Length == 0 ? [] : ["", .. Table([TopicColumns, .. rows], words: 2), .. omission];
+        return topics.Length == 0 ? [] : ["", .. Table([TopicColumns, .. rows], textColumns: 2), .. omission];
     }
 
     private static IEnumerable<string> Subscriptions(IReadOnlyList<NodeView> nodes)
@@ -109,13 +109,13 @@ internal static class StatusText
         var omissions = nodes.Where(node => node.SubscriptionCount > node.Subscriptions.Count).Select(node =>
             $"{Printable.Of(node.Name)} has {node.SubscriptionCount - node.Subscriptions.Count} more: " +
             "'hypertoken inspect log' there shows all");
-        var doubts = nodes.SelectMany(node => node.Subscriptions.Where(each => each.MayHaveLostCursor), (node, subscription) =>
+        var cursorWarnings = nodes.SelectMany(node => node.Subscriptions.Where(each => each.MayHaveLostCursor), (node, subscription) =>
             $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} began without an earlier cursor, as is normal at a " +
             "first start. If it has run before, it may have missed messages");
         var failures = nodes.SelectMany(node => node.Subscriptions.Where(each => each.OldestFailed is not null), (node, each) =>
             Printable.Of($"oldest failed message of {each.Name} on {node.Name}: {each.OldestFailed}, " +
                 $"{Figure.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));
-        return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], words: 4), .. failures, .. doubts, .. omissions];
+        return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], textColumns: 4), .. failures, .. cursorWarnings, .. omissions];
     }
 
     private static IEnumerable<string> Unattended(IReadOnlyList<NodeView> nodes)
@@ -124,7 +124,7 @@ internal static class StatusText
         string[] omission = nodes.Any(node => node.UnattendedCount > node.Unattended.Count)
             ? ["There are more: 'hypertoken subscriptions' shows all"]
             : [];
-        return rows.Length == 0 ? [] : ["", .. Table([UnattendedColumns, .. rows], words: 2), .. omission];
+        return rows.Length == 0 ? [] : ["", .. Table([UnattendedColumns, .. rows], textColumns: 2), .. omission];
     }
 
     private static string Summary(NetworkView network)

@@ -4,20 +4,20 @@ namespace HyperToken.Node.Streams;
 /// Standard input when it is a pipe. On shutdown, this stream drains the pipe and closes it. The writer then gets an error for its next
 /// line, instead of filling a pipe that has no reader.
 /// </summary>
-internal sealed class InputPipe(Descriptor pipe, CancellationToken stop) : OneWayStream
+internal sealed class InputPipe(FileDescriptor pipe, CancellationToken stop) : OneWayStream
 {
     /// <summary>Limits how much is drained from a writer that never pauses. A pipe usually holds 64 KiB.</summary>
-    private const int MaxRestBytes = 1 << 20;
+    private const int MaxDrainBytes = 1 << 20;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
-    private MemoryStream? _rest;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+    private MemoryStream? _drained;
     private bool _hasWriterEnded;
 
     public override bool CanRead => true;
 
     /// <summary>Opens standard input; null if it is a file or a terminal, and on Windows.</summary>
     public static InputPipe? Open(CancellationToken stop) =>
-        OperatingSystem.IsWindows() || !Console.IsInputRedirected || Descriptor.Input.IsFile ? null : new InputPipe(Descriptor.Input, stop);
+        OperatingSystem.IsWindows() || !Console.IsInputRedirected || FileDescriptor.Input.IsFile ? null : new InputPipe(FileDescriptor.Input, stop);
 
     /// <exception cref="OperationCanceledException">The pipe is drained, but the writer had not finished, so its last line may be truncated.</exception>
     /// <exception cref="IOException">The pipe cannot be read, or was not empty when it was closed.</exception>
@@ -25,37 +25,37 @@ internal sealed class InputPipe(Descriptor pipe, CancellationToken stop) : OneWa
     {
         while (!stop.IsCancellationRequested)
         {
-            if (pipe.WaitToRead(LookEvery))
+            if (pipe.WaitToRead(PollInterval))
                 return pipe.Read(buffer.AsSpan(offset, count));
         }
 
-        _rest ??= TakeRestAndClose();
-        var read = _rest.Read(buffer, offset, count);
+        _drained ??= DrainAndClose();
+        var read = _drained.Read(buffer, offset, count);
         if (read > 0 || _hasWriterEnded)
             return read;
 
-        throw _rest.Length < MaxRestBytes ? new OperationCanceledException(stop) : new IOException("the peer has stopped, and the rest was not broadcast.");
+        throw _drained.Length < MaxDrainBytes ? new OperationCanceledException(stop) : new IOException("the peer has stopped, and the rest was not broadcast.");
     }
 
-    private MemoryStream TakeRestAndClose()
+    private MemoryStream DrainAndClose()
     {
         // Prepare everything first: data that arrives between the last poll and the close is lost, and no system call does both.
-        using var nothing = File.OpenHandle("/dev/null");
-        foreach (var copy in pipe.Copies())
-            copy.ReplaceBy(nothing);
+        using var devNull = File.OpenHandle("/dev/null");
+        foreach (var copy in pipe.FindDuplicates())
+            copy.ReplaceWith(devNull);
 
-        var rest = new byte[MaxRestBytes];
+        var drained = new byte[MaxDrainBytes];
         var length = 0;
 
         // One read is not enough: a blocked writer refills the pipe immediately.
-        while (length < rest.Length && !_hasWriterEnded && pipe.WaitToRead(TimeSpan.Zero))
+        while (length < drained.Length && !_hasWriterEnded && pipe.WaitToRead(TimeSpan.Zero))
         {
-            var count = pipe.Read(rest.AsSpan(length));
+            var count = pipe.Read(drained.AsSpan(length));
             length += count;
             _hasWriterEnded = count == 0;
         }
 
-        pipe.ReplaceBy(nothing);
-        return new MemoryStream(rest, 0, length);
+        pipe.ReplaceWith(devNull);
+        return new MemoryStream(drained, 0, length);
     }
 }

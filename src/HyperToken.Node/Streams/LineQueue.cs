@@ -12,8 +12,8 @@ internal sealed class LineQueue
     private readonly Queue<Line> _lines = [];
     private readonly OutputStream _output;
     private readonly int _maxBytes;
-    private readonly Func<string, string> _notice;
-    private long _waitingBytes;
+    private readonly Func<string, string> _formatNotice;
+    private long _queuedBytes;
     private long _lost;
     private long _lostSinceNotice;
     private string? _reason;
@@ -23,10 +23,10 @@ internal sealed class LineQueue
 
     /// <param name="output">The stream to write to.</param>
     /// <param name="maxBytes">The capacity in bytes, excluding the line that is being written.</param>
-    /// <param name="notice">Formats a notice about dropped lines for this output.</param>
-    public LineQueue(OutputStream output, int maxBytes, Func<string, string> notice)
+    /// <param name="formatNotice">Formats a notice about dropped lines for this output.</param>
+    public LineQueue(OutputStream output, int maxBytes, Func<string, string> formatNotice)
     {
-        (_output, _maxBytes, _notice) = (output, maxBytes, notice);
+        (_output, _maxBytes, _formatNotice) = (output, maxBytes, formatNotice);
         new Thread(WriteAll) { IsBackground = true, Name = "output" }.Start();
     }
 
@@ -41,9 +41,9 @@ internal sealed class LineQueue
         var bytes = BytesOf(line);
         lock (_lines)
         {
-            _isFull |= _lines.TryPeek(out var current) && _waitingBytes - current.Bytes.Length >= _maxBytes;
+            _isFull |= _lines.TryPeek(out var current) && _queuedBytes - current.Bytes.Length >= _maxBytes;
             if (_isFull)
-                Lose(TooSlow);
+                CountDropped(TooSlow);
             else
                 Enqueue(new Line(bytes));
         }
@@ -62,14 +62,14 @@ internal sealed class LineQueue
 
     /// <summary>Waits until all lines are written, or until the reader makes no progress within the time-out.</summary>
     /// <returns>A description of the lines that were dropped or are still queued; null if there are none.</returns>
-    public string? Drain(TimeSpan patience)
+    public string? Drain(TimeSpan stallTimeout)
     {
         lock (_lines)
         {
             while (_lines.Count > 0)
             {
                 var written = _output.Written;
-                if (!Monitor.Wait(_lines, patience) && _output.Written == written)
+                if (!Monitor.Wait(_lines, stallTimeout) && _output.Written == written)
                     return Describe(_lost + _lines.Count, TooSlow);
             }
 
@@ -84,7 +84,7 @@ internal sealed class LineQueue
     private void Enqueue(Line line)
     {
         _lines.Enqueue(line);
-        _waitingBytes += line.Bytes.Length;
+        _queuedBytes += line.Bytes.Length;
         Monitor.PulseAll(_lines);
     }
 
@@ -118,7 +118,7 @@ internal sealed class LineQueue
             lost = _isFull ? 0 : _lostSinceNotice;
         }
 
-        if (lost > 0 && !_output.TryWrite(BytesOf(_notice(Describe(lost, _reason)))))
+        if (lost > 0 && !_output.TryWrite(BytesOf(_formatNotice(Describe(lost, _reason)))))
             return false;
 
         lock (_lines)
@@ -132,11 +132,11 @@ internal sealed class LineQueue
         lock (_lines)
         {
             var (bytes, outcome) = _lines.Dequeue();
-            _waitingBytes -= bytes.Length;
+            _queuedBytes -= bytes.Length;
             if (outcome is not null)
                 outcome.SetResult(isWritten ? null : _output.Failure);
             else if (!isWritten && bytes.Length > 0)
-                Lose(_output.Failure!);
+                CountDropped(_output.Failure!);
 
             if (_isFull && _lines.Count == 0)
             {
@@ -149,7 +149,7 @@ internal sealed class LineQueue
         }
     }
 
-    private void Lose(string reason)
+    private void CountDropped(string reason)
     {
         _reason = reason;
         _lost++;

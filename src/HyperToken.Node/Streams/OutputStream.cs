@@ -5,11 +5,11 @@ namespace HyperToken.Node.Streams;
 internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWayStream
 {
     /// <summary>Long texts are written in chunks, so that <see cref="Written"/> distinguishes a slow reader from a stalled one.</summary>
-    private const int MaxPart = 4096;
+    private const int MaxChunkBytes = 4096;
 
     private long _written;
-    private bool _isInLine;
-    private bool _isLineCut;
+    private bool _isMidLine;
+    private bool _isLineTruncated;
 
     public override bool CanWrite => true;
 
@@ -27,26 +27,26 @@ internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWay
         try
         {
             // Terminate a line that a full disk truncated, so that it does not corrupt the next line.
-            if (_isLineCut)
+            if (_isLineTruncated)
                 WriteAll("\n"u8);
 
-            _isLineCut = false;
+            _isLineTruncated = false;
             WriteAll(bytes);
             return true;
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            (Failure, _isLineCut) = (unwritable.Message.TrimEnd('.'), _isInLine);
+            (Failure, _isLineTruncated) = (unwritable.Message.TrimEnd('.'), _isMidLine);
             return false;
         }
     }
 
     private void WriteAll(ReadOnlySpan<byte> bytes)
     {
-        while (!bytes.IsEmpty && write(bytes[..Math.Min(bytes.Length, MaxPart)]) is > 0 and var count)
+        while (!bytes.IsEmpty && write(bytes[..Math.Min(bytes.Length, MaxChunkBytes)]) is > 0 and var count)
         {
             Interlocked.Add(ref _written, count);
-            _isInLine = bytes[count - 1] != '\n';
+            _isMidLine = bytes[count - 1] != '\n';
             bytes = bytes[count..];
         }
     }

@@ -9,12 +9,12 @@ internal static class StandardStreams
 {
     private const int MaxOutputBytes = 64 << 20;
     private const int MaxErrorBytes = 4 << 20;
-    private static readonly TimeSpan OutputPatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ErrorPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan OutputStallTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ErrorStallTimeout = TimeSpan.FromSeconds(2);
     private static readonly CancellationTokenSource Closed = new();
     private static readonly OutputStream Output = new(OperatingSystem.IsWindows() ? WriterOf(WindowsConsole.OpenOutput()) : WriteOutput);
     private static readonly OutputStream Error =
-        new(OperatingSystem.IsWindows() ? WriterOf(WindowsConsole.OpenError()) : Descriptor.Error.Write);
+        new(OperatingSystem.IsWindows() ? WriterOf(WindowsConsole.OpenError()) : FileDescriptor.Error.Write);
     private static LineQueue? _outputQueue;
     private static LineQueue? _errorQueue;
 
@@ -42,10 +42,10 @@ internal static class StandardStreams
     public static TextWriter OpenOutput() => new StreamWriter(Output, new UTF8Encoding(false));
 
     /// <summary>Returns a non-blocking UTF-8 writer for standard output, for verbs that must keep up with the network.</summary>
-    /// <param name="notice">Formats a notice about dropped lines for the output.</param>
-    public static TextWriter QueueOutput(Func<string, string> notice)
+    /// <param name="formatNotice">Formats a notice about dropped lines for the output.</param>
+    public static TextWriter QueueOutput(Func<string, string> formatNotice)
     {
-        _outputQueue = new LineQueue(Output, MemoryBudgets.OfProcess.Of(MaxOutputBytes), notice)
+        _outputQueue = new LineQueue(Output, MemoryBudgets.OfProcess.Of(MaxOutputBytes), formatNotice)
         {
             OnGap = reason => Console.Error.WriteLine($"hypertoken: standard output loses lines: {reason}."),
         };
@@ -68,23 +68,23 @@ internal static class StandardStreams
     /// <returns>False if output to a file or pipe was lost. Output lost to a closed terminal does not count.</returns>
     public static bool Finish()
     {
-        var loss = _outputQueue?.Drain(OutputPatience) ?? Output.Failure;
+        var loss = _outputQueue?.Drain(OutputStallTimeout) ?? Output.Failure;
         if (loss is not null)
             Console.Error.WriteLine($"hypertoken: standard output is incomplete: {loss}.");
 
-        _errorQueue?.Drain(ErrorPatience);
+        _errorQueue?.Drain(ErrorStallTimeout);
         return loss is null || !Console.IsOutputRedirected;
     }
 
     private static void WatchOutput()
     {
-        if (Descriptor.Output.WaitForClose())
+        if (FileDescriptor.Output.WaitForClose())
             Closed.Cancel();
     }
 
     private static int WriteOutput(ReadOnlySpan<byte> bytes)
     {
-        var count = Descriptor.Output.Write(bytes);
+        var count = FileDescriptor.Output.Write(bytes);
         if (count == 0)
             _ = Closed.CancelAsync();
 

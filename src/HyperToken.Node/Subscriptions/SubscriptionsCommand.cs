@@ -18,7 +18,7 @@ internal sealed class SubscriptionsCommand
 
     private readonly Option<string?> _topic = new("--topic") { Description = "Select only the subscriptions to this topic or pattern", HelpName = "TOPIC" };
     private readonly Option<string?> _node = new("--node") { Description = "Select only the subscriptions on this node", HelpName = "NODE" };
-    private readonly AskOptions _ask = new();
+    private readonly AskOptions _requestOptions = new();
 
     private SubscriptionsCommand()
     {
@@ -33,13 +33,13 @@ internal sealed class SubscriptionsCommand
         {
             verb._words, verb._topic, verb._node,
         };
-        verb._ask.AddTo(command);
+        verb._requestOptions.AddTo(command);
         command.SetAction(verb.RunAsync);
         command.Options.Add(new HelpOption { Action = new VerbHelp(SubscriptionsHelp.Text) });
         return command;
     }
 
-    private static UsageException Wrong(string mistake) =>
+    private static UsageException UsageError(string mistake) =>
         new($"{Printable.Of(mistake)} See 'hypertoken {SubscriptionsQuery.QueryName} --help'.");
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
@@ -56,9 +56,9 @@ internal sealed class SubscriptionsCommand
         var words = parsed.GetValue(_words) ?? [];
         var hasUrl = words is [var first, ..] && first.Contains(':', StringComparison.Ordinal);
         var command = ReadCommand(words[(hasUrl ? 1 : 0)..], parsed);
-        var settings = _ask.Read(parsed, hasUrl ? words[0] : InspectSettings.DefaultUrl);
-        if (command.Verb.IsChange && settings.Every is not null)
-            throw Wrong($"--watch would repeat '{command.Verb.Name}'; it goes with list, failed and show.");
+        var settings = _requestOptions.Read(parsed, hasUrl ? words[0] : InspectSettings.DefaultUrl);
+        if (command.Verb.IsChange && settings.WatchInterval is not null)
+            throw UsageError($"--watch would repeat '{command.Verb.Name}'; it goes with list, failed and show.");
 
         return settings with
         {
@@ -73,14 +73,14 @@ internal sealed class SubscriptionsCommand
     private SubscriptionCommand ReadCommand(string[] words, ParseResult parsed)
     {
         var verb = words.Length == 0 ? SubscriptionVerb.List : SubscriptionVerb.Find(words[0])
-            ?? throw Wrong($"'{words[0]}' is neither HOST:PORT nor a verb; the verbs are {SubscriptionVerb.Names}.");
-        var count = verb == SubscriptionVerb.List ? 1 : verb.Takes is null ? 2 : 3;
+            ?? throw UsageError($"'{words[0]}' is neither HOST:PORT nor a verb; the verbs are {SubscriptionVerb.Names}.");
+        var count = verb == SubscriptionVerb.List ? 1 : verb.ValueName is null ? 2 : 3;
         if (words.Length > count)
-            throw Wrong($"'{words[count]}' is not an option or argument of '{verb.Name}'.");
+            throw UsageError($"'{words[count]}' is not an option or argument of '{verb.Name}'.");
 
         var command = new SubscriptionCommand(
             verb, words.ElementAtOrDefault(1) ?? "", words.ElementAtOrDefault(2) ?? "",
             parsed.GetValue(_topic) ?? "", parsed.GetValue(_node) ?? "");
-        return command.FindMistake(DateTimeOffset.UtcNow) is { } mistake ? throw Wrong(mistake) : command;
+        return command.FindError(DateTimeOffset.UtcNow) is { } mistake ? throw UsageError(mistake) : command;
     }
 }

@@ -13,7 +13,7 @@ namespace HyperToken.Node.Up;
 internal sealed class RoleSettling
 {
     /// <summary>The wait ends after this time, because with some settings no peer ever qualifies as a supernode.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>How often to poll the peers.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -46,10 +46,10 @@ internal sealed class RoleSettling
     {
         var supernodes = reports.Count(report => report.Role?.Snapshot.Role == PeerRole.Supernode);
         var target = Math.Min(reports.Count, SupernodeTarget.Of(reports.Count, settings));
-        var held = Math.Min(settings.SupernodesPerLeaf, supernodes);
+        var requiredPerLeaf = Math.Min(settings.SupernodesPerLeaf, supernodes);
         return 2 * supernodes >= target
             && supernodes <= 2 * target
             && reports.All(report => report.Role?.Snapshot is { } role
-                && (role.Role == PeerRole.Supernode || (role.Role == PeerRole.Leaf && role.Supernodes.Count >= held)));
+                && (role.Role == PeerRole.Supernode || (role.Role == PeerRole.Leaf && role.Supernodes.Count >= requiredPerLeaf)));
     }
 }

@@ -24,5 +24,5 @@ internal sealed class StartProgress(int peers)
         CultureInfo.InvariantCulture,
         $"joining: {Joined} of {Peers} peers, {Elapsed.TotalSeconds:0} s{(Note is null ? "" : $"; {Note}")}");
 
-    public void OneJoined() => Interlocked.Increment(ref _joined);
+    public void CountJoin() => Interlocked.Increment(ref _joined);
 }

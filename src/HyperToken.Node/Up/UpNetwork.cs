@@ -13,8 +13,8 @@ namespace HyperToken.Node.Up;
 internal sealed class UpNetwork : IAsyncDisposable
 {
     // Enough to keep all cores busy. With many more, responses wait in mailboxes until the callers time out.
-    private const int JoinsAtOnce = 32;
-    private const int CallsAtOnce = 64;
+    private const int MaxConcurrentJoins = 32;
+    private const int MaxConcurrentCalls = 64;
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
 
     private readonly UpSettings _settings;
@@ -33,7 +33,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         _random = new RandomSource(settings.Seed);
         _system = ActorSystem.Create("hypertoken", settings.Config);
         _extension = HyperTokenExtension.For(_system);
-        Follow(settings.HyperToken.Peer.Strategy);
+        SetStrategy(settings.HyperToken.Peer.Strategy);
     }
 
     /// <summary>Peers that have not been killed, by index.</summary>
@@ -57,7 +57,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         var first = await StartPeerAsync(_started++);
         _live = [first];
         await first.Peer.JoinAsync();
-        progress.OneJoined();
+        progress.CountJoin();
         await AddAsync(progress.Peers - 1, () => first, progress, stop);
     }
 
@@ -65,8 +65,8 @@ internal sealed class UpNetwork : IAsyncDisposable
     public Task SpawnAsync(StartProgress progress, CancellationToken stop)
     {
         // Lines that are broadcast meanwhile draw from the random source too.
-        var (hosts, random) = (_live, _random.Fork());
-        return AddAsync(progress.Peers, () => hosts[random.Next(hosts.Length)], progress, stop);
+        var (bootstrapPeers, random) = (_live, _random.Fork());
+        return AddAsync(progress.Peers, () => bootstrapPeers[random.Next(bootstrapPeers.Length)], progress, stop);
     }
 
     /// <summary>Whether the strategy has supernodes and leaves.</summary>
@@ -75,7 +75,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// <summary>Switches all live peers, and those that start later, to a strategy.</summary>
     public Task SwitchStrategyAsync(RoutingStrategy wanted, CancellationToken stop)
     {
-        Follow(wanted);
+        SetStrategy(wanted);
         return ForEachAsync(Live, async peer =>
         {
             await peer.Peer.SwitchStrategyAsync(wanted);
@@ -83,7 +83,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         }, stop);
     }
 
-    private void Follow(RoutingStrategy strategy)
+    private void SetStrategy(RoutingStrategy strategy)
     {
         _strategy = strategy;
         HasRoles |= strategy == RoutingStrategy.Auto || StrategyPlans.HasRoles(strategy);
@@ -97,7 +97,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         var settling = new RoleSettling(_settings.HyperToken.Peer);
         while (!settling.IsSettled(await InspectAsync(stop), Stopwatch.GetElapsedTime(start)))
         {
-            if (Stopwatch.GetElapsedTime(start) > RoleSettling.LongestWait)
+            if (Stopwatch.GetElapsedTime(start) > RoleSettling.SettleTimeout)
                 return false;
 
             await Task.Delay(RoleSettling.Interval, stop);
@@ -110,12 +110,12 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// Kills random live peers. A peer whose own broadcast is in flight is not killed, because the expected receivers of that broadcast
     /// would be undefined.
     /// </summary>
-    /// <param name="among">The peers to choose from.</param>
+    /// <param name="candidates">The peers to choose from.</param>
     /// <param name="count">How many to kill; fewer if too many have a broadcast in flight.</param>
     /// <param name="stop">Cancelled when the run should end.</param>
-    public async Task<UpPeer[]> KillAsync(IEnumerable<UpPeer> among, int count, CancellationToken stop)
+    public async Task<UpPeer[]> KillAsync(IEnumerable<UpPeer> candidates, int count, CancellationToken stop)
     {
-        UpPeer[] victims = [.. among.Where(peer => !_tracker.IsPublishing(peer.Index))];
+        UpPeer[] victims = [.. candidates.Where(peer => !_tracker.IsPublishing(peer.Index))];
         _random.Shuffle(victims.AsSpan());
         victims = victims[..Math.Min(count, victims.Length)];
         _live = [.. _live.Except(victims)];
@@ -125,43 +125,43 @@ internal sealed class UpNetwork : IAsyncDisposable
             await victim.Peer.KillAsync();
             return true;
         }, stop);
-        _tracker.Killed(victims.Select(victim => victim.Index));
+        _tracker.OnKilled(victims.Select(victim => victim.Index));
         return victims;
     }
 
     /// <summary>A random live peer; not the excluded one, unless there is no other.</summary>
-    public UpPeer RandomPeer(PeerId? butNot = null)
+    public UpPeer RandomPeer(PeerId? except = null)
     {
         var index = _random.Next(_live.Length);
-        return _live[index].Id == butNot ? _live[(index + 1 + _random.Next(Math.Max(1, _live.Length - 1))) % _live.Length] : _live[index];
+        return _live[index].Id == except ? _live[(index + 1 + _random.Next(Math.Max(1, _live.Length - 1))) % _live.Length] : _live[index];
     }
 
     /// <summary>Calls each of these peers, a limited number at a time.</summary>
     public static Task<TResult[]> ForEachAsync<TResult>(
         IReadOnlyList<UpPeer> peers, Func<UpPeer, Task<TResult>> call, CancellationToken stop) =>
-        peers.SelectAsync(CallsAtOnce, call, stop);
+        peers.SelectAsync(MaxConcurrentCalls, call, stop);
 
     /// <summary>The reports of all live peers, by index.</summary>
     public Task<PeerReport[]> InspectAsync(CancellationToken stop) => ForEachAsync(_live, peer => peer.Peer.InspectAsync(), stop);
 
     public async ValueTask DisposeAsync()
     {
-        using var late = new CancellationTokenSource(ShutdownTimeout);
-        await Task.WhenAny(_system.Terminate(), Task.Delay(Timeout.Infinite, late.Token));
+        using var deadline = new CancellationTokenSource(ShutdownTimeout);
+        await Task.WhenAny(_system.Terminate(), Task.Delay(Timeout.Infinite, deadline.Token));
     }
 
-    private async Task AddAsync(int count, Func<UpPeer> host, StartProgress progress, CancellationToken stop)
+    private async Task AddAsync(int count, Func<UpPeer> bootstrapPeer, StartProgress progress, CancellationToken stop)
     {
-        var pace = new Pace(_settings.JoinRate);
-        using var places = new SemaphoreSlim(JoinsAtOnce);
+        var pacer = new CallPacer(_settings.JoinRate);
+        using var slots = new SemaphoreSlim(MaxConcurrentJoins);
         var joins = new List<Task<UpPeer>>(count);
         try
         {
             for (var i = 0; i < count; i++)
             {
-                await pace.NextAsync(stop);
-                await places.WaitAsync(stop);
-                joins.Add(StartAndJoinAsync(_started++, host().Peer.Contact, places, progress));
+                await pacer.NextAsync(stop);
+                await slots.WaitAsync(stop);
+                joins.Add(StartAndJoinAsync(_started++, bootstrapPeer().Peer.Contact, slots, progress));
             }
         }
         finally
@@ -170,26 +170,26 @@ internal sealed class UpNetwork : IAsyncDisposable
         }
     }
 
-    private async Task<UpPeer> StartAndJoinAsync(int index, Contact host, SemaphoreSlim places, StartProgress progress)
+    private async Task<UpPeer> StartAndJoinAsync(int index, Contact bootstrapPeer, SemaphoreSlim slots, StartProgress progress)
     {
         try
         {
             var peer = await StartPeerAsync(index);
-            await JoinAsync(peer, host);
+            await JoinAsync(peer, bootstrapPeer);
             return peer;
         }
         finally
         {
-            progress.OneJoined();
-            places.Release();
+            progress.CountJoin();
+            slots.Release();
         }
     }
 
-    private static async Task JoinAsync(UpPeer peer, Contact host)
+    private static async Task JoinAsync(UpPeer peer, Contact bootstrapPeer)
     {
         try
         {
-            await peer.Peer.JoinAsync(host);
+            await peer.Peer.JoinAsync(bootstrapPeer);
         }
         catch (Exception unanswered) when (unanswered is AskTimeoutException or PeerUnavailableException)
         {

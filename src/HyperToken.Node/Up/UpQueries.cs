@@ -12,13 +12,13 @@ internal static class UpQueries
 
         // The peers of a run have no subscriptions.
         .. PeerQueries.Of(network.Live[0].Peer).Where(query => query is not SubscriptionsQuery)
-            .Select(query => query.Argument is null ? (IInspectionQuery)new OfAnyPeer(query, network) : new OfFirstPeer(query, network)),
+            .Select(query => query.Argument is null ? (IInspectionQuery)new AnyPeerQuery(query, network) : new FirstPeerQuery(query, network)),
     ];
 
     private static IInspectionQuery Find(UpPeer peer, string name) => PeerQueries.Of(peer.Peer).Single(query => query.Name == name);
 
     /// <summary>A query with an argument of its own. The first live peer answers it.</summary>
-    private sealed class OfFirstPeer(IInspectionQuery query, UpNetwork network) : IInspectionQuery
+    private sealed class FirstPeerQuery(IInspectionQuery query, UpNetwork network) : IInspectionQuery
     {
         public string Name => query.Name;
 
@@ -32,7 +32,7 @@ internal static class UpQueries
     }
 
     /// <summary>A query about the first live peer, or the one that is named.</summary>
-    private sealed class OfAnyPeer(IInspectionQuery query, UpNetwork network) : IInspectionQuery
+    private sealed class AnyPeerQuery(IInspectionQuery query, UpNetwork network) : IInspectionQuery
     {
         public string Name => query.Name;
 

@@ -11,7 +11,7 @@ namespace HyperToken.Node.Up;
 /// <summary>One run of <c>up</c>: starts the network, broadcasts lines and runs commands, and prints a summary.</summary>
 internal sealed class UpRun
 {
-    private static readonly TimeSpan LongestLastLook = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FinalInspectionTimeout = TimeSpan.FromSeconds(5);
 
     private readonly UpSettings _settings;
     private readonly IUpOutput _output;
@@ -45,9 +45,9 @@ internal sealed class UpRun
         }
 
         var roles = await RolesAtEndAsync(network);
-        var again = _tracker.DeliveredAgain;
-        Report(SummaryEvent.Of(BroadcastSums.Of(_totals)) with { Roles = roles, DeliveredAgain = again });
-        return _hasErrors || again > 0 || _totals.Delivered < _totals.Expected ? ExitCode.Failure : ExitCode.Success;
+        var duplicates = _tracker.DeliveredAgain;
+        Report(SummaryEvent.Of(BroadcastSums.Of(_totals)) with { Roles = roles, DeliveredAgain = duplicates });
+        return _hasErrors || duplicates > 0 || _totals.Delivered < _totals.Expected ? ExitCode.Failure : ExitCode.Success;
     }
 
     private async Task StartAsync(UpNetwork network, UpAdmin admin, CancellationToken stop)
@@ -69,9 +69,9 @@ internal sealed class UpRun
 
         _output.Running(() => network.Live.Count, _totals);
         var reports = await network.InspectAsync(stop);
-        var lonely = _settings.Peers == 1 ? 0 : reports.Count(report => !report.KnowsOthers());
-        if (lonely > 0)
-            Report(new ErrorEvent($"{lonely} of {_settings.Peers} peers have not found the others yet; they keep trying"));
+        var isolated = _settings.Peers == 1 ? 0 : reports.Count(report => !report.KnowsOthers());
+        if (isolated > 0)
+            Report(new ErrorEvent($"{isolated} of {_settings.Peers} peers have not found the others yet; they keep trying"));
 
         Report(ReadyEvent.Of(joined, reports) with { RoleStart = roles, Admin = admin.Address?.ToString() });
     }
@@ -84,8 +84,8 @@ internal sealed class UpRun
 
         try
         {
-            using var late = new CancellationTokenSource(LongestLastLook);
-            return RoleSums.Of(await network.InspectAsync(late.Token).WaitAsync(late.Token));
+            using var deadline = new CancellationTokenSource(FinalInspectionTimeout);
+            return RoleSums.Of(await network.InspectAsync(deadline.Token).WaitAsync(deadline.Token));
         }
         catch (Exception unanswered) when (unanswered is OperationCanceledException or PeerUnavailableException or AskTimeoutException)
         {
@@ -97,7 +97,7 @@ internal sealed class UpRun
     {
         using var window = new BroadcastWindow(_tracker, _totals, Report);
         var commands = new SlashCommands(new SlashContext(network, _totals));
-        var beside = Task.CompletedTask;
+        var concurrentCommand = Task.CompletedTask;
         var quit = false;
         try
         {
@@ -110,13 +110,13 @@ internal sealed class UpRun
                 }
 
                 // The lines of a script run in order, unless a command ends in 'now'.
-                await beside;
+                await concurrentCommand;
                 var timing = SlashCommands.TimingOf(line);
                 if (timing == CommandTiming.InOrder)
                     await window.DrainAsync();
 
-                if (timing == CommandTiming.Beside)
-                    beside = RunAsync(commands, line, stop);
+                if (timing == CommandTiming.Concurrent)
+                    concurrentCommand = RunAsync(commands, line, stop);
                 else
                     quit = await RunAsync(commands, line, stop);
             }
@@ -127,7 +127,7 @@ internal sealed class UpRun
         }
         finally
         {
-            await beside;
+            await concurrentCommand;
         }
 
         await window.DrainAsync();
@@ -136,16 +136,16 @@ internal sealed class UpRun
     /// <returns>Whether to end the run.</returns>
     private async Task<bool> RunAsync(SlashCommands commands, string line, CancellationToken stop)
     {
-        var answer = await commands.RunAsync(line, stop);
-        Report(answer);
-        return answer is QuitEvent;
+        var result = await commands.RunAsync(line, stop);
+        Report(result);
+        return result is QuitEvent;
     }
 
-    private void Report(ProgramEvent happened)
+    private void Report(ProgramEvent programEvent)
     {
-        if (happened is ErrorEvent or SendEvent { IsDelivered: false })
+        if (programEvent is ErrorEvent or SendEvent { IsDelivered: false })
             _hasErrors = true;
 
-        _output.Report(happened);
+        _output.Report(programEvent);
     }
 }

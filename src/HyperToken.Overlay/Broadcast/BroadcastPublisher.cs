@@ -33,16 +33,16 @@ internal sealed class BroadcastPublisher(
     public int OwnUnacknowledged => tree.Own.Unacknowledged + uplink.Count + large.Own.Unfinished + Unsent;
 
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
-    public bool IsWindowFull => UnderWay >= window.Size || large.Own.IsFull;
+    public bool IsWindowFull => InFlight >= window.Size || large.Own.IsFull;
 
     /// <summary>The number of messages in the send buffer.</summary>
     public int Unsent => memory.Unsent?.Count ?? 0;
 
-    private int UnderWay => tree.Own.UnderWay + uplink.UnderWay;
+    private int InFlight => tree.Own.InFlight + uplink.InFlight;
 
     /// <summary>The time from which the host should send the next pack. Every input may change it.</summary>
     public Instant PackDueAt(TimeSpan linger) =>
-        UnderWay < window.Size ? memory.Unsent!.DueAt(linger, Pause(memory.Unsent)) : Instant.Never;
+        InFlight < window.Size ? memory.Unsent!.DueAt(linger, BatchDelay(memory.Unsent)) : Instant.Never;
 
     /// <summary>Publishes a message of this peer.</summary>
     /// <param name="body">The message.</param>
@@ -57,22 +57,22 @@ internal sealed class BroadcastPublisher(
     {
         counters.Published++;
 
-        if (large.TryCut(body, plan, reachLimit, turn))
+        if (large.TrySplit(body, plan, reachLimit, turn))
             return Math.Min(PublishChunks(turn), Math.Max(1, turn.Neighbours.Table.Count));
 
-        return Publish(Seal([body], turn), body.Origin, plan, reachLimit, first: null, turn);
+        return Publish(Seal([body], turn), body.Origin, plan, reachLimit, firstHop: null, turn);
     }
 
     /// <summary>Returns how much more the host may broadcast now. Live and simulated peers share this flow control.</summary>
-    public PublishRoom RoomWithin(PublishSettings limits)
+    public PublishCapacity CapacityWithin(PublishSettings limits)
     {
         var awaited = tree.Own.Awaited;
-        if (large.Own.IsFull || limits.MaxAwaited?.Less(awaited.Envelopes, awaited.Bytes).IsLeft == false)
-            return PublishRoom.None;
+        if (large.Own.IsFull || limits.MaxAwaited?.Minus(awaited.Envelopes, awaited.Bytes).IsAvailable == false)
+            return PublishCapacity.None;
 
         // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.
-        var room = UnderWay < window.Size ? SendBuffer.Capacity : new PublishRoom(Pack.MaxMessages, Pack.MaxBytes);
-        return room.Less(Unsent, memory.Unsent?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
+        var capacity = InFlight < window.Size ? SendBuffer.Capacity : new PublishCapacity(Pack.MaxMessages, Pack.MaxBytes);
+        return capacity.Minus(Unsent, memory.Unsent?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
     }
 
     /// <summary>Adds a message of this peer to the send buffer.</summary>
@@ -92,7 +92,7 @@ internal sealed class BroadcastPublisher(
         if (Queues is not null)
             messages[0] = messages[0] with { CreatedMicros = turn.Now.Micros };
 
-        return Publish(Seal(messages, turn), messages[0].Origin, plan, reachLimit: null, first: null, turn);
+        return Publish(Seal(messages, turn), messages[0].Origin, plan, reachLimit: null, firstHop: null, turn);
     }
 
     /// <summary>Sends the next chunks of this peer's large messages, until their window is full.</summary>
@@ -106,10 +106,10 @@ internal sealed class BroadcastPublisher(
 
             // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
             var reachLimit = message.IsSent ? message.ReachLimit : null;
-            var first = reachLimit is null && Forwarder.IsAlongTree(message.Plan)
-                ? (message.FirstPeers ??= new FirstPeers(turn.Neighbours.Table, tree.Timeouts, held.Needs, message.Chunks, random)).Next()
+            var firstHop = reachLimit is null && Forwarder.UsesTree(message.Plan)
+                ? (message.FirstHops ??= new FirstHopSelector(turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, message.Chunks, random)).Next()
                 : null;
-            sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, first, turn);
+            sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, firstHop, turn);
         }
 
         large.Own.Report(turn.Output);
@@ -117,10 +117,10 @@ internal sealed class BroadcastPublisher(
     }
 
     /// <summary>Publishes the messages that this peer still had to hand in to a supernode when it became one itself.</summary>
-    public void PublishHandIns(Turn turn)
+    public void PublishUplinkBacklog(Turn turn)
     {
         foreach (var (held, reachLimit) in uplink.TakeAll(turn.Now))
-            Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Supernode, reachLimit, first: null, turn);
+            Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Supernode, reachLimit, firstHop: null, turn);
     }
 
     /// <summary>
@@ -128,9 +128,9 @@ internal sealed class BroadcastPublisher(
     /// under overload. Elsewhere, each pack costs every peer a signature check and a hop, which causes no back-pressure on this peer's
     /// links. So Nagle's algorithm (RFC 896) applies: messages are batched until the previous pack is acknowledged.
     /// </summary>
-    private TimeSpan Pause(SendBuffer buffer)
+    private TimeSpan BatchDelay(SendBuffer buffer)
     {
-        var isHeld = buffer.CommitGroup > 0 ? buffer.Count < buffer.CommitGroup : Queues is null && UnderWay > 0;
+        var isHeld = buffer.CommitGroup > 0 ? buffer.Count < buffer.CommitGroup : Queues is null && InFlight > 0;
         var pause = isHeld ? SendBuffer.AckWait + tree.Timeouts.Lateness : Queues?.PauseFor(buffer) ?? TimeSpan.Zero;
         return pause < SendBuffer.MaxPause ? pause : SendBuffer.MaxPause;
     }
@@ -139,27 +139,27 @@ internal sealed class BroadcastPublisher(
     /// <param name="origin">This peer.</param>
     /// <param name="plan">The plan to use.</param>
     /// <param name="reachLimit">The time after which the number of reached peers is reported, or null if it is not wanted.</param>
-    /// <param name="first">The peer that spreads a chunk, or null if this peer does.</param>
+    /// <param name="firstHop">The peer that spreads a chunk, or null if this peer does.</param>
     /// <param name="turn">The current turn.</param>
-    private int Publish(HeldMessage held, in PeerId origin, BroadcastPlan plan, TimeSpan? reachLimit, Contact? first, Turn turn)
+    private int Publish(HeldMessage held, in PeerId origin, BroadcastPlan plan, TimeSpan? reachLimit, Contact? firstHop, Turn turn)
     {
         if (turn.Neighbours.IsLeaf)
             return uplink.Publish(held, reachLimit, turn);
 
         var sentTo = forwarder.ToLeaves(held, origin, origin, turn);
-        if (first is not null)
+        if (firstHop is not null)
         {
-            tree.PublishThrough(first, held, plan, turn);
+            tree.PublishThrough(firstHop, held, plan, turn);
             return sentTo + 1;
         }
 
-        if (Forwarder.IsAlongTree(plan))
+        if (Forwarder.UsesTree(plan))
             sentTo += tree.Publish(held, plan, reachLimit, turn);
         else
             sentTo += forwarder.Gossip(held, new HopHeader(held.Id, plan, (byte)(settings.TimeToLive - 1), 1), origin, from: null, turn);
 
         // No acknowledgement will arrive for this message.
-        if (held.Work is not TreeMessage { IsOwnUnacknowledged: true })
+        if (held.ForwardingState is not TreeMessage { IsOwnUnacknowledged: true })
             large.Own.OnHandedOver(held, turn.Now);
 
         return sentTo;

@@ -109,7 +109,7 @@ public sealed class BroadcastRouter : IPeerFeature
     internal PayloadReceiver Receiver { get; }
 
     /// <inheritdoc cref="TreeBroadcasts.Timeouts"/>
-    internal AnswerTimeouts Timeouts => _tree.Timeouts;
+    internal ResponseTimeouts Timeouts => _tree.Timeouts;
 
     /// <inheritdoc cref="OwnBroadcasts.TakenOver"/>
     internal int TakenOver => _tree.Own.TakenOver;
@@ -155,7 +155,7 @@ public sealed class BroadcastRouter : IPeerFeature
     public void Measured(Contact supernode, TimeSpan roundTrip, PeerNeighbours neighbours)
     {
         ArgumentNullException.ThrowIfNull(neighbours);
-        Timeouts.Measured(supernode, roundTrip, neighbours.Table, Instant.Zero);
+        Timeouts.RecordRoundTrip(supernode, roundTrip, neighbours.Table, Instant.Zero);
     }
 
     /// <summary>Has no effect. It remains for compatibility.</summary>
@@ -181,7 +181,7 @@ public sealed class BroadcastRouter : IPeerFeature
                 Receiver.OnAnnounced(from, have.Id, turn.Now);
                 break;
             case HaveFrame { Served: 0 } have when from.Mode == ContactMode.Leaf:
-                _uplink.Failed(from, have.Id, turn.Now);
+                _uplink.OnSendFailed(from, have.Id, turn.Now);
                 _subtrees.OnDelegateIsLeaf(from, have.Id, turn);
                 break;
             case HaveFrame have:
@@ -214,7 +214,7 @@ public sealed class BroadcastRouter : IPeerFeature
         if (frame is BroadcastFrame lost)
         {
             _counters.PayloadsLost += lost.Envelope.Count;
-            _uplink.Failed(contact, lost.Header.Id, turn.Now);
+            _uplink.OnSendFailed(contact, lost.Header.Id, turn.Now);
         }
 
         _subtrees.OnSendFailed(contact, frame, turn);
@@ -224,7 +224,7 @@ public sealed class BroadcastRouter : IPeerFeature
     void IPeerFeature.OnSignal(PeerSignal signal, Turn turn)
     {
         if (signal is SupernodeAnswered answered)
-            Timeouts.Measured(answered.Supernode, answered.RoundTrip, turn.Neighbours.Table, turn.Now);
+            Timeouts.RecordRoundTrip(answered.Supernode, answered.RoundTrip, turn.Neighbours.Table, turn.Now);
     }
 
     void IPeerFeature.Advance(Turn turn)
@@ -233,7 +233,7 @@ public sealed class BroadcastRouter : IPeerFeature
         if (turn.Neighbours.IsLeaf)
             _uplink.Advance(turn);
         else
-            Publisher.PublishHandIns(turn);
+            Publisher.PublishUplinkBacklog(turn);
 
         Receiver.Advance(turn);
         _large.Advance(turn);
@@ -253,9 +253,9 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <summary>Notifies the routing table of the neighbours that have become distrusted.</summary>
     internal void ReportDistrusted(Turn turn)
     {
-        while (_memory.Scores.TryTakeFallen(out var fallen))
+        while (_memory.Scores.TryTakeDistrusted(out var distrusted))
         {
-            if (turn.Neighbours.Find(fallen) is { } contact)
+            if (turn.Neighbours.Find(distrusted) is { } contact)
                 turn.Signal(new ContactDistrusted(contact));
         }
     }

@@ -66,13 +66,13 @@ public sealed record BroadcastSettings
 /// </summary>
 public sealed record PublishSettings
 {
-    private const int UsualUnacknowledged = 1024;
+    private const int DefaultUnacknowledged = 1024;
 
     /// <summary>Higher, because cluster members delay their acknowledgements. <see cref="MaxAwaited"/> protects their links.</summary>
     private const int UnacknowledgedInCluster = 16_384;
 
     /// <summary>With a lower limit, a publisher would stall while the receiver waits to fill a batch of acknowledgements.</summary>
-    private static readonly PublishRoom LeastAwaited = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
+    private static readonly PublishCapacity MinAwaited = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
 
     /// <summary>The number of this peer's messages that may wait for the links, 0 to 1,000,000. Further ones are refused as busy.</summary>
     public int MaxWaiting { get; init; } = 1024;
@@ -86,18 +86,18 @@ public sealed record PublishSettings
     /// </summary>
     public int MaxUnacknowledged
     {
-        get => ChosenUnacknowledged ?? (MaxAwaited is null ? UsualUnacknowledged : UnacknowledgedInCluster);
-        init => ChosenUnacknowledged = value;
+        get => ConfiguredUnacknowledged ?? (MaxAwaited is null ? DefaultUnacknowledged : UnacknowledgedInCluster);
+        init => ConfiguredUnacknowledged = value;
     }
 
     /// <summary>The user's limit, or null for the default.</summary>
-    internal int? ChosenUnacknowledged { get; init; }
+    internal int? ConfiguredUnacknowledged { get; init; }
 
     /// <summary>
     /// The maximum backlog of any responsive receiver, in envelopes and bytes. Null outside a cluster, where links differ so much that the
     /// slowest must not set the pace.
     /// </summary>
-    internal PublishRoom? MaxAwaited { get; private init; }
+    internal PublishCapacity? MaxAwaited { get; private init; }
 
     /// <summary>The time that a leaving peer waits until its own last messages are acknowledged, not negative.</summary>
     public TimeSpan LeaveWait { get; init; } = TimeSpan.FromSeconds(3);
@@ -114,6 +114,6 @@ public sealed record PublishSettings
     /// <param name="bytes">The number of bytes that a link's queue holds.</param>
     internal PublishSettings ForCluster(int frames, int bytes) => this with
     {
-        MaxAwaited = new PublishRoom(Math.Max(LeastAwaited.Messages, frames / 4 * 3), Math.Max(LeastAwaited.Bytes, bytes / 4 * 3)),
+        MaxAwaited = new PublishCapacity(Math.Max(MinAwaited.Messages, frames / 4 * 3), Math.Max(MinAwaited.Bytes, bytes / 4 * 3)),
     };
 }

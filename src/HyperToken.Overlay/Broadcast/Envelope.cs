@@ -17,7 +17,7 @@ public sealed class Envelope
 {
     private readonly bool _isSealedHere;
     private EnvelopeBody? _body;
-    private EnvelopeNames? _names;
+    private EnvelopeIds? _ids;
 
     private Envelope(ReadOnlyMemory<byte> bytes, EnvelopeBody? body)
     {
@@ -43,27 +43,27 @@ public sealed class Envelope
 
     /// <summary>The message's id, computed from the content.</summary>
     /// <exception cref="InvalidOperationException">The bytes are not a valid envelope; see <see cref="TryOpen"/>.</exception>
-    public MessageId Id => Names.Id;
+    public MessageId Id => Ids.Id;
 
     /// <summary>The message's stream, computed from the content.</summary>
     /// <exception cref="InvalidOperationException">The bytes are not a valid envelope; see <see cref="TryOpen"/>.</exception>
-    public StreamId Stream => Names.Stream;
+    public StreamId Stream => Ids.Stream;
 
     /// <summary>The message's number in its stream, taken from the content.</summary>
     /// <exception cref="InvalidOperationException">The bytes are not a valid envelope; see <see cref="TryOpen"/>.</exception>
-    public ulong Sequence => Names.Sequence;
+    public ulong Sequence => Ids.Sequence;
 
     /// <summary>Whether the envelope claims to hold a pack. This decodes nothing.</summary>
     internal bool IsPack => PackCodec.LooksLikePack(Bytes.Span);
 
     /// <summary>The number of messages in a valid envelope.</summary>
-    internal int Count => _names?.Count ?? (IsPack ? Names.Count : 1);
+    internal int Count => _ids?.Count ?? (IsPack ? Ids.Count : 1);
 
     /// <summary>The sequence numbers of the messages.</summary>
-    internal SequenceRange Range => Names.Range;
+    internal SequenceRange Range => Ids.Range;
 
     // Two threads may compute this at the same time. Both write equal objects, so no lock is needed.
-    internal EnvelopeNames Names => _names ??= new EnvelopeNames(OpenAll()) { IsShared = _isSealedHere };
+    internal EnvelopeIds Ids => _ids ??= new EnvelopeIds(OpenAll()) { IsShared = _isSealedHere };
 
     /// <summary>Encodes a message at its origin.</summary>
     /// <exception cref="ArgumentException">The type is longer than <see cref="EnvelopeBody.MaxTypeLength"/>.</exception>
@@ -98,14 +98,14 @@ public sealed class Envelope
     /// <summary>Encodes one message or a pack at its origin.</summary>
     internal static Envelope Seal(EnvelopeBody[] messages, MessageProof? proof) => messages is [var single]
         ? Seal(proof is null ? single : single with { Proof = proof })
-        : new Envelope(PackCodec.Encode(messages, proof), body: null) { _names = new EnvelopeNames(messages) };
+        : new Envelope(PackCodec.Encode(messages, proof), body: null) { _ids = new EnvelopeIds(messages) };
 
     /// <summary>Decodes the messages of a pack, or the only one. Those of a pack are not cached, because most peers read them once.</summary>
     /// <returns>False if the bytes are not a valid envelope.</returns>
     internal bool TryOpenAll([NotNullWhen(true)] out EnvelopeBody[]? messages)
     {
         if (_body is null && PackCodec.TryDecode(Bytes, out messages))
-            _names ??= new EnvelopeNames(messages);
+            _ids ??= new EnvelopeIds(messages);
         else
             messages = TryOpen(out var body) ? [body] : null;
 
@@ -128,11 +128,11 @@ public sealed class Envelope
     }
 
     /// <summary>Returns the same envelope backed by another buffer.</summary>
-    internal Envelope In(ReadOnlyMemory<byte> place, bool isArchived) =>
-        new(place, body: null) { _names = Names, Length = Length, IsArchived = isArchived };
+    internal Envelope WithBuffer(ReadOnlyMemory<byte> buffer, bool isArchived) =>
+        new(buffer, body: null) { _ids = Ids, Length = Length, IsArchived = isArchived };
 
     /// <summary>Returns the envelope without its cached content, which at the origin holds a second copy of the payload.</summary>
-    internal Envelope WithoutContent() => _body is null || AwaitsSignature ? this : In(Bytes, IsArchived);
+    internal Envelope WithoutContent() => _body is null || AwaitsSignature ? this : WithBuffer(Bytes, IsArchived);
 
     /// <summary>Adds the signature of this peer, before another thread gets the message.</summary>
     internal void Sign(MessageProof proof)
@@ -152,7 +152,7 @@ public sealed class Envelope
         if (_isSealedHere)
             return;
 
-        _names = Names;
+        _ids = Ids;
         _body = null;
     }
 }
@@ -207,11 +207,11 @@ public sealed record EnvelopeBody(
 /// The ids of an envelope. They need two hashes, so they are computed once and shared by all peers of a process that share the
 /// envelope.
 /// </summary>
-internal sealed class EnvelopeNames
+internal sealed class EnvelopeIds
 {
-    private SequenceRange[]? _alone;
+    private SequenceRange[]? _rangeAsArray;
 
-    public EnvelopeNames(EnvelopeBody[] messages)
+    public EnvelopeIds(EnvelopeBody[] messages)
     {
         Id = messages[^1].Id;
         Stream = StreamId.Of(messages[0].Origin, messages[0].Incarnation);
@@ -233,5 +233,5 @@ internal sealed class EnvelopeNames
     public bool IsShared { get; init; }
 
     /// <summary>An array that contains only <see cref="Range"/>. Peers that share the envelope share the array.</summary>
-    public SequenceRange[] Alone => IsShared ? _alone ??= [Range] : [Range];
+    public SequenceRange[] RangeAsArray => IsShared ? _rangeAsArray ??= [Range] : [Range];
 }

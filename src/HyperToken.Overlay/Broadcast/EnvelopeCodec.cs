@@ -90,7 +90,7 @@ internal static class EnvelopeCodec
     public static int LengthOfProof(MessageProof? proof) => proof is null
         ? 0
         : ProtobufWriter.LengthOfContent(proof.Point.Length) + ProtobufWriter.LengthOfContent(proof.Signature.Length)
-            + (proof.Count == 1 ? 0 : LengthOfPlace(proof));
+            + (proof.Count == 1 ? 0 : LengthOfMerklePath(proof));
 
     /// <summary>Writes the fields that follow the body or the pack in a signed envelope.</summary>
     public static void WriteProof(ref ProtobufWriter writer, MessageProof? proof)
@@ -134,7 +134,7 @@ internal static class EnvelopeCodec
         { Chunk = message.Chunk is { } chunk ? FromMessage(chunk) : null, Proof = proof };
 
         // A corrupt chunk counts as malformed, so no peer forwards it.
-        return body.Chunk?.IsProvenBy(body.Payload.Span) != false;
+        return body.Chunk?.Matches(body.Payload.Span) != false;
     }
 
     private static Messages.Chunk ToMessage(Chunk chunk) => new()
@@ -204,6 +204,6 @@ internal static class EnvelopeCodec
         id.Write(writer.Reserve(PeerId.Size));
     }
 
-    private static int LengthOfPlace(MessageProof proof) =>
+    private static int LengthOfMerklePath(MessageProof proof) =>
         ProtobufWriter.LengthOfField((ulong)proof.Index) + ProtobufWriter.LengthOfField((ulong)proof.Count) + ProtobufWriter.LengthOfContent(proof.Path.Length);
 }

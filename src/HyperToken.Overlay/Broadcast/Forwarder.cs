@@ -16,7 +16,7 @@ internal sealed class Forwarder(
     private static readonly NaivePlan Naive = new();
     private EpidemicPlan? _epidemic;
 
-    public static bool IsAlongTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
+    public static bool UsesTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
 
     /// <summary>
     /// Whether this peer is a leaf with an empty table. Peers that still send it subtrees to serve remember it as a supernode.
@@ -30,7 +30,7 @@ internal sealed class Forwarder(
     /// </summary>
     public static bool AcceptOrDecline(Contact from, in HopHeader header, Turn turn)
     {
-        if (!IsAlongTree(header.Plan) || (turn.Neighbours.IsLeaf && header.Height == 0))
+        if (!UsesTree(header.Plan) || (turn.Neighbours.IsLeaf && header.Height == 0))
             return false;
         if (!ServesNobody(turn.Neighbours))
             return true;
@@ -42,7 +42,7 @@ internal sealed class Forwarder(
     /// <summary>Sends a new message to the leaves of this supernode.</summary>
     public int ToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn)
     {
-        if (turn.Neighbours.Role is not { } role || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0) || !memory.MayPassOn(held))
+        if (turn.Neighbours.Role is not { } role || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0) || !memory.MayForward(held))
             return 0;
 
         var sentTo = LeafService.SendToLeaves(held, role, origin, from, turn);
@@ -55,11 +55,11 @@ internal sealed class Forwarder(
     {
         if (AcceptOrDecline(from, header, turn))
             Serve(held, body, from, header, turn);
-        else if (IsAlongTree(header.Plan))
+        else if (UsesTree(header.Plan))
             return;
         else if (header.TimeToLive == 0)
             counters.Expired += held.Count;
-        else if (memory.MayPassOn(held))
+        else if (memory.MayForward(held))
             Gossip(held, header.Next(), body.Origin, from, turn);
     }
 
@@ -70,7 +70,7 @@ internal sealed class Forwarder(
     private void Serve(HeldMessage held, EnvelopeBody body, Contact from, in HopHeader header, Turn turn)
     {
         if (body.Chunk is { } chunk && from.Mode == ContactMode.Leaf && !header.WantsReach
-            && new FirstPeers(turn.Neighbours.Table, tree.Timeouts, held.Needs, chunk.Count, random).Next() is { } first)
+            && new FirstHopSelector(turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, chunk.Count, random).Next() is { } first)
             tree.OnChunkOfLeaf(held, from, header, first, turn);
         else
             tree.OnNewPayload(held, body.Origin, from, header, turn);

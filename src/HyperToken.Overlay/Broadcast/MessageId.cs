@@ -55,14 +55,14 @@ public readonly record struct MessageId(ulong High, ulong Low)
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StreamId(ulong High, ulong Low)
 {
-    private const int ComputedSize = 64;
+    private const int CacheSize = 64;
 
     /// <summary>
     /// Caches the latest results of <see cref="Of"/>. Every message needs its stream id, and the hash costs as much as the rest of
     /// decoding.
     /// </summary>
     [ThreadStatic]
-    private static (PeerId Origin, ulong Incarnation, StreamId Id)[]? _computed;
+    private static (PeerId Origin, ulong Incarnation, StreamId Id)[]? _cache;
 
     /// <summary>The length in bytes.</summary>
     public const int Size = MessageId.Size;
@@ -70,8 +70,8 @@ public readonly record struct StreamId(ulong High, ulong Low)
     /// <summary>Computes the stream id for one incarnation of a peer.</summary>
     public static StreamId Of(in PeerId origin, ulong incarnation)
     {
-        var computed = _computed ??= new (PeerId, ulong, StreamId)[ComputedSize];
-        ref var entry = ref computed[(int)((origin.Prefix ^ incarnation) % ComputedSize)];
+        var cache = _cache ??= new (PeerId, ulong, StreamId)[CacheSize];
+        ref var entry = ref cache[(int)((origin.Prefix ^ incarnation) % CacheSize)];
         if (entry.Incarnation != incarnation || entry.Origin != origin || entry.Id == default)
         {
             var id = MessageId.Of(origin, incarnation, 0);

@@ -51,7 +51,7 @@ internal sealed class PayloadReceiver(
         // A pack has the id of its last message, which may have arrived separately before.
         var known = memory.Find(header.Id);
         if (known is not null && (!envelope.IsPack || known.Count > 1))
-            return AnswerDuplicate(from, header, known, envelope.IsPack ? known.Count : 1, turn);
+            return OnDuplicate(from, header, known, envelope.IsPack ? known.Count : 1, turn);
 
         if (!envelope.TryOpenAll(out var messages)
             || envelope.Id != header.Id
@@ -61,7 +61,7 @@ internal sealed class PayloadReceiver(
         // Verify before storing: a forged message would block the real one.
         var form = FormWithoutCheck(from, messages[0], trust);
         if (form is null && memory.Signatures?.Check(from, envelope, messages) is { } verdict and not SignatureVerdict.Accepted)
-            return RefuseUnproven(from, envelope, messages, verdict, turn);
+            return RefuseUnverified(from, envelope, messages, verdict, turn);
 
         var isTooLong = IsAnyTooLong(messages);
         if (messages.Length > 1 && (isTooLong || known is not null || memory.HasPartOf(envelope)))
@@ -99,7 +99,7 @@ internal sealed class PayloadReceiver(
         if (verdict is MemoryVerdict.New or MemoryVerdict.Known)
             _announcements?.OnPayload(from, header.Id, turn.Now);
         if (verdict == MemoryVerdict.Known)
-            return AnswerDuplicate(from, header, held, messages.Length, turn);
+            return OnDuplicate(from, header, held, messages.Length, turn);
 
         counters.PayloadsReceived += messages.Length;
         if (held is null)
@@ -144,7 +144,7 @@ internal sealed class PayloadReceiver(
         return outcome;
     }
 
-    private ReceiveOutcome AnswerDuplicate(Contact from, in HopHeader header, HeldMessage? kept, int count, Turn turn)
+    private ReceiveOutcome OnDuplicate(Contact from, in HopHeader header, HeldMessage? kept, int count, Turn turn)
     {
         counters.PayloadsReceived += count;
         counters.Duplicates += count;
@@ -159,12 +159,12 @@ internal sealed class PayloadReceiver(
         return ReceiveOutcome.Duplicate;
     }
 
-    private ReceiveOutcome RefuseUnproven(Contact from, Envelope envelope, EnvelopeBody[] messages, SignatureVerdict verdict, Turn turn)
+    private ReceiveOutcome RefuseUnverified(Contact from, Envelope envelope, EnvelopeBody[] messages, SignatureVerdict verdict, Turn turn)
     {
         if (verdict == SignatureVerdict.Forged)
-            memory.Scores.Forged(from.Id, turn.Now);
+            memory.Scores.RecordForgery(from.Id, turn.Now);
         else if (messages[0].Proof is null)
-            memory.Asked.Excuse(envelope.Stream, envelope.Range);
+            memory.PendingFetches.WaivePenalty(envelope.Stream, envelope.Range);
 
         return Refuse(messages.Length, isSendersFault: verdict == SignatureVerdict.Forged);
     }

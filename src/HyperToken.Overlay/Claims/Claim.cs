@@ -24,7 +24,7 @@ public sealed class Claim
     public static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(366);
 
     /// <summary>The latest representable date, in Unix seconds.</summary>
-    internal static readonly long LastSecond = DateTimeOffset.MaxValue.ToUnixTimeSeconds();
+    internal static readonly long MaxUnixSeconds = DateTimeOffset.MaxValue.ToUnixTimeSeconds();
 
     private const int KeyAt = 20;
     private const int AuthorAt = KeyAt + PeerId.Size;
@@ -139,7 +139,7 @@ public sealed class Claim
 
     /// <summary>Creates a claim as it was received. Nothing is checked.</summary>
     /// <param name="key">The hash of the claim's subject.</param>
-    /// <param name="untilSeconds">The expiry in Unix time, 0 to <see cref="LastSecond"/>.</param>
+    /// <param name="untilSeconds">The expiry in Unix time, 0 to <see cref="MaxUnixSeconds"/>.</param>
     /// <param name="value">The value.</param>
     /// <param name="publicKey">The author's public key.</param>
     /// <param name="signature">The signature.</param>
@@ -148,7 +148,7 @@ public sealed class Claim
         new(key, untilSeconds, value, publicKey, signature);
 
     /// <summary>Whether both claims have the same author, key and value. Their expiry may differ.</summary>
-    internal bool SaysTheSameAs(Claim other) => Key == other.Key && Author == other.Author && Value.Span.SequenceEqual(other.Value.Span);
+    internal bool HasSameStatement(Claim other) => Key == other.Key && Author == other.Author && Value.Span.SequenceEqual(other.Value.Span);
 
     /// <summary>
     /// The bytes that are signed: domain, key (32 bytes), author (32), expiry in Unix time (8), and the value. Without the author, anybody

@@ -13,13 +13,13 @@ namespace HyperToken.Overlay.Claims;
 internal sealed class ClaimExchange : IPeerFeature
 {
     /// <summary>The expiry is rounded down to whole seconds, and a little time passes between signing a claim and submitting it.</summary>
-    private static readonly TimeSpan RoundedOff = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LifetimeTolerance = TimeSpan.FromSeconds(2);
 
     private readonly PeerId _self;
     private readonly PeerCounters _counters;
     private readonly ClaimStore _store;
     private readonly KeeperRounds _rounds;
-    private readonly ConflictNews _news;
+    private readonly ConflictAnnouncer _announcer;
     private readonly ClaimSearches _searches;
     private readonly ClaimFetcher _fetcher;
 
@@ -27,9 +27,9 @@ internal sealed class ClaimExchange : IPeerFeature
     {
         (_self, _counters) = (self, counters);
         _store = new ClaimStore(self, settings, counters);
-        _rounds = new KeeperRounds(self, counters) { HasRegions = settings.HasRegions };
-        _news = new ConflictNews(counters, broadcastConflict);
-        _searches = new ClaimSearches(self, this, _rounds, _news, lookups, counters);
+        _rounds = new KeeperRounds(self, counters) { UsesKeeperRange = settings.UsesKeeperRange };
+        _announcer = new ConflictAnnouncer(counters, broadcastConflict);
+        _searches = new ClaimSearches(self, this, _rounds, _announcer, lookups, counters);
         _fetcher = new ClaimFetcher(_store, counters);
     }
 
@@ -44,9 +44,9 @@ internal sealed class ClaimExchange : IPeerFeature
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(
-        _store.NextEnd is { } end ? FirstAfter(end) : Instant.Never,
+        _store.NextExpiry is { } end ? FirstAfter(end) : Instant.Never,
         _rounds.NextDeadline,
-        _news.NextDeadline,
+        _announcer.NextDeadline,
         _fetcher.NextDeadline,
         _searches.NextDeadline);
 
@@ -56,7 +56,7 @@ internal sealed class ClaimExchange : IPeerFeature
     public uint Make(Claim claim, Turn turn)
     {
         var left = claim.Until - DateOf(turn.Now);
-        if (left < Claim.MinLifetime - RoundedOff || left > Claim.MaxLifetime)
+        if (left < Claim.MinLifetime - LifetimeTolerance || left > Claim.MaxLifetime)
             throw new ArgumentException($"A claim must last for 1 minute to {Claim.MaxLifetime.Days} days, but this one ends at {claim.Until:u}.", nameof(claim));
 
         return _searches.Start(claim.Key, claim, turn);
@@ -89,10 +89,10 @@ internal sealed class ClaimExchange : IPeerFeature
         switch (frame)
         {
             case KeepClaimFrame keep:
-                turn.Send(from, Answer(from.Id, keep.Request, keep.Claim.Key, keep.Claim, turn));
+                turn.Send(from, Respond(from.Id, keep.Request, keep.Claim.Key, keep.Claim, turn));
                 return true;
             case FindClaimsFrame find:
-                turn.Send(from, Answer(from.Id, find.Request, find.Key, claim: null, turn));
+                turn.Send(from, Respond(from.Id, find.Request, find.Key, claim: null, turn));
                 return true;
             case ClaimDigestFrame digest:
                 if (!turn.Neighbours.IsLeaf)
@@ -107,9 +107,9 @@ internal sealed class ClaimExchange : IPeerFeature
     }
 
     /// <summary>Responds as a keeper: stores <paramref name="claim"/> if there is one, and lists the claims of the key.</summary>
-    public KeptClaimsFrame Answer(in PeerId asker, ulong request, in PeerId key, Claim? claim, Turn turn)
+    public KeptClaimsFrame Respond(in PeerId requester, ulong request, in PeerId key, Claim? claim, Turn turn)
     {
-        var outcome = claim is null ? ClaimOutcome.Kept : Keep([claim], asker, turn);
+        var outcome = claim is null ? ClaimOutcome.Kept : Keep([claim], requester, turn);
         return new KeptClaimsFrame(request, outcome, _store.Find(key, DateOf(turn.Now)));
     }
 
@@ -137,7 +137,7 @@ internal sealed class ClaimExchange : IPeerFeature
             return;
         }
 
-        if (_news.IsPublic(first, second, DateOf(turn.Now)))
+        if (_announcer.WasBroadcast(first, second, DateOf(turn.Now)))
             return;
 
         if (!first.Verify() || !second.Verify())
@@ -152,7 +152,7 @@ internal sealed class ClaimExchange : IPeerFeature
         if (_store.Find(key, DateOf(turn.Now)).Count > 0 || IsKeeperOf(key, turn.Neighbours))
             Keep([first, second], broadcast.Origin, turn);
 
-        _news.Found(first, second, isPublic: _store.Find(key, DateOf(turn.Now)).Count == 2, DateOf(turn.Now), turn.Output);
+        _announcer.Report(first, second, wasBroadcast: _store.Find(key, DateOf(turn.Now)).Count == 2, DateOf(turn.Now), turn.Output);
     }
 
     /// <summary>Restores the claims that this peer kept before a restart. Their conflicts are not reported again.</summary>
@@ -164,7 +164,7 @@ internal sealed class ClaimExchange : IPeerFeature
         foreach (var entry in _store.All)
         {
             if (entry.Kept.Claims is [var first, var second])
-                _news.Restore(first, second);
+                _announcer.Restore(first, second);
         }
 
         OnNeighboursChanged(now);
@@ -176,7 +176,7 @@ internal sealed class ClaimExchange : IPeerFeature
         _store.Advance(DateOf(turn.Now));
         ReportChanges(turn.Output);
         _rounds.Advance(_store, turn);
-        _news.Advance(DateOf(turn.Now), turn);
+        _announcer.Advance(DateOf(turn.Now), turn);
         _fetcher.Advance(turn.Now);
         _searches.Advance(turn);
     }
@@ -187,7 +187,7 @@ internal sealed class ClaimExchange : IPeerFeature
     private void OnNeighboursChanged(Instant now)
     {
         if (_store.Count > 0)
-            _rounds.Changed(now);
+            _rounds.OnChanged(now);
     }
 
     /// <summary>
@@ -197,17 +197,17 @@ internal sealed class ClaimExchange : IPeerFeature
     private bool IsCurrent(Claim claim, Instant now)
     {
         var left = claim.Until - DateOf(now);
-        return left > -ConflictNews.ClockDifference && left <= ClaimStore.MaxTimeLeft + ConflictNews.ClockDifference;
+        return left > -ConflictAnnouncer.MaxClockSkew && left <= ClaimStore.MaxTimeLeft + ConflictAnnouncer.MaxClockSkew;
     }
 
     /// <summary>Whether this peer is a keeper of a key, according to its own routing table.</summary>
     private bool IsKeeperOf(PeerId key, PeerNeighbours neighbours)
     {
         var distance = key.DistanceTo(_self);
-        return !neighbours.IsLeaf && _rounds.RegionIn(neighbours).Includes(
+        return !neighbours.IsLeaf && _rounds.RangeIn(neighbours).Includes(
             key,
             _self,
-            neighbours.Table.Closest(key, KeeperRegion.MaxPeers, skipSuspects: true)
+            neighbours.Table.Closest(key, KeeperRange.MaxPeers, skipSuspects: true)
                 .Count(contact => contact.Plans.HasFlag(PlanSet.Claims) && key.DistanceTo(contact.Id) < distance));
     }
 
@@ -216,7 +216,7 @@ internal sealed class ClaimExchange : IPeerFeature
 
     /// <summary>Stores claims of one key, and checks for a conflict.</summary>
     /// <returns>The outcome for the last claim, or <see cref="ClaimOutcome.BadSignature"/> if any is forged.</returns>
-    private ClaimOutcome Keep(IReadOnlyList<Claim> claims, in PeerId from, Turn turn, bool areAnswers = false)
+    private ClaimOutcome Keep(IReadOnlyList<Claim> claims, in PeerId from, Turn turn, bool areRequested = false)
     {
         // Searches never query a leaf.
         if (turn.Neighbours.IsLeaf)
@@ -230,19 +230,19 @@ internal sealed class ClaimExchange : IPeerFeature
         var before = _store.Find(key, date).Count;
         var outcome = ClaimOutcome.Kept;
         for (var i = 0; i < claims.Count && outcome != ClaimOutcome.BadSignature; i++)
-            outcome = _store.Put(claims[i], from, date, turn.Now, areAnswers);
+            outcome = _store.Put(claims[i], from, date, turn.Now, areRequested);
 
         ReportChanges(turn.Output);
         var after = _store.Find(key, date);
         if (after.Count > before)
-            _rounds.Changed(turn.Now);
+            _rounds.OnChanged(turn.Now);
         if (before < 2 && after.Count == 2)
         {
-            _news.Found(after[0], after[1], isPublic: false, date, turn.Output);
+            _announcer.Report(after[0], after[1], wasBroadcast: false, date, turn.Output);
 
             // A peer that gets both claims at once is a new keeper. An earlier keeper has announced the conflict.
             if (before == 1)
-                _news.Announce(after[0], after[1], _rounds.RankFor(key, turn.Neighbours), date, turn.Now);
+                _announcer.Announce(after[0], after[1], _rounds.RankFor(key, turn.Neighbours), date, turn.Now);
         }
 
         return outcome;
@@ -257,13 +257,13 @@ internal sealed class ClaimExchange : IPeerFeature
     /// <summary>Stores the claims fetched from another keeper. Returns false if one is forged.</summary>
     private bool OnFetched(Contact from, IReadOnlyList<Claim> claims, Turn turn)
     {
-        if (!_fetcher.OnAnswer(from.Id, turn))
+        if (!_fetcher.OnResponse(from.Id, turn))
         {
             _counters.UnmatchedReplies++;
             return true;
         }
 
-        if (claims.Count == 0 || (claims[^1].Key == claims[0].Key && Keep(claims, from.Id, turn, areAnswers: true) != ClaimOutcome.BadSignature))
+        if (claims.Count == 0 || (claims[^1].Key == claims[0].Key && Keep(claims, from.Id, turn, areRequested: true) != ClaimOutcome.BadSignature))
             return true;
 
         _counters.ClaimsRejected++;

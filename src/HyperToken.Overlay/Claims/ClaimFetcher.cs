@@ -14,15 +14,15 @@ namespace HyperToken.Overlay.Claims;
 internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
 {
     /// <summary>The maximum number of requests in flight to one keeper.</summary>
-    public const int MaxAtOnce = 8;
+    public const int MaxInFlight = 8;
 
     /// <summary>The request number of all fetches. The application's searches never use it.</summary>
     public const ulong Request = ulong.MaxValue;
 
     private const int MaxKeepers = 64;
     private const int MaxKeys = 8 * ClaimDigestFrame.MaxKeys;
-    private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(3);
-    private readonly Dictionary<PeerId, Listed> _keepers = [];
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
+    private readonly Dictionary<PeerId, KeeperBacklog> _keepers = [];
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_keepers.Values, keeper => keeper.Deadline);
@@ -38,10 +38,10 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
                 return;
             }
 
-            _keepers.Add(from.Id, keeper = new Listed(from));
+            _keepers.Add(from.Id, keeper = new KeeperBacklog(from));
         }
 
-        var isCut = false;
+        var isTruncated = false;
         foreach (var (key, tag) in digest.Keys)
         {
             if (!store.Lacks(key, tag))
@@ -50,21 +50,21 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
             if (keeper.Keys.Count < MaxKeys)
                 keeper.Keys.Enqueue((key, tag));
             else
-                isCut = true;
+                isTruncated = true;
         }
 
-        counters.ClaimDigestsDropped += isCut ? 1 : 0;
-        Ask(keeper, turn);
+        counters.ClaimDigestsDropped += isTruncated ? 1 : 0;
+        SendRequests(keeper, turn);
     }
 
     /// <summary>Handles a keeper's response. Returns false if no request to the keeper is pending.</summary>
-    public bool OnAnswer(in PeerId from, Turn turn)
+    public bool OnResponse(in PeerId from, Turn turn)
     {
         if (!_keepers.TryGetValue(from, out var keeper))
             return false;
 
-        keeper.UnderWay--;
-        Ask(keeper, turn);
+        keeper.InFlight--;
+        SendRequests(keeper, turn);
         return true;
     }
 
@@ -81,30 +81,30 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
             GiveUp(keeper.Contact.Id);
     }
 
-    private void Ask(Listed keeper, Turn turn)
+    private void SendRequests(KeeperBacklog keeper, Turn turn)
     {
-        keeper.Deadline = turn.Now + AnswerWait;
-        while (keeper.UnderWay < MaxAtOnce && keeper.Keys.TryDequeue(out var next))
+        keeper.Deadline = turn.Now + ResponseTimeout;
+        while (keeper.InFlight < MaxInFlight && keeper.Keys.TryDequeue(out var next))
         {
             // Another keeper may have sent the claim meanwhile.
             if (!store.Lacks(next.Key, next.Tag))
                 continue;
 
-            keeper.UnderWay++;
+            keeper.InFlight++;
             turn.Send(keeper.Contact, new FindClaimsFrame(Request, next.Key));
         }
 
-        if (keeper.UnderWay == 0)
+        if (keeper.InFlight == 0)
             _keepers.Remove(keeper.Contact.Id);
     }
 
-    private sealed class Listed(Contact contact)
+    private sealed class KeeperBacklog(Contact contact)
     {
         public Contact Contact { get; } = contact;
 
         public Queue<(PeerId Key, ClaimTag Tag)> Keys { get; } = [];
 
-        public int UnderWay { get; set; }
+        public int InFlight { get; set; }
 
         public Instant Deadline { get; set; }
     }

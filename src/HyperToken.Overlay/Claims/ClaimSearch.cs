@@ -13,24 +13,24 @@ namespace HyperToken.Overlay.Claims;
 /// <param name="claim">The claim to store, or null to only read.</param>
 /// <param name="radius">The distance from the key within which all peers are queried.</param>
 /// <param name="now">The current time.</param>
-internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong radius, Instant now) : KeeperSearch(key, now + LookupLimit)
+internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong radius, Instant now) : KeeperSearch(key, now + LookupTimeout)
 {
     /// <summary>The maximum number of responses to store, because peers can send unsolicited ones.</summary>
-    private const int MaxAnswers = 2 * KeeperRegion.MaxPeers;
+    private const int MaxResponses = 2 * KeeperRange.MaxPeers;
 
-    private static readonly TimeSpan LookupLimit = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>How long a search waits for the last few keepers. Their responses hardly ever add anything.</summary>
-    private static readonly TimeSpan LastAnswerWait = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan StragglerTimeout = TimeSpan.FromMilliseconds(250);
 
     private readonly List<Claim> _claims = claim is null ? [] : [claim];
-    private readonly Dictionary<PeerId, (ClaimOutcome Outcome, IReadOnlyList<Claim> Claims)> _answers = [];
+    private readonly Dictionary<PeerId, (ClaimOutcome Outcome, IReadOnlyList<Claim> Claims)> _responses = [];
 
     /// <summary>The peers whose responses count, or null while the lookup is running.</summary>
     private PeerId[]? _keepers;
 
-    private TimeSpan _overdue;
+    private TimeSpan _clockSkew;
 
     public uint Number { get; } = number;
 
@@ -43,11 +43,11 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     public int Contacts { get; set; }
 
     /// <summary>The request is sent along with the lookup's queries, so the search waits for the slowest keeper only once.</summary>
-    public override LookupRegion Region =>
+    public override LookupRange Range =>
         new(radius, Claim is null ? new FindClaimsFrame(Request, Key) : new KeepClaimFrame(Request, Claim), PlanSet.Claims)
         {
             // A read need not wait for the last keeper, which has nothing new and has probably just left.
-            NeedsEverybody = Claim is not null,
+            WaitsForAll = Claim is not null,
         };
 
     public ClaimResult Result
@@ -55,14 +55,14 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
         get
         {
             // If the lookup has timed out, the keepers are unknown, so all responses count.
-            var answers = (_keepers ?? [.. _answers.Keys]).Where(_answers.ContainsKey).Select(keeper => _answers[keeper]).ToList();
-            var keepers = answers.Count(answer => answer.Claims.Any(IsWanted));
+            var responses = (_keepers ?? [.. _responses.Keys]).Where(_responses.ContainsKey).Select(keeper => _responses[keeper]).ToList();
+            var keepers = responses.Count(response => response.Claims.Any(IsWanted));
             var counted = Math.Min(keepers, ClaimResult.MaxKeepers);
-            var refusals = answers.Where(answer => answer.Outcome != ClaimOutcome.Kept).CountBy(answer => answer.Outcome).ToList();
-            return new ClaimResult(Key, _claims, counted, counted + answers.Count - keepers)
+            var refusals = responses.Where(response => response.Outcome != ClaimOutcome.Kept).CountBy(response => response.Outcome).ToList();
+            return new ClaimResult(Key, _claims, counted, counted + responses.Count - keepers)
             {
                 Contacts = Contacts,
-                Overdue = _overdue,
+                ClockSkew = _clockSkew,
                 Refusal = Claim is not null && refusals.Count > 0 ? refusals.MaxBy(reason => reason.Value).Key : null,
             };
         }
@@ -73,16 +73,16 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     /// </summary>
     public void Await(IEnumerable<PeerId> keepers, Instant now)
     {
-        Deadline = now + AnswerWait;
+        Deadline = now + ResponseTimeout;
         _keepers = [.. keepers];
-        Awaited.UnionWith(_keepers.Where(keeper => !_answers.ContainsKey(keeper)));
+        Awaited.UnionWith(_keepers.Where(keeper => !_responses.ContainsKey(keeper)));
     }
 
     /// <summary>Shortens the deadline of a read once most keepers have responded. Only a write needs all responses.</summary>
     public override void Continue(Turn turn)
     {
-        if (Claim is null && _keepers is not null && LookupPace.AreEnough(_keepers.Count(_answers.ContainsKey), _keepers.Length))
-            Deadline = Instant.Min(Deadline, turn.Now + LastAnswerWait);
+        if (Claim is null && _keepers is not null && LookupPace.AreEnough(_keepers.Count(_responses.ContainsKey), _keepers.Length))
+            Deadline = Instant.Min(Deadline, turn.Now + StragglerTimeout);
     }
 
     /// <summary>Processes a keeper's response. Returns false if a claim is forged, which is the keeper's fault.</summary>
@@ -90,10 +90,10 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     /// <param name="outcome">Whether the keeper has stored the claim, or why not.</param>
     /// <param name="kept">The claims that the keeper has.</param>
     /// <param name="date">The current date.</param>
-    public bool OnAnswer(in PeerId from, ClaimOutcome outcome, IReadOnlyList<Claim> kept, DateTimeOffset date)
+    public bool OnResponse(in PeerId from, ClaimOutcome outcome, IReadOnlyList<Claim> kept, DateTimeOffset date)
     {
         Awaited.Remove(from);
-        _overdue = kept.Select(claim => date - claim.Until).Append(_overdue).Max();
+        _clockSkew = kept.Select(claim => date - claim.Until).Append(_clockSkew).Max();
         var current = kept.Where(claim => claim.Until > date).ToList();
         foreach (var other in current)
         {
@@ -101,7 +101,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
                 return false;
 
             // Two claims prove the conflict, so a third is not verified. If keepers report different expiry dates, the latest counts.
-            var same = _claims.FindIndex(other.SaysTheSameAs);
+            var same = _claims.FindIndex(other.HasSameStatement);
             if (same < 0 ? _claims.Count == 2 : _claims[same] == Claim || _claims[same].UntilSeconds >= other.UntilSeconds)
                 continue;
             if (!other.Verify())
@@ -113,19 +113,19 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
                 _claims[same] = other;
         }
 
-        _answers.Add(from, (outcome, current));
+        _responses.Add(from, (outcome, current));
         return true;
     }
 
     /// <summary>Whether a response is expected: the first from a keeper, or from any peer while the lookup is running.</summary>
-    public bool Expects(in PeerId from) => !_answers.ContainsKey(from) && (_keepers is null ? _answers.Count < MaxAnswers : Awaited.Contains(from));
+    public bool Expects(in PeerId from) => !_responses.ContainsKey(from) && (_keepers is null ? _responses.Count < MaxResponses : Awaited.Contains(from));
 
     /// <summary>
     /// Whether a keeper's claim matches the claim that was made or found, and lasts at least as long. Otherwise a single keeper could
     /// pretend that all keepers store a claim for longer than they do.
     /// </summary>
     private bool IsWanted(Claim kept) =>
-        (Claim is null ? _claims : [Claim]).Exists(wanted => kept.SaysTheSameAs(wanted) && kept.UntilSeconds >= wanted.UntilSeconds);
+        (Claim is null ? _claims : [Claim]).Exists(wanted => kept.HasSameStatement(wanted) && kept.UntilSeconds >= wanted.UntilSeconds);
 }
 
 /// <summary>The combined responses of a key's keepers.</summary>
@@ -150,7 +150,7 @@ public sealed record ClaimResult(PeerId Key, IReadOnlyList<Claim> Claims, int Ke
     /// <summary>
     /// The time since the expiry of a claim that a keeper still has. This peer's clock is ahead of the keeper's by at least this much.
     /// </summary>
-    internal TimeSpan Overdue { get; init; }
+    internal TimeSpan ClockSkew { get; init; }
 
     /// <summary>Whether two claims contradict each other.</summary>
     public bool IsConflict => Claims.Count > 1;

@@ -8,7 +8,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>Queries keepers on behalf of the application. If this peer is a keeper itself, its own exchange responds too.</summary>
-internal sealed class ClaimSearches(PeerId self, ClaimExchange own, KeeperRounds rounds, ConflictNews news, LookupStarter lookups, PeerCounters counters)
+internal sealed class ClaimSearches(PeerId self, ClaimExchange exchange, KeeperRounds rounds, ConflictAnnouncer announcer, LookupStarter lookups, PeerCounters counters)
     : KeeperSearches<ClaimSearch>(lookups, LookupPurpose.Claim)
 {
     private uint _lastNumber;
@@ -18,7 +18,7 @@ internal sealed class ClaimSearches(PeerId self, ClaimExchange own, KeeperRounds
     /// </summary>
     public uint Start(in PeerId key, Claim? claim, Turn turn)
     {
-        var search = new ClaimSearch(++_lastNumber, key, claim, rounds.RegionIn(turn.Neighbours).Radius, turn.Now);
+        var search = new ClaimSearch(++_lastNumber, key, claim, rounds.RangeIn(turn.Neighbours).Radius, turn.Now);
         if (Count < MaxSearches)
         {
             LookUp(search, search.Width, turn);
@@ -41,7 +41,7 @@ internal sealed class ClaimSearches(PeerId self, ClaimExchange own, KeeperRounds
             return true;
         }
 
-        var isValid = search.OnAnswer(from.Id, reply.Outcome, reply.Claims, own.DateOf(turn.Now));
+        var isValid = search.OnResponse(from.Id, reply.Outcome, reply.Claims, exchange.DateOf(turn.Now));
         counters.ClaimsRejected += isValid ? 0 : 1;
         Continue(search, turn);
         return isValid;
@@ -50,16 +50,16 @@ internal sealed class ClaimSearches(PeerId self, ClaimExchange own, KeeperRounds
     protected override void OnPeersFound(ClaimSearch search, LookupResult lookup, Turn turn)
     {
         search.Contacts = Math.Max(search.Contacts, lookup.Queries - lookup.Repeated);
-        Contact[] able = [.. lookup.Closest.Where(contact => contact.Plans.HasFlag(PlanSet.Claims))];
-        if (able.Length < ClaimResult.MaxKeepers && lookup.Closest.Count >= search.Width && search.Width < KeeperRegion.MaxPeers)
+        Contact[] capable = [.. lookup.Closest.Where(contact => contact.Plans.HasFlag(PlanSet.Claims))];
+        if (capable.Length < ClaimResult.MaxKeepers && lookup.Closest.Count >= search.Width && search.Width < KeeperRange.MaxPeers)
         {
             // Some of the closest peers cannot keep claims.
-            search.Width = Math.Min(2 * search.Width, KeeperRegion.MaxPeers);
+            search.Width = Math.Min(2 * search.Width, KeeperRange.MaxPeers);
             LookUp(search, search.Width, turn);
         }
         else
         {
-            AskKeepers(search, able, turn);
+            AskKeepers(search, capable, turn);
         }
     }
 
@@ -67,31 +67,31 @@ internal sealed class ClaimSearches(PeerId self, ClaimExchange own, KeeperRounds
     {
         var result = search.Result;
         if (result.Claims is [var first, var second])
-            news.Found(first, second, isPublic: false, own.DateOf(turn.Now), turn.Output);
+            announcer.Report(first, second, wasBroadcast: false, exchange.DateOf(turn.Now), turn.Output);
 
         turn.Signal(new ClaimCompleted(search.Number, result));
     }
 
     /// <summary>Chooses the keepers among the peers that can keep claims, and asks those that the lookup has not asked.</summary>
-    private void AskKeepers(ClaimSearch search, Contact[] able, Turn turn)
+    private void AskKeepers(ClaimSearch search, Contact[] capable, Turn turn)
     {
-        var region = rounds.RegionIn(turn.Neighbours);
-        var radius = search.Claim is null ? region.SearchRadius : region.Radius;
-        var closer = able.Count(contact => search.Key.CompareDistance(contact.Id, self) < 0);
+        var range = rounds.RangeIn(turn.Neighbours);
+        var radius = search.Claim is null ? range.SearchRadius : range.Radius;
+        var closer = capable.Count(contact => search.Key.CompareDistance(contact.Id, self) < 0);
         var isKeeper = !turn.Neighbours.IsLeaf && IsKeeper(self, closer);
-        Contact[] keepers = [.. able.Where((contact, index) => IsKeeper(contact.Id, index + (isKeeper && index >= closer ? 1 : 0)))];
+        Contact[] keepers = [.. capable.Where((contact, index) => IsKeeper(contact.Id, index + (isKeeper && index >= closer ? 1 : 0)))];
         search.Await([.. keepers.Select(contact => contact.Id), .. isKeeper ? [self] : (PeerId[])[]], turn.Now);
         if (isKeeper)
         {
-            var answer = own.Answer(self, search.Request, search.Key, search.Claim, turn);
-            search.OnAnswer(self, answer.Outcome, answer.Claims, own.DateOf(turn.Now));
+            var response = exchange.Respond(self, search.Request, search.Key, search.Claim, turn);
+            search.OnResponse(self, response.Outcome, response.Claims, exchange.DateOf(turn.Now));
         }
 
-        var asked = search.Region;
+        var lookupRange = search.Range;
         foreach (var keeper in keepers)
         {
-            if (search.Awaited.Contains(keeper.Id) && !asked.Asks(keeper, search.Key))
-                turn.Send(keeper, asked.Question);
+            if (search.Awaited.Contains(keeper.Id) && !lookupRange.SendsRequestTo(keeper, search.Key))
+                turn.Send(keeper, lookupRange.Request);
         }
 
         bool IsKeeper(in PeerId peer, int closer) => closer < ClaimResult.MaxKeepers || search.Key.DistanceTo(peer).Prefix < radius;

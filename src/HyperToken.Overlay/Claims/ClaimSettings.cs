@@ -25,8 +25,8 @@ public sealed record ClaimSettings
     public int AuthorPerSecond { get; init; } = 10;
 
     /// <summary>
-    /// Whether all peers in the <see cref="KeeperRegion"/> of a key keep its claims, and not only the 20 closest. Simulations turn this off
+    /// Whether all peers in the <see cref="KeeperRange"/> of a key keep its claims, and not only the 20 closest. Simulations turn this off
     /// to measure its effect.
     /// </summary>
-    internal bool HasRegions { get; init; } = true;
+    internal bool UsesKeeperRange { get; init; } = true;
 }

@@ -20,29 +20,29 @@ internal sealed class ClaimStore
     public static readonly TimeSpan MaxTimeLeft = Claim.MaxLifetime + TimeSpan.FromDays(1);
 
     /// <summary>This close to its expiry, a claim may be replaced by another: an author whose clock is ahead sees it as expired.</summary>
-    private static readonly TimeSpan Yielding = ConflictNews.ClockDifference;
+    private static readonly TimeSpan ExpiryTolerance = ConflictAnnouncer.MaxClockSkew;
 
-    private const int AnswersPerSecond = 500;
+    private const int FetchChecksPerSecond = 500;
 
     private readonly ClaimSettings _settings;
     private readonly PeerCounters _counters;
-    private readonly CheckBudget _neighbours = new();
+    private readonly CheckBudget _neighbourBudget = new();
 
     /// <summary>
     /// A larger budget for fetched claims, because a new keeper fetches all at once. A neighbour cannot spend it with unsolicited claims.
     /// </summary>
-    private readonly CheckBudget _answers;
-    private readonly CheckBudget _authors;
+    private readonly CheckBudget _fetchBudget;
+    private readonly CheckBudget _authorBudget;
     private readonly KeeperStore<KeptClaims, DateTimeOffset> _kept;
-    private readonly Dictionary<PeerId, (int Claims, long Bytes)> _ofAuthor = [];
+    private readonly Dictionary<PeerId, (int Claims, long Bytes)> _usageByAuthor = [];
     private readonly HashSet<PeerId> _changed = [];
 
     public ClaimStore(PeerId self, ClaimSettings settings, PeerCounters counters)
     {
         (_settings, _counters) = (settings, counters);
         _kept = new(self, settings.MaxKeys, settings.MaxBytes);
-        _authors = new CheckBudget(settings.AuthorBurst, settings.AuthorPerSecond);
-        _answers = new CheckBudget(settings.MaxKeys, AnswersPerSecond);
+        _authorBudget = new CheckBudget(settings.AuthorBurst, settings.AuthorPerSecond);
+        _fetchBudget = new CheckBudget(settings.MaxKeys, FetchChecksPerSecond);
     }
 
     /// <summary>The number of keys, as of the last call of <see cref="Put"/> or <see cref="Advance"/>.</summary>
@@ -52,7 +52,7 @@ internal sealed class ClaimStore
     public long Bytes => _kept.Bytes;
 
     /// <summary>The earliest expiry of a claim, or null if the store is empty.</summary>
-    public DateTimeOffset? NextEnd => _kept.NextEnd;
+    public DateTimeOffset? NextExpiry => _kept.NextExpiry;
 
     public IEnumerable<(PeerId Key, KeptClaims Kept)> All => _kept.All;
 
@@ -68,23 +68,23 @@ internal sealed class ClaimStore
     }
 
     /// <summary>Returns the unexpired claims of a key: none, one, or two that conflict.</summary>
-    public IReadOnlyList<Claim> Find(in PeerId key, DateTimeOffset date) => _kept.Find(key)?.LeftAt(date) ?? [];
+    public IReadOnlyList<Claim> Find(in PeerId key, DateTimeOffset date) => _kept.Find(key)?.UnexpiredAt(date) ?? [];
 
     /// <summary>Whether this peer should fetch a claim that another keeper lists.</summary>
     public bool Lacks(in PeerId key, ClaimTag tag) =>
-        _kept.Find(key) is { } kept ? kept.Tag != tag && kept.Tag != ClaimTag.Conflict : HasRoomFor(key);
+        _kept.Find(key) is { } kept ? kept.Tag != tag && kept.Tag != ClaimTag.Conflict : HasCapacityFor(key);
 
     /// <summary>Whether a claim of this key could be kept. If not, it is not worth asking for it.</summary>
-    public bool HasRoomFor(in PeerId key) => _kept.HasRoomFor(key, length: 0);
+    public bool HasCapacityFor(in PeerId key) => _kept.HasCapacityFor(key, length: 0);
 
     /// <summary>Removes expired claims.</summary>
     public void Advance(DateTimeOffset date)
     {
-        while (_kept.TakeEnded(date) is { } ended)
+        while (_kept.TakeExpired(date) is { } expired)
         {
-            var left = ended.LeftAt(date);
-            _counters.ClaimsEnded += ended.Claims.Length - left.Length;
-            Tally(ended.Claims, -1);
+            var left = expired.UnexpiredAt(date);
+            _counters.ClaimsEnded += expired.Claims.Length - left.Length;
+            Tally(expired.Claims, -1);
             if (left.Length > 0)
                 Set(new KeptClaims(left));
         }
@@ -95,15 +95,15 @@ internal sealed class ClaimStore
     /// <param name="from">The peer that sent it. The check of the signature counts against its budget.</param>
     /// <param name="date">The current date.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="isAnswer">Whether this peer has asked for the claim. Then the sender's budget is larger.</param>
-    public ClaimOutcome Put(Claim claim, in PeerId from, DateTimeOffset date, Instant now, bool isAnswer = false)
+    /// <param name="isRequested">Whether this peer has asked for the claim. Then the sender's budget is larger.</param>
+    public ClaimOutcome Put(Claim claim, in PeerId from, DateTimeOffset date, Instant now, bool isRequested = false)
     {
         Advance(date);
         var kept = ClaimsOf(claim.Key);
-        if (kept.FirstOrDefault(claim.SaysTheSameAs) is { } same && same.UntilSeconds >= claim.UntilSeconds)
+        if (kept.FirstOrDefault(claim.HasSameStatement) is { } same && same.UntilSeconds >= claim.UntilSeconds)
             return ClaimOutcome.Kept;
 
-        var refusal = LimitsOf(claim, date) ?? Keep(claim, kept, from, isAnswer ? _answers : _neighbours, date, now);
+        var refusal = CheckLimits(claim, date) ?? Keep(claim, kept, from, isRequested ? _fetchBudget : _neighbourBudget, date, now);
         if (refusal is null)
             _counters.ClaimsKept++;
         else
@@ -119,12 +119,12 @@ internal sealed class ClaimStore
     public void Restore(Claim claim, DateTimeOffset date)
     {
         var before = ClaimsOf(claim.Key);
-        var isKnown = before.Length == 2 || before.Any(claim.SaysTheSameAs);
+        var isKnown = before.Length == 2 || before.Any(claim.HasSameStatement);
         if (isKnown || claim.Until <= date || claim.Until - date > MaxTimeLeft || !claim.Verify())
             return;
 
         var after = new KeptClaims([.. before, claim]);
-        if (!_kept.HasRoomFor(after.Key, after.Length))
+        if (!_kept.HasCapacityFor(after.Key, after.Length))
         {
             _changed.Add(claim.Key);
             return;
@@ -135,7 +135,7 @@ internal sealed class ClaimStore
         _changed.Remove(claim.Key);
     }
 
-    private static ClaimOutcome? LimitsOf(Claim claim, DateTimeOffset date)
+    private static ClaimOutcome? CheckLimits(Claim claim, DateTimeOffset date)
     {
         if (claim.Value.Length > Claim.MaxValueLength)
             return ClaimOutcome.TooLarge;
@@ -152,29 +152,29 @@ internal sealed class ClaimStore
     /// </summary>
     private ClaimOutcome? Keep(Claim claim, Claim[] before, in PeerId from, CheckBudget checks, DateTimeOffset date, Instant now)
     {
-        Claim[] others = [.. before.Where(other => !other.SaysTheSameAs(claim) && other.Until - date > Yielding)];
+        Claim[] others = [.. before.Where(other => !other.HasSameStatement(claim) && other.Until - date > ExpiryTolerance)];
         if (others.Length == 2)
             return ClaimOutcome.Conflict;
-        if (before is [] && IsFull(claim))
+        if (before is [] && IsAuthorAtLimit(claim))
             return ClaimOutcome.Busy;
 
         var after = new KeptClaims([.. others, claim]);
-        if (!_kept.HasRoomFor(after.Key, after.Length))
+        if (!_kept.HasCapacityFor(after.Key, after.Length))
             return ClaimOutcome.Full;
         if (!checks.TrySpend(from, now))
             return ClaimOutcome.Busy;
         if (!claim.Verify())
             return ClaimOutcome.BadSignature;
-        if (before is [] && !_authors.TrySpend(claim.Author, now))
+        if (before is [] && !_authorBudget.TrySpend(claim.Author, now))
             return ClaimOutcome.Busy;
 
         Set(after);
         return null;
     }
 
-    private bool IsFull(Claim claim)
+    private bool IsAuthorAtLimit(Claim claim)
     {
-        var (claims, bytes) = _ofAuthor.GetValueOrDefault(claim.Author);
+        var (claims, bytes) = _usageByAuthor.GetValueOrDefault(claim.Author);
         return claims >= _settings.MaxClaimsOfAuthor || bytes + claim.Length > _settings.MaxBytesOfAuthor;
     }
 
@@ -198,11 +198,11 @@ internal sealed class ClaimStore
         foreach (var claim in changed)
         {
             _changed.Add(claim.Key);
-            var (claims, bytes) = _ofAuthor.GetValueOrDefault(claim.Author);
+            var (claims, bytes) = _usageByAuthor.GetValueOrDefault(claim.Author);
             if (claims + sign == 0)
-                _ofAuthor.Remove(claim.Author);
+                _usageByAuthor.Remove(claim.Author);
             else
-                _ofAuthor[claim.Author] = (claims + sign, bytes + (sign * claim.Length));
+                _usageByAuthor[claim.Author] = (claims + sign, bytes + (sign * claim.Length));
         }
     }
 }
@@ -216,11 +216,11 @@ internal readonly record struct KeptClaims(Claim[] Claims) : IKept<DateTimeOffse
     public PeerId Key => Claims[0].Key;
 
     /// <summary>The earliest expiry of the claims.</summary>
-    public DateTimeOffset End => Claims.Min(claim => claim.Until);
+    public DateTimeOffset Expiry => Claims.Min(claim => claim.Until);
 
     public int Length => Claims.Sum(claim => claim.Length);
 
-    public Claim[] LeftAt(DateTimeOffset date) => Array.FindAll(Claims, claim => claim.Until > date);
+    public Claim[] UnexpiredAt(DateTimeOffset date) => Array.FindAll(Claims, claim => claim.Until > date);
 }
 
 /// <summary>The result of a request to keep a claim. The values are on the wire and never reused.</summary>

@@ -33,14 +33,14 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     private readonly Dictionary<PeerId, (Instant At, ulong Sequence)> _compared = [];
     private Instant _roundAt = Instant.Never;
     private NeighbourSnapshot? _table;
-    private Contact[] _around = [];
-    private KeeperRegion _region = KeeperRegion.None;
+    private Contact[] _nearby = [];
+    private KeeperRange _range = KeeperRange.None;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>Schedules a search for newcomers after the neighbours have changed or a claim was stored.</summary>
-    public void Changed(Instant now)
+    public void OnChanged(Instant now)
     {
         if (_roundAt == Instant.Never)
             _roundAt = now + Interval;
@@ -55,22 +55,22 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
             return;
 
         _compared.Remove(peer.Id);
-        Changed(now);
+        OnChanged(now);
     }
 
-    /// <inheritdoc cref="ClaimSettings.HasRegions"/>
-    public bool HasRegions { get; init; } = true;
+    /// <inheritdoc cref="ClaimSettings.UsesKeeperRange"/>
+    public bool UsesKeeperRange { get; init; } = true;
 
     /// <summary>Returns the range around each key in which this peer expects the keepers.</summary>
-    public KeeperRegion RegionIn(PeerNeighbours neighbours)
+    public KeeperRange RangeIn(PeerNeighbours neighbours)
     {
-        Read(neighbours.Table);
-        return _region;
+        Refresh(neighbours.Table);
+        return _range;
     }
 
-    /// <inheritdoc cref="KeeperRegion.RankOf"/>
+    /// <inheritdoc cref="KeeperRange.RankOf"/>
     public int RankFor(in PeerId key, PeerNeighbours neighbours) =>
-        RegionIn(neighbours).RankOf(key, self, CountCloser(key, self, Around(neighbours), int.MaxValue));
+        RangeIn(neighbours).RankOf(key, self, CountCloser(key, self, NearbyKeepers(neighbours), int.MaxValue));
 
     /// <summary>Sends the digests that are due.</summary>
     public void Advance(ClaimStore store, Turn turn)
@@ -85,16 +85,16 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
             return;
         }
 
-        var around = Around(turn.Neighbours);
-        var region = RegionIn(turn.Neighbours);
-        foreach (var gone in _compared.Keys.Except(around.Select(contact => contact.Id)).ToArray())
+        var nearby = NearbyKeepers(turn.Neighbours);
+        var range = RangeIn(turn.Neighbours);
+        foreach (var gone in _compared.Keys.Except(nearby.Select(contact => contact.Id)).ToArray())
             _compared.Remove(gone);
 
         NextDeadline = _roundAt;
-        foreach (var newcomer in around.Where(contact => !_compared.ContainsKey(contact.Id)))
+        foreach (var newcomer in nearby.Where(contact => !_compared.ContainsKey(contact.Id)))
         {
             _compared[newcomer.Id] = (turn.Now, newcomer.Sequence);
-            if (SendDigest(newcomer, key => IsFirst(key, newcomer, around, region), store, around, region, turn.Output))
+            if (SendDigest(newcomer, key => IsAmongClosest(key, newcomer, nearby, range), store, nearby, range, turn.Output))
             {
                 NextDeadline = turn.Now + NewcomerInterval;
                 return;
@@ -105,38 +105,38 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
             return;
 
         NextDeadline = _roundAt = turn.Now + Interval;
-        if (around.MinBy(contact => _compared[contact.Id].At.Micros) is { } next)
+        if (nearby.MinBy(contact => _compared[contact.Id].At.Micros) is { } next)
         {
             _compared[next.Id] = (turn.Now, next.Sequence);
-            SendDigest(next, static _ => true, store, around, region, turn.Output);
+            SendDigest(next, static _ => true, store, nearby, range, turn.Output);
         }
     }
 
-    private Contact[] Around(PeerNeighbours neighbours)
+    private Contact[] NearbyKeepers(PeerNeighbours neighbours)
     {
-        Read(neighbours.Table);
-        return _around;
+        Refresh(neighbours.Table);
+        return _nearby;
     }
 
-    private void Read(NeighbourSnapshot table)
+    private void Refresh(NeighbourSnapshot table)
     {
         if (ReferenceEquals(_table, table))
             return;
 
         // Peers of version 0.1 keep no claims, so select the neighbours from a larger set of contacts.
         _table = table;
-        var closest = table.Closest(self, KeeperRegion.Contacts, skipSuspects: true);
-        _around = [.. closest.Where(contact => contact.Plans.HasFlag(PlanSet.Claims)).Take(Neighbours)];
-        _region = HasRegions ? KeeperRegion.Of(self, closest) : KeeperRegion.None;
+        var closest = table.Closest(self, KeeperRange.CandidateCount, skipSuspects: true);
+        _nearby = [.. closest.Where(contact => contact.Plans.HasFlag(PlanSet.Claims)).Take(Neighbours)];
+        _range = UsesKeeperRange ? KeeperRange.Of(self, closest) : KeeperRange.None;
     }
 
     /// <summary>Sends a digest of the keys that both this peer and the contact should keep. Returns false if there are none.</summary>
-    private bool SendDigest(Contact to, Func<PeerId, bool> isWanted, ClaimStore store, Contact[] around, KeeperRegion region, IPeerOutput output)
+    private bool SendDigest(Contact to, Func<PeerId, bool> isWanted, ClaimStore store, Contact[] nearby, KeeperRange range, IPeerOutput output)
     {
         var shared = new List<(PeerId Key, ClaimTag Tag)>(store.Count);
         foreach (var (key, kept) in store.All)
         {
-            if (IsKeeper(to, key, around, region) && isWanted(key))
+            if (IsKeeper(to, key, nearby, range) && isWanted(key))
                 shared.Add((key, kept.Tag));
         }
 
@@ -150,25 +150,25 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     }
 
     /// <summary>Whether this peer is one of a key's closest keepers, which list the key for newcomers.</summary>
-    private bool IsFirst(in PeerId key, Contact newcomer, Contact[] around, KeeperRegion region)
+    private bool IsAmongClosest(in PeerId key, Contact newcomer, Contact[] nearby, KeeperRange range)
     {
         // The first few contacts rule out most keys. An exact count is needed only to detect too many ids around a key.
-        var isNear = region.ExpectedCloser(key, self) < KeepersForNewcomers;
-        var closer = CountCloser(key, self, around, isNear ? int.MaxValue : KeepersForNewcomers, except: newcomer);
-        return region.RankOf(key, self, closer) < KeepersForNewcomers;
+        var isNear = range.ExpectedCloser(key, self) < KeepersForNewcomers;
+        var closer = CountCloser(key, self, nearby, isNear ? int.MaxValue : KeepersForNewcomers, except: newcomer);
+        return range.RankOf(key, self, closer) < KeepersForNewcomers;
     }
 
-    private bool IsKeeper(Contact contact, in PeerId key, Contact[] around, KeeperRegion region) =>
-        region.Contains(key, contact.Id)
-        || CountCloser(key, contact.Id, around, ClaimResult.MaxKeepers) + (key.CompareDistance(self, contact.Id) < 0 ? 1 : 0) < ClaimResult.MaxKeepers;
+    private bool IsKeeper(Contact contact, in PeerId key, Contact[] nearby, KeeperRange range) =>
+        range.Contains(key, contact.Id)
+        || CountCloser(key, contact.Id, nearby, ClaimResult.MaxKeepers) + (key.CompareDistance(self, contact.Id) < 0 ? 1 : 0) < ClaimResult.MaxKeepers;
 
     /// <summary>Counts the contacts that are closer to a key than a peer, up to a limit.</summary>
-    private static int CountCloser(in PeerId key, in PeerId than, Contact[] around, int limit, Contact? except = null)
+    private static int CountCloser(in PeerId key, in PeerId peer, Contact[] nearby, int limit, Contact? except = null)
     {
         var closer = 0;
-        for (var i = 0; i < around.Length && closer < limit; i++)
+        for (var i = 0; i < nearby.Length && closer < limit; i++)
         {
-            if (around[i] != except && key.CompareDistance(around[i].Id, than) < 0)
+            if (nearby[i] != except && key.CompareDistance(nearby[i].Id, peer) < 0)
                 closer++;
         }
 

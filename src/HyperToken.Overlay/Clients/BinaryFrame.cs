@@ -21,7 +21,7 @@ internal static class BinaryFrame
     /// <param name="maxBytes">The maximum length of decompressed MessagePack. Decompression stops there.</param>
     /// <param name="body">The MessagePack. It is a part of <paramref name="frame"/> unless it was compressed.</param>
     /// <returns>A description of the error, or null.</returns>
-    public static string? TryOpen(ReadOnlyMemory<byte> frame, int maxBytes, out ReadOnlyMemory<byte> body)
+    public static string? TryUnpack(ReadOnlyMemory<byte> frame, int maxBytes, out ReadOnlyMemory<byte> body)
     {
         body = frame[HeadBytes..];
         var flags = frame.Span[0];
@@ -71,7 +71,7 @@ internal static class BinaryFrame
                     return $"The message is longer than {maxBytes} bytes.";
 
                 if (length == inflated.Length)
-                    inflated = Longer(inflated, maxBytes);
+                    inflated = Grow(inflated, maxBytes);
             }
 
             body = inflated.AsSpan(0, length).ToArray();
@@ -87,7 +87,7 @@ internal static class BinaryFrame
         }
     }
 
-    private static byte[] Longer(byte[] full, int maxBytes)
+    private static byte[] Grow(byte[] full, int maxBytes)
     {
         var longer = ArrayPool<byte>.Shared.Rent((int)Math.Min(2L * full.Length, maxBytes + 1L));
         full.CopyTo(longer, 0);

@@ -29,7 +29,7 @@ internal static class ClaimMessage
             return null;
 
         return ReadId(fields) is { } key
-            && ModuleMessage.ReadNumber(fields, "until"u8, Claim.LastSecond) is { } until
+            && ModuleMessage.ReadNumber(fields, "until"u8, Claim.MaxUnixSeconds) is { } until
             && double.IsInteger(until)
             && ReadBytes(fields, "value"u8) is { } value
             && ReadBytes(fields, "publicKey"u8) is { } publicKey
@@ -42,7 +42,7 @@ internal static class ClaimMessage
     /// <param name="type">The type of the request.</param>
     /// <param name="request">The number of the request.</param>
     /// <param name="result">The result from the keepers.</param>
-    public static ServerMessage Answer(string type, double request, ClaimResult result)
+    public static ServerMessage Response(string type, double request, ClaimResult result)
     {
         var writer = Begin(type, request);
         writer.Raw(",\"keepers\":"u8);
@@ -61,7 +61,7 @@ internal static class ClaimMessage
     }
 
     /// <summary>Acknowledges a request that has no result.</summary>
-    public static ServerMessage Answer(string type, double request) => End(Begin(type, request));
+    public static ServerMessage Response(string type, double request) => End(Begin(type, request));
 
     /// <summary>Answers a request that has failed.</summary>
     /// <param name="type">The type of the request.</param>

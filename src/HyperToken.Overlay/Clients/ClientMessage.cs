@@ -20,7 +20,7 @@ public sealed class ClientMessage
     /// Stands for a target that is not a string but is truthy in JavaScript: the message is for one client, but no client has
     /// this id.
     /// </summary>
-    internal const string Nobody = "?";
+    internal const string InvalidTarget = "?";
 
     private readonly ReadOnlyMemory<byte> _body;
     private readonly SenderSlot _slot;
@@ -164,7 +164,7 @@ internal struct EnvelopeFields
         };
 
     /// <summary>Normalises a room code. Returns null if the text cannot be one.</summary>
-    public static string? NormalRoomCode(string code)
+    public static string? NormalizeRoomCode(string code)
     {
         if (code.Length > MaxRoomCodeLength)
             return null;

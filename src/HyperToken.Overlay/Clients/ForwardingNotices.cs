@@ -35,7 +35,7 @@ internal static class ForwardingNotices
 
     private static JsonWriter Begin(ReadOnlySpan<byte> kind, long number)
     {
-        var writer = new JsonWriter(RoomNotices.Reserve);
+        var writer = new JsonWriter(RoomNotices.OverheadBytes);
         writer.Raw("{\"type\":\"relay:forwarding\","u8);
         writer.String(kind);
         writer.Field(":"u8, number);

@@ -3,10 +3,10 @@ using System.Text.Json;
 namespace HyperToken.Overlay.Clients;
 
 /// <summary>A page's report on its links to other pages (docs/reference/browser-protocol.md). All fields are untrusted.</summary>
-/// <param name="Got">The number of the last payload that the page received from its parent with the right hash, or 0.</param>
+/// <param name="LastConfirmed">The number of the last payload that the page received from its parent with the right hash, or 0.</param>
 /// <param name="Events">The events on its links.</param>
 /// <param name="Statistics">Its measurements, if it has new ones.</param>
-internal sealed record ForwardingReport(long Got, IReadOnlyList<PageLinkEvent> Events, PageStatistics? Statistics)
+internal sealed record ForwardingReport(long LastConfirmed, IReadOnlyList<PageLinkEvent> Events, PageStatistics? Statistics)
 {
     public const string Type = "relay:forwarding";
 

@@ -26,7 +26,7 @@ internal static class JsonEnvelope
             var fields = new EnvelopeFields { HasModule = hasModule };
             var scan = new SenderScan();
             body = body[..Read(body.Span, ref fields, ref scan)];
-            if (scan.Surplus is { } surplus)
+            if (scan.PartsToRemove is { } surplus)
                 body = Without(body.Span, surplus);
 
             message = fields.Message(MessageFormat.Json, bytes, body, scan.Slot);
@@ -208,7 +208,7 @@ internal static class JsonEnvelope
     }
 
     private static string? ReadRoomCode(ref Utf8JsonReader reader) =>
-        ReadString(ref reader) is { } code ? EnvelopeFields.NormalRoomCode(code) : null;
+        ReadString(ref reader) is { } code ? EnvelopeFields.NormalizeRoomCode(code) : null;
 
     private static string? ReadTarget(ref Utf8JsonReader reader)
     {
@@ -224,7 +224,7 @@ internal static class JsonEnvelope
                 return null;
             default:
                 reader.Skip();
-                return ClientMessage.Nobody;
+                return ClientMessage.InvalidTarget;
         }
     }
 

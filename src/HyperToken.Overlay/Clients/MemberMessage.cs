@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Clients;
 internal static class MemberMessage
 {
     /// <summary>In characters of JSON.</summary>
-    public const int MaxMe = 16 << 10;
+    public const int MaxProfileLength = 16 << 10;
 
     /// <summary>Enough for the longest <c>me</c>, and a position in each stream.</summary>
     public const int MaxEntryBytes = 256 << 10;
@@ -49,7 +49,7 @@ internal static class MemberMessage
     ];
 
     /// <summary>Reads positions, keyed by stream id.</summary>
-    public static Dictionary<ulong, ulong> PlacesOf(JsonElement places) => places.EnumerateObject().ToDictionary(
+    public static Dictionary<ulong, ulong> PositionsOf(JsonElement places) => places.EnumerateObject().ToDictionary(
         place => ulong.Parse(place.Name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
         place => place.Value.GetUInt64());
 
@@ -76,7 +76,7 @@ internal static class MemberMessage
     {
         WantsList = !member.TryGetProperty("memberList", out var list) || list.GetBoolean(),
         KeepState = member.TryGetProperty("keepState", out var keep) ? TimeSpan.FromMilliseconds(keep.GetDouble()) : TimeSpan.Zero,
-        Places = member.TryGetProperty("at", out var at) && at.ValueKind != JsonValueKind.Null ? PlacesOf(at) : null,
+        Positions = member.TryGetProperty("at", out var at) && at.ValueKind != JsonValueKind.Null ? PositionsOf(at) : null,
     };
 
     private static Profile ProfileOf(JsonElement fields) => new(
@@ -99,7 +99,7 @@ internal static class MemberMessage
             using var document = JsonDocument.Parse(message.From("").In(MessageFormat.Json), options);
             return read(document.RootElement);
         }
-        catch (Exception wrong) when (wrong is JsonException or InvalidOperationException or KeyNotFoundException or FormatException
+        catch (Exception exception) when (exception is JsonException or InvalidOperationException or KeyNotFoundException or FormatException
             or IndexOutOfRangeException or OverflowException or ArgumentException)
         {
             // JsonElement has an exception for each way in which a field can be missing or of another kind.
@@ -123,7 +123,7 @@ internal sealed record RoomEntry(string Id, string Key, ulong Number, ulong Stay
     public TimeSpan KeepState { get; init; }
 
     /// <summary>The client's position in each stream if it is re-entering its room, otherwise null.</summary>
-    public IReadOnlyDictionary<ulong, ulong>? Places { get; init; }
+    public IReadOnlyDictionary<ulong, ulong>? Positions { get; init; }
 }
 
 /// <summary>The data that a member supplies about itself.</summary>

@@ -19,8 +19,8 @@ internal static class MessagePackEnvelope
     public static string? TryRead(ReadOnlyMemory<byte> frame, int maxBytes, bool hasModule, [NotNullWhen(true)] out ClientMessage? message)
     {
         message = null;
-        if (BinaryFrame.TryOpen(frame, maxBytes, out var body) is { } unopened)
-            return unopened;
+        if (BinaryFrame.TryUnpack(frame, maxBytes, out var body) is { } unpackError)
+            return unpackError;
 
         var fields = new EnvelopeFields { HasModule = hasModule };
         var scan = new SenderScan();
@@ -32,11 +32,11 @@ internal static class MessagePackEnvelope
         {
             body = MessagePackRepair.WithValidText(body);
             (fields, scan) = (new EnvelopeFields { HasModule = hasModule }, new SenderScan());
-            if (Read(body, ref fields, ref scan, ref hasBrokenText) is { } still)
-                return still;
+            if (Read(body, ref fields, ref scan, ref hasBrokenText) is { } repairError)
+                return repairError;
         }
 
-        if (scan.Surplus is { } surplus)
+        if (scan.PartsToRemove is { } surplus)
             body = MessagePackRepair.WithoutPairs(body, surplus);
 
         message = fields.Message(MessageFormat.Binary, frame, body, scan.Slot);
@@ -69,9 +69,9 @@ internal static class MessagePackEnvelope
             var reader = new MessagePackReader(body);
             return ReadMap(ref reader, ref fields, ref scan, ref hasBrokenText);
         }
-        catch (Exception exception) when (MessagePackValue.IsCutShort(exception))
+        catch (Exception exception) when (MessagePackValue.IsMalformed(exception))
         {
-            return MessagePackValue.CutShort;
+            return MessagePackValue.Malformed;
         }
     }
 
@@ -159,7 +159,7 @@ internal static class MessagePackEnvelope
     }
 
     private static string? ReadRoomCode(ref MessagePackReader reader) =>
-        ReadString(ref reader) is { } code ? EnvelopeFields.NormalRoomCode(code) : null;
+        ReadString(ref reader) is { } code ? EnvelopeFields.NormalizeRoomCode(code) : null;
 
     private static string? ReadTarget(ref MessagePackReader reader) => reader.NextMessagePackType switch
     {
@@ -167,7 +167,7 @@ internal static class MessagePackEnvelope
         MessagePackType.Nil => null,
         MessagePackType.Boolean when !reader.ReadBoolean() => null,
         MessagePackType.Integer or MessagePackType.Float when reader.ReadDouble() is 0 or double.NaN => null,
-        _ => ClientMessage.Nobody,
+        _ => ClientMessage.InvalidTarget,
     };
 }
 

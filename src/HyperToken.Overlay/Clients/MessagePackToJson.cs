@@ -23,7 +23,7 @@ internal static class MessagePackToJson
             var writer = new JsonWriter(body.Length + (body.Length / 2) + 16);
             return TryWrite(ref reader, writer, 0) && reader.End ? writer.Written.ToArray() : null;
         }
-        catch (Exception exception) when (MessagePackValue.IsCutShort(exception))
+        catch (Exception exception) when (MessagePackValue.IsMalformed(exception))
         {
             return null;
         }

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Clients;
 /// <summary>Skips MessagePack values and checks that clients can read them.</summary>
 internal static class MessagePackValue
 {
-    public const string CutShort = "The message is not valid MessagePack.";
+    public const string Malformed = "The message is not valid MessagePack.";
     public const string TooDeep = "The message is nested too deeply.";
     public const string ForbiddenKey = "The message has a key that is neither text nor a number, or the key __proto__.";
     public const string BadTimestamp = "The message has a timestamp of invalid length.";
@@ -80,6 +80,6 @@ internal static class MessagePackValue
     /// Whether this exception from the MessagePack package means that a value is truncated, starts with the unused type byte, or claims a
     /// length of more than 2^31.
     /// </summary>
-    public static bool IsCutShort(Exception exception) =>
+    public static bool IsMalformed(Exception exception) =>
         exception is EndOfStreamException or MessagePackSerializationException or ArgumentOutOfRangeException or OverflowException;
 }

@@ -12,7 +12,7 @@ internal static class ModuleMessage
     private static readonly TimeSpan MaxRoundTrip = TimeSpan.FromHours(1);
 
     /// <summary>Whether a request to enter a room also asks to create the room if it does not exist.</summary>
-    public static bool WantsRoomMade(ClientMessage message)
+    public static bool WantsRoomCreated(ClientMessage message)
     {
         if (!TryOpen(message, MemberMessage.MaxEntryBytes, out var fields))
             return false;

@@ -10,12 +10,12 @@ namespace HyperToken.Overlay.Clients;
 internal static class RoomNotices
 {
     /// <summary>Enough bytes for the fields around a message or a value.</summary>
-    public const int Reserve = 256;
+    public const int OverheadBytes = 256;
 
     /// <summary>Writes a member, for the list or as an item of the news.</summary>
     public static byte[] Member(MemberState member, string address, int moduleVersion)
     {
-        var writer = new JsonWriter(member.Me.Length + Reserve);
+        var writer = new JsonWriter(member.Me.Length + OverheadBytes);
         writer.Raw("{\"id\":"u8);
         writer.String(member.Id);
         writer.Field(",\"address\":"u8, address == member.Id ? "" : address);
@@ -36,7 +36,7 @@ internal static class RoomNotices
     /// <summary>Writes the item for a member that has left. A lost member is one that did not leave gracefully.</summary>
     public static ReadOnlyMemory<byte> Left(string id, bool isLost)
     {
-        var writer = new JsonWriter(Reserve);
+        var writer = new JsonWriter(OverheadBytes);
         writer.Field("{\"left\":"u8, id);
         if (isLost)
             writer.Raw(",\"isLost\":true"u8);
@@ -47,7 +47,7 @@ internal static class RoomNotices
     /// <summary>Writes the item for a broadcast. Without a message, it says that the author's posts up to this one are lost.</summary>
     public static ReadOnlyMemory<byte> Broadcast(string author, string user, PostNumbers? post, ReadOnlySpan<byte> message)
     {
-        var writer = new JsonWriter(message.Length + user.Length + (Reserve / 2));
+        var writer = new JsonWriter(message.Length + user.Length + (OverheadBytes / 2));
         writer.Sender("{\"from\":"u8, author, user);
         if (post is not null)
         {
@@ -68,7 +68,7 @@ internal static class RoomNotices
     /// <summary>Writes the item for changes of the state. They have no author if they were copied from another relay.</summary>
     public static ReadOnlyMemory<byte> Writes(string author, string user, IEnumerable<StateEntry> entries)
     {
-        var writer = new JsonWriter(Reserve);
+        var writer = new JsonWriter(OverheadBytes);
         writer.Entries("{\"entries\":"u8, entries);
         writer.Sender(",\"from\":"u8, author, user);
         return writer.End();
@@ -77,7 +77,7 @@ internal static class RoomNotices
     /// <summary>Writes a snapshot of the state, which a member receives just before the response to its room request.</summary>
     public static ServerMessage State(IEnumerable<StateEntry> entries)
     {
-        var writer = new JsonWriter(Reserve);
+        var writer = new JsonWriter(OverheadBytes);
         writer.Entries("{\"type\":\"room:state\",\"entries\":"u8, entries);
         return writer.ToMessage();
     }
@@ -85,7 +85,7 @@ internal static class RoomNotices
     /// <summary>Notifies a member that its writes were rejected, and lists the relay's entries for those keys.</summary>
     public static ServerMessage Refused(string reason, IEnumerable<StateEntry> refused, IEnumerable<StateEntry> valid)
     {
-        var writer = new JsonWriter(Reserve);
+        var writer = new JsonWriter(OverheadBytes);
         writer.Field("{\"type\":\"room:refused\",\"message\":"u8, reason);
         writer.Entries(",\"refused\":"u8, refused.Select(entry => new StateEntry { Key = entry.Key, Stamp = entry.Stamp }));
         writer.Entries(",\"entries\":"u8, valid);
@@ -96,7 +96,7 @@ internal static class RoomNotices
     public static ServerMessage Letter(string author, string user, ServerMessage message)
     {
         var bytes = message.In(MessageFormat.Json).Span;
-        var writer = new JsonWriter(bytes.Length + Reserve);
+        var writer = new JsonWriter(bytes.Length + OverheadBytes);
         writer.Sender("{\"type\":\"room:letter\",\"from\":"u8, author, user);
         writer.Raw(",\"message\":"u8);
         writer.Raw(bytes);
@@ -106,12 +106,12 @@ internal static class RoomNotices
     /// <summary>Begins a message <c>room:news</c>. The caller adds further fields.</summary>
     public static JsonWriter News(IReadOnlyCollection<ReadOnlyMemory<byte>> items)
     {
-        var writer = new JsonWriter(items.Sum(item => item.Length + 1) + Reserve);
+        var writer = new JsonWriter(items.Sum(item => item.Length + 1) + OverheadBytes);
         writer.List("{\"type\":\"room:news\",\"items\":"u8, items);
         return writer;
     }
 
-    public static void Places(this JsonWriter writer, IEnumerable<KeyValuePair<ulong, ulong>> places)
+    public static void Positions(this JsonWriter writer, IEnumerable<KeyValuePair<ulong, ulong>> places)
     {
         writer.Raw(",\"at\":{"u8);
         var isFirst = true;
@@ -126,7 +126,7 @@ internal static class RoomNotices
     }
 
     /// <summary>Adds the number of members, and the id and rank of the host.</summary>
-    public static void Census(this JsonWriter writer, int size, MemberState? host)
+    public static void SizeAndHost(this JsonWriter writer, int size, MemberState? host)
     {
         writer.Field(",\"size\":"u8, size);
         if (host is null)
@@ -137,9 +137,9 @@ internal static class RoomNotices
         writer.Raw("}"u8);
     }
 
-    public static void List(this JsonWriter writer, ReadOnlySpan<byte> head, IEnumerable<ReadOnlyMemory<byte>> values)
+    public static void List(this JsonWriter writer, ReadOnlySpan<byte> prefix, IEnumerable<ReadOnlyMemory<byte>> values)
     {
-        writer.Raw(head);
+        writer.Raw(prefix);
         writer.Raw("["u8);
         var isFirst = true;
         foreach (var value in values)
@@ -152,9 +152,9 @@ internal static class RoomNotices
         writer.Raw("]"u8);
     }
 
-    public static void Entries(this JsonWriter writer, ReadOnlySpan<byte> head, IEnumerable<StateEntry> entries)
+    public static void Entries(this JsonWriter writer, ReadOnlySpan<byte> prefix, IEnumerable<StateEntry> entries)
     {
-        writer.Raw(head);
+        writer.Raw(prefix);
         writer.Raw("["u8);
         var isFirst = true;
         foreach (var entry in entries)
@@ -171,24 +171,24 @@ internal static class RoomNotices
     }
 
     /// <summary>Writes a string field, unless the string is empty.</summary>
-    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> head, string text)
+    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> prefix, string text)
     {
         if (text.Length == 0)
             return;
 
-        writer.Raw(head);
+        writer.Raw(prefix);
         writer.String(text);
     }
 
-    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> head, double number)
+    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> prefix, double number)
     {
-        writer.Raw(head);
+        writer.Raw(prefix);
         writer.Number(number);
     }
 
-    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> head, bool flag)
+    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> prefix, bool flag)
     {
-        writer.Raw(head);
+        writer.Raw(prefix);
         writer.Raw(flag ? "true"u8 : "false"u8);
     }
 
@@ -201,9 +201,9 @@ internal static class RoomNotices
 
     public static ServerMessage ToMessage(this JsonWriter writer) => new(MessageFormat.Json, writer.End());
 
-    private static void Sender(this JsonWriter writer, ReadOnlySpan<byte> head, string author, string user)
+    private static void Sender(this JsonWriter writer, ReadOnlySpan<byte> prefix, string author, string user)
     {
-        writer.Field(head, author);
+        writer.Field(prefix, author);
         writer.Field(",\"user\":"u8, user);
     }
 }

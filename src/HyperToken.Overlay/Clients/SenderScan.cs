@@ -9,7 +9,7 @@ internal struct SenderScan
     public SenderSlot Slot { get; private set; }
 
     /// <summary>The parts to remove, in order, or null. The offsets in <see cref="Slot"/> apply after their removal.</summary>
-    public List<(int Start, int End)>? Surplus { get; private set; }
+    public List<(int Start, int End)>? PartsToRemove { get; private set; }
 
     /// <summary>Records a key for the sender's id that the client has sent.</summary>
     /// <param name="start">The start of its value.</param>
@@ -28,7 +28,7 @@ internal struct SenderScan
     }
 
     /// <summary>Records a part that receivers should not get.</summary>
-    public void Remove(int start, int end) => (Surplus ??= []).Add((start, end));
+    public void Remove(int start, int end) => (PartsToRemove ??= []).Add((start, end));
 
     /// <summary>Ends the scan after all keys.</summary>
     /// <param name="otherwise">The place for the id if the client did not send the key.</param>
@@ -41,10 +41,10 @@ internal struct SenderScan
     /// <summary>Adjusts a slot's offsets for the removed parts before it.</summary>
     private readonly SenderSlot Moved(SenderSlot slot)
     {
-        if (Surplus is null)
+        if (PartsToRemove is null)
             return slot;
 
-        var removed = Surplus.Sum(part => part.End - part.Start);
+        var removed = PartsToRemove.Sum(part => part.End - part.Start);
         return slot with { Start = slot.Start - removed, End = slot.End - removed };
     }
 }

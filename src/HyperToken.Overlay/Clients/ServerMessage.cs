@@ -57,7 +57,7 @@ public sealed class ServerMessage
         JsonToMessagePack.TryConvert(_bytes.Span, BinaryFrame.HeadBytes) is { } frame ? BinaryFrame.Compress(frame) : null;
 
     private byte[]? FromBinary() =>
-        BinaryFrame.TryOpen(_bytes, ClientMessage.DefaultMaxBytes, out var body) is null ? MessagePackToJson.TryConvert(body) : null;
+        BinaryFrame.TryUnpack(_bytes, ClientMessage.DefaultMaxBytes, out var body) is null ? MessagePackToJson.TryConvert(body) : null;
 }
 
 /// <summary>Converts messages of peers that are not relays for the clients of relays.</summary>

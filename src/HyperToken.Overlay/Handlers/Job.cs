@@ -17,16 +17,16 @@ internal sealed class Job(HostRef id, HostRef content) : QueuedJob
     /// <summary>
     /// Whether the job belongs to a group. After a failure it goes back to the dispatcher, which may choose another member.
     /// </summary>
-    public bool IsShared { get; init; }
+    public bool IsGroupJob { get; init; }
 
     /// <summary>Whether the job also goes back to the dispatcher if it waits here for too long.</summary>
-    public bool MayMove { get; init; }
+    public bool MayBeReassigned { get; init; }
 
     /// <summary>Whether its dispatcher keeps the order of keys.</summary>
     public bool IsOrdered { get; init; }
 
     /// <summary>Whether the message is marked as a possible duplicate: it may have been handled before it reached this worker.</summary>
-    public bool IsMarked { get; init; }
+    public bool IsPossibleDuplicate { get; init; }
 
     /// <summary>The number of attempts that have failed, here or elsewhere.</summary>
     public int Failures { get; set; }
@@ -50,12 +50,12 @@ internal sealed class Attempt(Job job, Instant at)
     /// <summary>Counts from 1.</summary>
     public int Number { get; } = job.Failures + 1;
 
-    public bool MayBeRepeated { get; } = job.IsMarked || job.Latest is not null;
+    public bool MayBeRepeated { get; } = job.IsPossibleDuplicate || job.Latest is not null;
 
     public Instant TakenAt { get; } = at;
 
     /// <summary>The time from which its time-out counts.</summary>
-    public Instant Since { get; set; } = at;
+    public Instant TimeoutStart { get; set; } = at;
 
     /// <summary>
     /// The time at which the preceding attempt was confirmed. Until then, this attempt and all later ones may merely have been queued.

@@ -42,14 +42,14 @@ internal sealed class JobQueue<TJob>
     public TJob? Take()
     {
         _ready.TryDequeue(out var job, out _);
-        job?.Place = JobPlace.Taken;
+        job?.State = JobState.Taken;
         return job;
     }
 
     /// <summary>Requeues a taken job at its original position.</summary>
     public void PutBack(TJob job, Instant notBefore)
     {
-        if (job.Place != JobPlace.Taken)
+        if (job.State != JobState.Taken)
             return;
 
         job.NotBefore = notBefore;
@@ -57,21 +57,21 @@ internal sealed class JobQueue<TJob>
     }
 
     /// <summary>Ends a job's retry delay.</summary>
-    public void Hurry(TJob job)
+    public void RetryNow(TJob job)
     {
         job.NotBefore = Instant.Zero;
-        if (job.Place == JobPlace.Paused && _paused.Remove(job, out _, out _))
+        if (job.State == JobState.Paused && _paused.Remove(job, out _, out _))
             MakeReady(job);
     }
 
     /// <summary>Removes a job, wherever it is, and lets the next one with its key begin.</summary>
     public void Finish(TJob job)
     {
-        (var place, job.Place) = (job.Place, JobPlace.Finished);
-        _ = place == JobPlace.Ready ? _ready.Remove(job, out _, out _) : place == JobPlace.Paused && _paused.Remove(job, out _, out _);
-        if (place is JobPlace.Ready or JobPlace.Paused or JobPlace.Taken && job.Key is { } key)
+        (var state, job.State) = (job.State, JobState.Finished);
+        _ = state == JobState.Ready ? _ready.Remove(job, out _, out _) : state == JobState.Paused && _paused.Remove(job, out _, out _);
+        if (state is JobState.Ready or JobState.Paused or JobState.Taken && job.Key is { } key)
             ReleaseNext(key);
-        if (place is not (JobPlace.AtBarrier or JobPlace.Finished))
+        if (state is not (JobState.AtBarrier or JobState.Finished))
             _admitted--;
 
         Admit();
@@ -82,12 +82,12 @@ internal sealed class JobQueue<TJob>
         while (_fromBarrier.TryPeek(out var job))
         {
             var isBarrier = job.Key == QueuedJob.UnknownKey;
-            if (job.Place != JobPlace.Finished && _admitted > 0 && (isBarrier || _isBarrierAdmitted))
+            if (job.State != JobState.Finished && _admitted > 0 && (isBarrier || _isBarrierAdmitted))
                 return;
-            if (_fromBarrier.Dequeue().Place == JobPlace.Finished)
+            if (_fromBarrier.Dequeue().State == JobState.Finished)
                 continue;
 
-            (_admitted, _isBarrierAdmitted, job.Place) = (_admitted + 1, isBarrier, JobPlace.InLane);
+            (_admitted, _isBarrierAdmitted, job.State) = (_admitted + 1, isBarrier, JobState.InLane);
             if (job.Key is not { } key || _lanes.TryAdd(key, null))
                 Release(job);
             else
@@ -99,7 +99,7 @@ internal sealed class JobQueue<TJob>
     {
         for (var lane = _lanes.GetValueOrDefault(key); lane?.TryDequeue(out var next) == true;)
         {
-            if (next.Place == JobPlace.InLane)
+            if (next.State == JobState.InLane)
             {
                 Release(next);
                 return;
@@ -117,13 +117,13 @@ internal sealed class JobQueue<TJob>
             return;
         }
 
-        job.Place = JobPlace.Paused;
+        job.State = JobState.Paused;
         _paused.Enqueue(job, job.NotBefore);
     }
 
     private void MakeReady(TJob job)
     {
-        job.Place = JobPlace.Ready;
+        job.State = JobState.Ready;
         _ready.Enqueue(job, job.Order);
     }
 }
@@ -143,12 +143,12 @@ internal abstract class QueuedJob
     /// <summary>The end of the retry delay, or zero if there is none.</summary>
     public Instant NotBefore { get; set; }
 
-    public JobPlace Place { get; set; }
+    public JobState State { get; set; }
 
     public long Order { get; set; }
 }
 
-internal enum JobPlace
+internal enum JobState
 {
     /// <summary>At or behind a barrier.</summary>
     AtBarrier,

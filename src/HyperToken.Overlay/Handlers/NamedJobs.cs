@@ -14,9 +14,9 @@ internal static class NamedJobs
         new(new HostRef(delivered.Delivery), content)
         {
             Key = key,
-            IsMarked = delivered.MayBeRepeated,
+            IsPossibleDuplicate = delivered.MayBeRepeated,
             Failures = delivered.Failures,
-            NotBefore = delivered.Pause > TimeSpan.Zero ? now + delivered.Pause : Instant.Zero,
+            NotBefore = delivered.RetryDelay > TimeSpan.Zero ? now + delivered.RetryDelay : Instant.Zero,
         };
 
     /// <summary>Creates the id for a gap's notice. Two gaps may be equal, so the box gives each its own identity.</summary>
@@ -27,7 +27,7 @@ internal static class NamedJobs
     {
         (long delivery, OutcomeKind.Confirmed) when job.IsNotice => new DeliverySettled(key, delivery, Outcome.Unreadable),
         (long delivery, _) => new DeliverySettled(key, delivery, outcome),
-        (StrongBox<LogGap> { Value: { } gap }, OutcomeKind.Confirmed) => new GapHeard(key, gap),
+        (StrongBox<LogGap> { Value: { } gap }, OutcomeKind.Confirmed) => new GapDelivered(key, gap),
         _ => null,
     };
 }

@@ -6,7 +6,7 @@ internal readonly record struct Outcome(OutcomeKind Kind)
     public const int MaxCauseLength = 200;
 
     /// <summary>The maximum delay before another attempt.</summary>
-    public static readonly TimeSpan MaxPause = TimeSpan.FromDays(1);
+    public static readonly TimeSpan MaxRetryDelay = TimeSpan.FromDays(1);
 
     public static Outcome Confirmed => new(OutcomeKind.Confirmed);
 
@@ -26,7 +26,7 @@ internal readonly record struct Outcome(OutcomeKind Kind)
     }
 
     /// <summary>The time before the next attempt.</summary>
-    public TimeSpan Pause { get; init => field = value < MaxPause ? value : MaxPause; }
+    public TimeSpan RetryDelay { get; init => field = value < MaxRetryDelay ? value : MaxRetryDelay; }
 }
 
 internal enum OutcomeKind

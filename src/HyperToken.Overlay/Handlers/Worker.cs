@@ -27,7 +27,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private (int Open, int Running, int Held, int Cancelled) _counts;
 
     /// <summary>The moving average of the time from taking a message to confirming it.</summary>
-    private TimeSpan? _usualTime;
+    private TimeSpan? _averageHandlingTime;
 
     /// <summary>
     /// Whether messages have waited too long, and the subscriber has not asked for one since. Prefetching is off in this state.
@@ -43,35 +43,35 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     public bool IsStopping { get; private set; }
 
     /// <summary>The number of a group's messages that the subscriber can hold at once.</summary>
-    public int Room { get; private set; } = 1;
+    public int Capacity { get; private set; } = 1;
 
     /// <summary>Whether a subscriber that waits should call <see cref="Take"/>.</summary>
-    public bool HasWork => HasRoom && (_queue.HasReady || _isStuck);
+    public bool HasWork => HasCapacity && (_queue.HasReady || _isStuck);
 
-    private bool HasRoom => _counts.Running < rules.MaxRunning && _counts.Open < rules.MaxUnconfirmed;
+    private bool HasCapacity => _counts.Running < rules.MaxRunning && _counts.Open < rules.MaxUnconfirmed;
 
     public void Add(Job job, Instant now)
     {
-        if (IsStopping || (rules.NeedsOrder && job is { IsShared: true, IsOrdered: false }))
+        if (IsStopping || (rules.NeedsOrder && job is { IsGroupJob: true, IsOrdered: false }))
         {
             const string Refusal = "it asks for an order by key, which the group's dispatcher does not keep. " +
                 "That node runs an earlier version, or its own member has no OrderBy";
-            output.Settle(job, IsStopping ? Outcome.Returned : Outcome.Returned with { Cause = Refusal, Pause = MaxWait });
+            output.Settle(job, IsStopping ? Outcome.Returned : Outcome.Returned with { Cause = Refusal, RetryDelay = MaxWait });
             return;
         }
 
         (_jobs[job.Id], job.AddedAt) = (job, now);
         _queue.Add(job);
         _queue.Advance(now);
-        if (job.MayMove)
-            CheckBy(now + MaxWait);
+        if (job.MayBeReassigned)
+            ScheduleCheck(now + MaxWait);
     }
 
     /// <summary>Begins the next attempt. Returns null if no message is ready, or if the subscriber is at its limit.</summary>
     public Attempt? Take(Instant now)
     {
-        _isStuck &= !HasRoom;
-        var attempt = HasRoom && _queue.Take() is { } job ? job.Latest = new Attempt(job, now) : null;
+        _isStuck &= !HasCapacity;
+        var attempt = HasCapacity && _queue.Take() is { } job ? job.Latest = new Attempt(job, now) : null;
         if (attempt?.Job.IsNotice == true)
         {
             (attempt.IsOpen, attempt.IsRunning) = (false, false);
@@ -81,15 +81,15 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         {
             _attempts.AddLast(attempt.Node);
             Tally(attempt, 1);
-            CheckBy(DueAt(attempt));
+            ScheduleCheck(DueAt(attempt));
         }
 
-        ReportRoom();
+        ReportCapacity();
         return attempt;
     }
 
     /// <summary>Records that the subscriber has moved on from a message. The message can still be confirmed.</summary>
-    public void Pass(Attempt attempt, Instant now)
+    public void MoveOn(Attempt attempt, Instant now)
     {
         if (!attempt.IsRunning)
             return;
@@ -97,14 +97,14 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             FailOverdue(attempt, now);
 
         Change(attempt, attempt.IsOpen, isRunning: false);
-        if (attempt is { IsOpen: false, Job.Place: JobPlace.Taken })
+        if (attempt is { IsOpen: false, Job.State: JobState.Taken })
             TryAgain(attempt.Job);
 
-        ReportRoom();
+        ReportCapacity();
     }
 
     /// <summary>Restarts the time-out.</summary>
-    public static void Extend(Attempt attempt, Instant now) => attempt.Since = now;
+    public static void RestartTimeout(Attempt attempt, Instant now) => attempt.TimeoutStart = now;
 
     /// <summary>Confirms a message. A confirmation after a failure or a time-out still counts, and cancels the redelivery.</summary>
     public void Confirm(Attempt attempt, Instant now)
@@ -120,7 +120,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
                 attempt.Node.Next?.Value.WaitedUntil = now;
 
             var taken = TimeSpan.FromTicks(Math.Min((now - attempt.TakenAt).Ticks, 2 * PrefetchTime.Ticks));
-            _usualTime = (((_usualTime ?? taken) * 7) + taken) / 8;
+            _averageHandlingTime = (((_averageHandlingTime ?? taken) * 7) + taken) / 8;
             Change(attempt, isOpen: false, attempt.IsRunning);
         }
 
@@ -129,11 +129,11 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     /// <param name="attempt">The attempt.</param>
     /// <param name="cause">The reason for the operator.</param>
-    /// <param name="pause">The time before the next attempt, or null for the back-off.</param>
+    /// <param name="retryDelay">The time before the next attempt, or null for the back-off.</param>
     /// <param name="now">The time.</param>
-    public void Fail(Attempt attempt, string cause, TimeSpan? pause, Instant now) => End(attempt, now, attempt.Number >= rules.MaxAttempts
+    public void Fail(Attempt attempt, string cause, TimeSpan? retryDelay, Instant now) => End(attempt, now, attempt.Number >= rules.MaxAttempts
         ? new Outcome(OutcomeKind.Parked) { Cause = cause }
-        : new Outcome(OutcomeKind.Failed) { Cause = cause, Pause = pause ?? rules.BackoffAfter(attempt.Number) });
+        : new Outcome(OutcomeKind.Failed) { Cause = cause, RetryDelay = retryDelay ?? rules.BackoffAfter(attempt.Number) });
 
     public void Park(Attempt attempt, string cause, Instant now) => End(attempt, now, new Outcome(OutcomeKind.Parked) { Cause = cause });
 
@@ -143,7 +143,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     public void FailHeld(string cause, Instant now)
     {
         foreach (var attempt in _attempts.Where(each => !each.IsRunning).ToArray())
-            Fail(attempt, cause, pause: null, now);
+            Fail(attempt, cause, retryDelay: null, now);
     }
 
     /// <summary>Drops a message that was confirmed elsewhere, reassigned or skipped.</summary>
@@ -154,10 +154,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     }
 
     /// <summary>Ends the retry delay of a failed message.</summary>
-    public void Hurry(HostRef id)
+    public void RetryNow(HostRef id)
     {
         if (_jobs.TryGetValue(id, out var job))
-            _queue.Hurry(job);
+            _queue.RetryNow(job);
     }
 
     /// <summary>Hands back the queued messages. The subscriber may still finish the messages that it has taken.</summary>
@@ -183,16 +183,16 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         _checkAt = Instant.Never;
         var waitedUntil = Instant.Zero;
         foreach (var attempt in _attempts)
-            attempt.Since = Instant.Max(attempt.Since, waitedUntil = Instant.Max(waitedUntil, attempt.WaitedUntil));
+            attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, waitedUntil = Instant.Max(waitedUntil, attempt.WaitedUntil));
         foreach (var attempt in _attempts.Where(each => DueAt(each) <= now && (each.IsOpen || each.IsCancelled)).ToArray())
             OnOverdue(attempt, now);
         foreach (var attempt in _attempts.Where(each => each.IsOpen || each.IsCancelled))
-            CheckBy(DueAt(attempt));
+            ScheduleCheck(DueAt(attempt));
 
         var returnAt = _jobs.Values.Where(IsMovable).Select(job => job.AddedAt + MaxWait).DefaultIfEmpty(Instant.Never).Min();
         if (returnAt > now)
         {
-            CheckBy(returnAt);
+            ScheduleCheck(returnAt);
             return;
         }
 
@@ -200,15 +200,15 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         GiveBack(IsMovable);
     }
 
-    private static bool IsMovable(Job job) => job is { MayMove: true, Latest: null };
+    private static bool IsMovable(Job job) => job is { MayBeReassigned: true, Latest: null };
 
-    private Instant DueAt(Attempt attempt) => rules.Timeout is { } timeout ? attempt.Since + timeout : Instant.Never;
+    private Instant DueAt(Attempt attempt) => rules.Timeout is { } timeout ? attempt.TimeoutStart + timeout : Instant.Never;
 
-    private void CheckBy(Instant time) => _checkAt = Instant.Min(_checkAt, time);
+    private void ScheduleCheck(Instant time) => _checkAt = Instant.Min(_checkAt, time);
 
     private void OnOverdue(Attempt attempt, Instant now)
     {
-        Extend(attempt, now);
+        RestartTimeout(attempt, now);
         Cancel(attempt);
 
         // A failure would let another member, or the next message with its key, run concurrently with this attempt.
@@ -220,7 +220,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private void FailOverdue(Attempt attempt, Instant now)
     {
         if (attempt.IsOpen)
-            Fail(attempt, FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."), pause: null,
+            Fail(attempt, FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."), retryDelay: null,
                 now);
     }
 
@@ -232,14 +232,14 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         var job = attempt.Job;
         job.Failures++;
         Change(attempt, isOpen: false, attempt.IsRunning);
-        if (job.IsShared || outcome.Kind == OutcomeKind.Parked)
+        if (job.IsGroupJob || outcome.Kind == OutcomeKind.Parked)
         {
             Finish(job, outcome);
             return;
         }
 
         output.Settle(job, outcome);
-        job.NotBefore = now + outcome.Pause;
+        job.NotBefore = now + outcome.RetryDelay;
 
         // Do not retry while the handler is still running, or two attempts would overlap.
         if (!attempt.IsRunning)
@@ -268,13 +268,13 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             Change(latest, isOpen: false, latest.IsRunning);
         }
 
-        if (job.Place != JobPlace.Finished)
+        if (job.State != JobState.Finished)
             _jobs.Remove(job.Id);
 
         _queue.Finish(job);
 
         // Report a reduced capacity first, or the dispatcher would refill the slot that the outcome frees.
-        ReportRoom();
+        ReportCapacity();
         if (outcome is { } known)
             output.Settle(job, known);
     }
@@ -310,16 +310,16 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     }
 
     /// <summary>The capacity is the sum of the messages that the subscriber holds, can handle concurrently, and prefetches.</summary>
-    private void ReportRoom()
+    private void ReportCapacity()
     {
         var free = rules.MaxRunning - _counts.Cancelled;
-        var wanted = _usualTime is { } usual ? Math.Min(free * PrefetchTime.Ticks / Math.Max(1, usual.Ticks), MaxPrefetch) : 0;
+        var wanted = _averageHandlingTime is { } average ? Math.Min(free * PrefetchTime.Ticks / Math.Max(1, average.Ticks), MaxPrefetch) : 0;
 
         // Each change costs a message, and a power of two changes rarely.
         var prefetch = wanted == 0 ? 0 : 1 << BitOperations.Log2((ulong)wanted);
-        var room = IsStopping ? 0 : _isStuck ? _counts.Open : Math.Min(rules.MaxUnconfirmed, _counts.Held + free) + prefetch;
-        if (room != Room)
-            output.OnRoom(Room = room);
+        var capacity = IsStopping ? 0 : _isStuck ? _counts.Open : Math.Min(rules.MaxUnconfirmed, _counts.Held + free) + prefetch;
+        if (capacity != Capacity)
+            output.OnCapacityChanged(Capacity = capacity);
     }
 }
 
@@ -333,6 +333,6 @@ internal interface IWorkerOutput
     /// </summary>
     void Cancel(Attempt attempt);
 
-    /// <summary>Reports that <see cref="Worker.Room"/> has changed.</summary>
-    void OnRoom(int room);
+    /// <summary>Reports that <see cref="Worker.Capacity"/> has changed.</summary>
+    void OnCapacityChanged(int capacity);
 }

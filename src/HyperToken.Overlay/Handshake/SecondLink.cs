@@ -11,23 +11,23 @@ internal static class SecondLink
         Replaces,
 
         /// <summary>The first link stays.</summary>
-        Surplus,
+        Redundant,
 
         /// <summary>
         /// The second link comes from another machine with the same key. The first stays, or the machines would disconnect each other
         /// forever.
         /// </summary>
-        Twin,
+        DuplicateIdentity,
     }
 
     /// <summary>If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead.</summary>
-    public static Verdict Judge(in PeerId self, (Contact Remote, bool IsDialled) first, (Contact Remote, bool IsDialled) second)
+    public static Verdict Decide(in PeerId self, (Contact Remote, bool IsDialled) first, (Contact Remote, bool IsDialled) second)
     {
         var keepsOwnDial = self.CompareTo(second.Remote.Id) < 0;
         if (first.IsDialled != second.IsDialled)
-            return first.IsDialled == keepsOwnDial ? Verdict.Surplus : Verdict.Replaces;
+            return first.IsDialled == keepsOwnDial ? Verdict.Redundant : Verdict.Replaces;
 
         // A peer that reconnects has the same address as before.
-        return !second.IsDialled && second.Remote.Address != first.Remote.Address ? Verdict.Twin : Verdict.Replaces;
+        return !second.IsDialled && second.Remote.Address != first.Remote.Address ? Verdict.DuplicateIdentity : Verdict.Replaces;
     }
 }

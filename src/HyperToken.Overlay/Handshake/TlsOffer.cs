@@ -1,11 +1,11 @@
 namespace HyperToken.Overlay.Handshake;
 
 /// <summary>One side's TLS preference for a link that began without TLS. The values are on the wire.</summary>
-internal enum TlsWish : byte
+internal enum TlsPreference : byte
 {
-    Cannot = 0,
-    Can = 1,
-    Wants = 2,
+    Unsupported = 0,
+    Supported = 1,
+    Preferred = 2,
 }
 
 /// <summary>
@@ -17,21 +17,21 @@ internal static class TlsOffer
     private static ReadOnlySpan<byte> Mark => "HT-TLS1"u8;
 
     /// <summary>Overwrites the last eight bytes of a nonce with a preference.</summary>
-    public static void Write(Span<byte> nonce, TlsWish wish)
+    public static void Write(Span<byte> nonce, TlsPreference preference)
     {
-        if (wish == TlsWish.Cannot)
+        if (preference == TlsPreference.Unsupported)
             return;
 
         Mark.CopyTo(nonce[^(Mark.Length + 1)..]);
-        nonce[^1] = (byte)wish;
+        nonce[^1] = (byte)preference;
     }
 
     /// <summary>Whether the link upgrades to TLS: both sides support it, and at least one prefers it.</summary>
     public static bool IsAgreed(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> otherNonce)
     {
         var (own, other) = (Read(nonce), Read(otherNonce));
-        return own != TlsWish.Cannot && other != TlsWish.Cannot && (own >= TlsWish.Wants || other >= TlsWish.Wants);
+        return own != TlsPreference.Unsupported && other != TlsPreference.Unsupported && (own >= TlsPreference.Preferred || other >= TlsPreference.Preferred);
     }
 
-    private static TlsWish Read(ReadOnlySpan<byte> nonce) => nonce[..^1].EndsWith(Mark) ? (TlsWish)nonce[^1] : TlsWish.Cannot;
+    private static TlsPreference Read(ReadOnlySpan<byte> nonce) => nonce[..^1].EndsWith(Mark) ? (TlsPreference)nonce[^1] : TlsPreference.Unsupported;
 }

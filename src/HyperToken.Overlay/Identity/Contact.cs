@@ -59,8 +59,8 @@ public sealed class Contact
         Sequence = sequence;
     }
 
-    private Contact(Contact said, ContactProof? proof)
-        : this(said.Id, said.Address, said.Mode, said.Plans, said.Sequence) => Proof = proof;
+    private Contact(Contact source, ContactProof? proof)
+        : this(source.Id, source.Address, source.Mode, source.Plans, source.Sequence) => Proof = proof;
 
     /// <summary>The peer's id.</summary>
     public PeerId Id { get; }
@@ -95,16 +95,16 @@ public sealed class Contact
     private static ReadOnlySpan<byte> Domain => "hypertoken contact v1\0"u8;
 
     /// <summary>Creates the next version of the record with another mode. Only the peer itself may call this.</summary>
-    internal Contact In(ContactMode mode) => Proof?.Signer is { } keys
-        ? Sign(keys, Address, mode, Plans, Sequence + 1).In(Region)
+    internal Contact With(ContactMode mode) => Proof?.Signer is { } keys
+        ? Sign(keys, Address, mode, Plans, Sequence + 1).With(Region)
         : new Contact(Id, Address, mode, Plans, Sequence + 1) { Region = Region };
 
     /// <summary>Returns the same version of the record with a region.</summary>
-    internal Contact In(RegionId region) => region == Region ? this : new Contact(this, Proof) { Region = region };
+    internal Contact With(RegionId region) => region == Region ? this : new Contact(this, Proof) { Region = region };
 
     /// <summary>Creates a contact as it was received, together with its signature, which has not been checked yet.</summary>
-    internal static Contact FromWire(Contact said, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>
-        new(said, new ContactProof(publicKey, signature));
+    internal static Contact FromWire(Contact source, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>
+        new(source, new ContactProof(publicKey, signature));
 
     /// <summary>Creates a signed record of a peer on a network. When the peer's mode changes, its next version is signed as well.</summary>
     /// <param name="keys">The peer's key, from which its id is derived. The key must live as long as the peer.</param>

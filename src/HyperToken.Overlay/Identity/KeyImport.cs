@@ -6,30 +6,30 @@ namespace HyperToken.Overlay.Identity;
 internal static class KeyImport
 {
     /// <summary>Whether an exception means that a key is invalid. Windows reports a point off the curve as an unsupported curve.</summary>
-    public static bool IsRefusal(Exception failure) => failure is CryptographicException or PlatformNotSupportedException;
+    public static bool IsInvalidKey(Exception failure) => failure is CryptographicException or PlatformNotSupportedException;
 
     /// <summary>Imports a SubjectPublicKeyInfo. Returns false if the system refuses it.</summary>
-    public static bool TryPublic(ECDsa key, ReadOnlySpan<byte> publicKey)
+    public static bool TryImportPublic(ECDsa key, ReadOnlySpan<byte> publicKey)
     {
         try
         {
             key.ImportSubjectPublicKeyInfo(publicKey, out _);
             return true;
         }
-        catch (Exception failure) when (IsRefusal(failure))
+        catch (Exception failure) when (IsInvalidKey(failure))
         {
             return false;
         }
     }
 
     /// <summary>Verifies a signature. Some platforms validate the key only now, and may reject it.</summary>
-    public static bool Verifies(ECDsa key, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature)
+    public static bool Verify(ECDsa key, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature)
     {
         try
         {
             return key.VerifyData(data, signature, HashAlgorithmName.SHA256);
         }
-        catch (Exception failure) when (IsRefusal(failure))
+        catch (Exception failure) when (IsInvalidKey(failure))
         {
             return false;
         }
@@ -39,7 +39,7 @@ internal static class KeyImport
     /// Imports a PKCS #8 key as raw parameters, because Windows itself reads that format only for a user whose profile is loaded.
     /// </summary>
     /// <returns>The number of bytes read.</returns>
-    public static int Private(ECDsa key, ReadOnlySpan<byte> privateKey)
+    public static int ImportPrivate(ECDsa key, ReadOnlySpan<byte> privateKey)
     {
         using var parser = new Parser(key);
         parser.ImportPkcs8PrivateKey(privateKey, out var read);

@@ -50,7 +50,7 @@ public sealed class KeyPair : IDisposable
         var key = ECDsa.Create();
         try
         {
-            var read = KeyImport.Private(key, privateKey);
+            var read = KeyImport.ImportPrivate(key, privateKey);
             var pair = new KeyPair(key);
             if (read != privateKey.Length || !IsPublicKey(pair._publicKey))
                 throw new CryptographicException("A peer's key must be a single PKCS #8 private key on the curve P-256, without further data.");
@@ -79,7 +79,7 @@ public sealed class KeyPair : IDisposable
             return false;
 
         using var key = ECDsa.Create();
-        return KeyImport.TryPublic(key, publicKey) && KeyImport.Verifies(key, data, signature);
+        return KeyImport.TryImportPublic(key, publicKey) && KeyImport.Verify(key, data, signature);
     }
 
     /// <summary>Signs data. The signature has 64 bytes, r followed by s (IEEE P1363), as in WebCrypto.</summary>

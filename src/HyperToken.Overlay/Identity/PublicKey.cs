@@ -32,7 +32,7 @@ internal sealed class PublicKey
 
         byte[] bytes = [.. KeyPair.PublicKeyStart, .. point];
         var key = ECDsa.Create();
-        if (KeyImport.TryPublic(key, bytes))
+        if (KeyImport.TryImportPublic(key, bytes))
             return new PublicKey(key, bytes);
 
         key.Dispose();
@@ -41,5 +41,5 @@ internal sealed class PublicKey
 
     /// <summary>Whether a signature over data was made with the matching private key.</summary>
     public bool Verify(ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) =>
-        signature.Length == KeyPair.SignatureBytes && KeyImport.Verifies(_key, data, signature);
+        signature.Length == KeyPair.SignatureBytes && KeyImport.Verify(_key, data, signature);
 }

@@ -21,7 +21,7 @@ internal sealed class Membership
     private const int MaxSkipped = 9;
 
     /// <summary>Churn is low if fewer than one in this many contacts were added or evicted.</summary>
-    private const int FewOf = 50;
+    private const int LowChurnRatio = 50;
 
     private readonly PeerId _self;
     private readonly PeerSettings _settings;
@@ -31,7 +31,7 @@ internal sealed class Membership
     private TableFill? _fill;
     private Activity _activity;
     private ProbesFinished? _probed;
-    private Instant _upkeepDue = Instant.Never;
+    private Instant _refreshDue = Instant.Never;
     private Instant _nextTry = Instant.Never;
     private int _changes;
     private int _skipped;
@@ -55,7 +55,7 @@ internal sealed class Membership
     {
         None,
         Joining,
-        Upkeep,
+        Refresh,
         Probing,
         Round,
     }
@@ -65,7 +65,7 @@ internal sealed class Membership
 
     /// <summary>Returns the time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline(PeerNeighbours neighbours) =>
-        _isJoinDue || IsAlone(neighbours) || _upkeepDue < _nextTry ? _nextTry : _upkeepDue;
+        _isJoinDue || IsAlone(neighbours) || _refreshDue < _nextTry ? _nextTry : _refreshDue;
 
     public void Join(IReadOnlyList<Contact> bootstrapPeers, Turn turn)
     {
@@ -74,7 +74,7 @@ internal sealed class Membership
         _isJoinDue = bootstrapPeers.Count > 0;
         _isJoinReported = !_isJoinDue;
         _nextTry = turn.Now + _settings.RejoinInterval;
-        _upkeepDue = turn.Now + Jittered(_settings.MaintenanceInterval);
+        _refreshDue = turn.Now + Jittered(_settings.MaintenanceInterval);
         if (!_isJoinDue)
             ReportJoined(0, 0, turn);
         else if (_activity == Activity.None)
@@ -97,7 +97,7 @@ internal sealed class Membership
         _isMesh = false;
         _isJoinDue = false;
         _isJoinReported = true;
-        _nextTry = _upkeepDue = Instant.Never;
+        _nextTry = _refreshDue = Instant.Never;
     }
 
     /// <summary>Runs a maintenance round: pings every contact, then fills thin parts of the table.</summary>
@@ -126,9 +126,9 @@ internal sealed class Membership
                 _probed = probed;
                 Begin(Activity.Round, turn);
                 break;
-            case LookupCompleted completed when _fill is { } fill && _lookups.Ended(completed.Number):
-                fill.Completed(completed.Result);
-                if (fill.HasOpen)
+            case LookupCompleted completed when _fill is { } fill && _lookups.TryEndTableFill(completed.Number):
+                fill.OnLookupCompleted(completed.Result);
+                if (fill.HasPending)
                     Continue(turn);
                 else
                     turn.Signal(new SettleTable(SettlePurpose.Maintenance));
@@ -139,7 +139,7 @@ internal sealed class Membership
             case TableRestarted:
                 if (_activity == Activity.Probing)
                     turn.Signal(ProbeAll.Instance);
-                else if (_fill is { HasOpen: false })
+                else if (_fill is { HasPending: false })
                     turn.Signal(new SettleTable(SettlePurpose.Maintenance));
                 break;
             case ContactAdded or ContactEvicted:
@@ -172,18 +172,18 @@ internal sealed class Membership
         {
             Begin(Activity.Joining, turn);
         }
-        else if (_upkeepDue <= turn.Now)
+        else if (_refreshDue <= turn.Now)
         {
-            _upkeepDue = turn.Now + Jittered(_settings.MaintenanceInterval);
+            _refreshDue = turn.Now + Jittered(_settings.MaintenanceInterval);
             PingBootstrapPeers(turn);
-            if (_skipped < MaxSkipped && _changes * FewOf < turn.Neighbours.Table.Count)
+            if (_skipped < MaxSkipped && _changes * LowChurnRatio < turn.Neighbours.Table.Count)
             {
                 _skipped++;
                 return;
             }
 
             (_changes, _skipped) = (0, 0);
-            Begin(Activity.Upkeep, turn);
+            Begin(Activity.Refresh, turn);
         }
     }
 
@@ -226,7 +226,7 @@ internal sealed class Membership
             return;
 
         // A regular refresh is not urgent, so it looks up one thin sub-prefix at a time.
-        var parallelism = _activity == Activity.Upkeep ? 1 : _settings.RefreshParallelism;
+        var parallelism = _activity == Activity.Refresh ? 1 : _settings.RefreshParallelism;
         while (fill.Next(turn.Neighbours.Table, parallelism) is { } next)
         {
             if (next.Bucket >= 0)
@@ -234,7 +234,7 @@ internal sealed class Membership
 
             // A peer with few contacts queries its bootstrap peers too.
             var extra = next.Bucket < 0 && turn.Neighbours.Table.Count < _settings.Kademlia.K ? _bootstrapPeers : [];
-            _lookups.StartOwned(next.Target, next.Width, turn.Neighbours.Table, extra, turn.Output);
+            _lookups.StartTableFill(next.Target, next.Width, turn.Neighbours.Table, extra, turn.Output);
         }
 
         if (fill.IsDone)
@@ -247,7 +247,7 @@ internal sealed class Membership
         _activity = Activity.None;
         _fill = null;
         if (activity == Activity.Joining)
-            Joined(fill, turn);
+            OnJoinAttemptEnded(fill, turn);
         else if (activity == Activity.Round)
             turn.Signal(new MaintenanceCompleted(_probed?.Pinged ?? 0, _probed?.Failed ?? 0, fill.Lookups, fill.Queries));
 
@@ -258,11 +258,11 @@ internal sealed class Membership
             BeginRound(turn.Output);
     }
 
-    private void Joined(TableFill fill, Turn turn)
+    private void OnJoinAttemptEnded(TableFill fill, Turn turn)
     {
         // If most contacts were silent, the network or this machine is overloaded, and a later attempt will do better.
         _attempts++;
-        _isJoinDue = !fill.IsSound && !(fill.WasAnswered && _attempts >= AttemptsToReport);
+        _isJoinDue = !fill.IsReliable && !(fill.WasAnswered && _attempts >= AttemptsToReport);
         if (_isJoinDue && _nextTry < turn.Now)
             _nextTry = turn.Now + _settings.RejoinInterval;
 

@@ -17,7 +17,7 @@ internal sealed class TableFill
     private int _lowest = PeerId.Bits;
     private PeerId _farthestNeighbour;
     private int _round;
-    private int _open;
+    private int _pending;
     private bool _foundThin;
     private Step _step;
 
@@ -34,11 +34,11 @@ internal sealed class TableFill
         OwnId,
         SubPrefixes,
         OwnIdAgain,
-        Nothing,
+        Done,
     }
 
     /// <summary>The sub-prefixes in an order that covers a bucket evenly, even if the bucket fills up early.</summary>
-    private static ReadOnlySpan<byte> Spread => [0, 4, 2, 6, 1, 5, 3, 7];
+    private static ReadOnlySpan<byte> SubPrefixOrder => [0, 4, 2, 6, 1, 5, 3, 7];
 
     public int Lookups { get; private set; }
 
@@ -48,16 +48,16 @@ internal sealed class TableFill
     public bool WasAnswered { get; private set; }
 
     /// <summary>Whether more contacts answered the first self-lookup than failed. If not, the table is unreliable.</summary>
-    public bool IsSound { get; private set; }
+    public bool IsReliable { get; private set; }
 
     /// <summary>
     /// Whether contacts failed during or just before the fill. The neighbours' first responses may then have been incomplete.
     /// </summary>
     public bool HasFailures { get; set; }
 
-    public bool HasOpen => _open > 0;
+    public bool HasPending => _pending > 0;
 
-    public bool IsDone => _step == Step.Nothing && _open == 0;
+    public bool IsDone => _step == Step.Done && _pending == 0;
 
     /// <summary>
     /// Returns the next lookup to start, or null if <paramref name="parallelism"/> lookups are running or others have to end
@@ -65,50 +65,50 @@ internal sealed class TableFill
     /// </summary>
     public (PeerId Target, int Width, int Bucket)? Next(NeighbourSnapshot table, int parallelism)
     {
-        if (_open >= parallelism)
+        if (_pending >= parallelism)
             return null;
 
         switch (_step)
         {
-            case Step.OwnId or Step.OwnIdAgain when _open == 0:
+            case Step.OwnId or Step.OwnIdAgain when _pending == 0:
                 _step++;
                 return Started((_self, _settings.K, -1));
             case Step.SubPrefixes when Lookups > 0:
                 if (NextThin(table) is { } thin)
                     return Started(thin);
-                if (_open > 0)
+                if (_pending > 0)
                     return null;
 
                 // Without a second self-lookup, a lossy network reaches some peers only by repair. If no sub-prefix was thin, the first
                 // self-lookup is recent enough.
-                _step = _foundThin && (HasFailures || HasManyNewNeighbours(table)) ? Step.OwnIdAgain : Step.Nothing;
+                _step = _foundThin && (HasFailures || HasManyNewNeighbours(table)) ? Step.OwnIdAgain : Step.Done;
                 return Next(table, parallelism);
             default:
                 return null;
         }
     }
 
-    public void Completed(LookupResult result)
+    public void OnLookupCompleted(LookupResult result)
     {
-        _open--;
+        _pending--;
         Lookups++;
         Queries += result.Queries;
         HasFailures |= result.Failures > 0;
         if (Lookups == 1)
         {
-            IsSound = result.Closest.Count > result.Failures;
+            IsReliable = result.Closest.Count > result.Failures;
             _farthestNeighbour = result.Closest.Count < _settings.K ? _self : result.Closest[^1].Id;
             _lowest = result.Closest.Count < _settings.K ? PeerId.Bits : _self.DistanceTo(_farthestNeighbour).BucketIndex;
         }
 
         WasAnswered |= result.Closest.Count > 0;
         if (!WasAnswered)
-            _step = Step.Nothing;
+            _step = Step.Done;
     }
 
     private (PeerId Target, int Width, int Bucket) Started((PeerId Target, int Width, int Bucket) lookup)
     {
-        _open++;
+        _pending++;
         return lookup;
     }
 
@@ -118,8 +118,8 @@ internal sealed class TableFill
     /// </summary>
     private bool HasManyNewNeighbours(NeighbourSnapshot table)
     {
-        var many = _settings.K + (_settings.K / 4) + 1;
-        return table.Count >= many && _self.CompareDistance(table.Closest(_self, many)[^1].Id, _farthestNeighbour) <= 0;
+        var threshold = _settings.K + (_settings.K / 4) + 1;
+        return table.Count >= threshold && _self.CompareDistance(table.Closest(_self, threshold)[^1].Id, _farthestNeighbour) <= 0;
     }
 
     /// <summary>
@@ -133,7 +133,7 @@ internal sealed class TableFill
         {
             while (_bucket >= _lowest)
             {
-                var (bucket, subPrefix) = (_bucket--, Spread[_round]);
+                var (bucket, subPrefix) = (_bucket--, SubPrefixOrder[_round]);
                 var entries = table.Bucket(bucket);
                 if (entries.Length >= _settings.K)
                     continue;

@@ -7,7 +7,7 @@ internal sealed class CandidateList(PeerId target, int capacity)
 {
     private readonly PeerId _target = target;
     private LookupCandidate[] _candidates = new LookupCandidate[Math.Max(1, capacity)];
-    private int _lastPlace;
+    private int _lastPosition;
 
     public PeerId Target => _target;
 
@@ -18,7 +18,7 @@ internal sealed class CandidateList(PeerId target, int capacity)
     public ref LookupCandidate this[int index] => ref _candidates[index];
 
     /// <summary>Returns the index of a contact, or -1.</summary>
-    public int IndexOf(in PeerId id) => Math.Max(-1, PlaceOf(id));
+    public int IndexOf(in PeerId id) => Math.Max(-1, Search(id));
 
     public IEnumerable<Contact> ContactsIn(CandidateState state) =>
         _candidates.Take(Count).Where(candidate => candidate.State == state).Select(candidate => candidate.Contact);
@@ -28,23 +28,23 @@ internal sealed class CandidateList(PeerId target, int capacity)
     /// </summary>
     public void Add(Contact contact, byte depth, int limit)
     {
-        var place = ~PlaceOf(contact.Id);
-        if (place < 0 || (Count >= limit && !TryForgetFrom(place)))
+        var position = ~Search(contact.Id);
+        if (position < 0 || (Count >= limit && !TryEvictFrom(position)))
             return;
 
         if (Count == _candidates.Length)
             Array.Resize(ref _candidates, 2 * Count);
 
-        All[place..].CopyTo(_candidates.AsSpan(place + 1));
-        _candidates[place] = new LookupCandidate(contact, DistanceOf(contact.Id), depth);
+        All[position..].CopyTo(_candidates.AsSpan(position + 1));
+        _candidates[position] = new LookupCandidate(contact, DistanceOf(contact.Id), depth);
         Count++;
     }
 
-    private bool TryForgetFrom(int place)
+    private bool TryEvictFrom(int position)
     {
-        for (var i = Count - 1; i >= place; i--)
+        for (var i = Count - 1; i >= position; i--)
         {
-            if (_candidates[i].State != CandidateState.Heard)
+            if (_candidates[i].State != CandidateState.Unqueried)
                 continue;
 
             All[(i + 1)..].CopyTo(_candidates.AsSpan(i));
@@ -56,27 +56,27 @@ internal sealed class CandidateList(PeerId target, int capacity)
     }
 
     /// <summary>Returns a contact's index, or the complement of the index at which to insert it.</summary>
-    private int PlaceOf(in PeerId id)
+    private int Search(in PeerId id)
     {
         var candidates = All;
         var distance = DistanceOf(id);
 
         // Responses are sorted, so resuming at the previous index merges a response in a single pass.
-        var place = _lastPlace < candidates.Length && candidates[_lastPlace].Distance < distance ? _lastPlace : 0;
-        while (place < candidates.Length && candidates[place].Distance < distance)
-            place++;
+        var position = _lastPosition < candidates.Length && candidates[_lastPosition].Distance < distance ? _lastPosition : 0;
+        while (position < candidates.Length && candidates[position].Distance < distance)
+            position++;
 
-        _lastPlace = place;
-        for (; place < candidates.Length && candidates[place].Distance == distance; place++)
+        _lastPosition = position;
+        for (; position < candidates.Length && candidates[position].Distance == distance; position++)
         {
-            var known = candidates[place].Contact;
+            var known = candidates[position].Contact;
             if (known.Id == id)
-                return place;
+                return position;
             if (_target.CompareDistance(id, known.Id) < 0)
                 break;
         }
 
-        return ~place;
+        return ~position;
     }
 
     private ulong DistanceOf(in PeerId id) => id.Prefix ^ _target.Prefix;
@@ -102,7 +102,7 @@ internal struct LookupCandidate(Contact contact, ulong distance, byte depth)
     public bool IsRepeated { get; set; }
 
     /// <summary>The time of the query.</summary>
-    public Instant AskedAt { get; set; }
+    public Instant QueriedAt { get; set; }
 
     /// <summary>The time at which the query timed out.</summary>
     public Instant LateSince { get; set; }
@@ -112,7 +112,7 @@ internal struct LookupCandidate(Contact contact, ulong distance, byte depth)
 internal enum CandidateState : byte
 {
     /// <summary>Known, but not queried yet.</summary>
-    Heard,
+    Unqueried,
 
     /// <summary>Queried, and still within the time-out.</summary>
     InFlight,

@@ -7,8 +7,8 @@ namespace HyperToken.Overlay.Kademlia;
 /// <param name="target">The id to measure distances to.</param>
 /// <param name="result">The buffer to fill, from its start.</param>
 /// <param name="skipSuspects">Whether to leave out contacts whose last exchange failed.</param>
-/// <param name="butNot">A contact to leave out in any case.</param>
-internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> result, bool skipSuspects, Contact? butNot = null)
+/// <param name="except">A contact to leave out in any case.</param>
+internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> result, bool skipSuspects, Contact? except = null)
 {
     private const long LeftOut = long.MaxValue;
 
@@ -40,29 +40,29 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
     }
 
     /// <summary>For each key in a vector, counts the keys that are smaller and the keys that are equal.</summary>
-    private static (Vector<long> Below, Vector<long> Equal) Rank(Vector<long> some, ReadOnlySpan<long> keys)
+    private static (Vector<long> Below, Vector<long> Equal) Rank(Vector<long> batch, ReadOnlySpan<long> keys)
     {
         var (below, equal) = (Vector<long>.Zero, Vector<long>.Zero);
         foreach (var key in keys)
         {
             // A comparison that holds gives -1.
-            below -= Vector.LessThan(new Vector<long>(key), some);
-            equal -= Vector.Equals(new Vector<long>(key), some);
+            below -= Vector.LessThan(new Vector<long>(key), batch);
+            equal -= Vector.Equals(new Vector<long>(key), batch);
         }
 
         return (below, equal);
     }
 
     /// <summary>Allocates the keys. The JIT would optimise the sorting loops less if they were in the same method.</summary>
-    private int Sort(ReadOnlySpan<TableEntry> entries, Span<Contact> places) =>
-        entries.IsEmpty ? 0 : Sort(entries, stackalloc long[entries.Length + Vector<long>.Count], places);
+    private int Sort(ReadOnlySpan<TableEntry> entries, Span<Contact> destination) =>
+        entries.IsEmpty ? 0 : Sort(entries, stackalloc long[entries.Length + Vector<long>.Count], destination);
 
     /// <summary>
     /// A rank sort: a contact's index is the number of closer contacts. For twenty contacts that is faster than a sort that branches on
     /// each comparison.
     /// </summary>
     /// <returns>The number of contacts written.</returns>
-    private int Sort(ReadOnlySpan<TableEntry> entries, Span<long> keys, Span<Contact> places)
+    private int Sort(ReadOnlySpan<TableEntry> entries, Span<long> keys, Span<Contact> destination)
     {
         // The first 62 bits of the distances decide nearly every comparison.
         for (var i = 0; i < entries.Length; i++)
@@ -74,16 +74,16 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
             var (below, equal) = Rank(new Vector<long>(keys[first..]), keys[..entries.Length]);
             for (var i = first; i < Math.Min(first + Vector<long>.Count, entries.Length); i++)
             {
-                var place = (int)below[i - first];
-                if (place >= places.Length || keys[i] == LeftOut)
+                var rank = (int)below[i - first];
+                if (rank >= destination.Length || keys[i] == LeftOut)
                     continue;
 
                 for (var other = 0; equal[i - first] > 1 && other < entries.Length; other++)
-                    place += keys[other] == keys[i] && _target.CompareDistance(entries[other].Contact.Id, entries[i].Contact.Id) < 0 ? 1 : 0;
+                    rank += keys[other] == keys[i] && _target.CompareDistance(entries[other].Contact.Id, entries[i].Contact.Id) < 0 ? 1 : 0;
 
-                if (place < places.Length)
+                if (rank < destination.Length)
                 {
-                    places[place] = entries[i].Contact;
+                    destination[rank] = entries[i].Contact;
                     filled++;
                 }
             }
@@ -92,5 +92,5 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         return filled;
     }
 
-    private bool IsLeftOut(in TableEntry entry) => (skipSuspects && entry.IsSuspect) || (butNot is not null && entry.IsOf(butNot.Id));
+    private bool IsLeftOut(in TableEntry entry) => (skipSuspects && entry.IsSuspect) || (except is not null && entry.IsOf(except.Id));
 }

@@ -117,7 +117,7 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     internal int WantedFor(int width) => width < K ? Math.Min(K, 3 * width) : AnswerSize;
 
     /// <summary>Returns the number of the table's contacts with which a lookup of the given width begins.</summary>
-    internal int SeedsFor(int width) => Math.Min(K, WantedFor(width));
+    internal int InitialContactsFor(int width) => Math.Min(K, WantedFor(width));
 
     /// <summary>The maximum number of unqueried contacts that a lookup remembers. The farthest are forgotten first.</summary>
     public int MaxCandidates => Math.Max(64, 8 * K);
@@ -131,7 +131,7 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// <summary>Returns the default settings with the k and α that a user has set, if any.</summary>
     internal static KademliaSettings Of(int? k, int? alpha)
     {
-        var usual = new KademliaSettings();
-        return new KademliaSettings(k ?? usual.K, alpha ?? usual.Alpha) { AdaptsK = k is null, AdaptsAlpha = alpha is null };
+        var defaults = new KademliaSettings();
+        return new KademliaSettings(k ?? defaults.K, alpha ?? defaults.Alpha) { AdaptsK = k is null, AdaptsAlpha = alpha is null };
     }
 }

@@ -3,19 +3,19 @@ namespace HyperToken.Overlay.Kademlia;
 /// <summary>
 /// The timing of a lookup that a caller waits for. It is derived from the size of the network and the measured round trips.
 /// </summary>
-/// <param name="Repeat">The time after which an unanswered query is sent again, and another contact is queried as well.</param>
-/// <param name="GiveUp">The time after which a contact that has answered neither query has failed. It is longer than <paramref name="Repeat"/>.</param>
+/// <param name="RetryAfter">The time after which an unanswered query is sent again, and another contact is queried as well.</param>
+/// <param name="FailAfter">The time after which a contact that has answered neither query has failed. It is longer than <paramref name="RetryAfter"/>.</param>
 /// <param name="Radius">
 /// The first 64 bits of the distance within which the closest contacts probably are. They all have to respond, so the lookup queries them
 /// as soon as it learns of them.
 /// </param>
-internal sealed record LookupPace(TimeSpan Repeat, TimeSpan GiveUp, ulong Radius)
+internal sealed record LookupPace(TimeSpan RetryAfter, TimeSpan FailAfter, ulong Radius)
 {
     /// <summary>Whether the next closest contact is queried as well while one is silent.</summary>
     public bool ReplacesSilent { get; init; } = true;
 
     /// <summary>Whether the lookup waits for the last silent contact. Otherwise three quarters of the closest contacts are enough.</summary>
-    public bool NeedsEverybody { get; init; } = true;
+    public bool WaitsForAll { get; init; } = true;
 
     /// <summary>The number of contacts to query beyond the closest ones, because as many will probably fail.</summary>
     public int Spares { get; init; }
@@ -41,24 +41,24 @@ internal sealed record LookupPace(TimeSpan Repeat, TimeSpan GiveUp, ulong Radius
             return new LookupPace(settings.QueryTimeout, settings.QueryGiveUp, 0);
 
         var radius = (ulong)Math.Min(IdSpace * width / NetworkSize.Estimate(table), ulong.MaxValue);
-        if (Longest(table) is not { } longest)
+        if (LongestRoundTrip(table) is not { } longest)
             return new LookupPace(settings.QueryTimeout, settings.QueryGiveUp, radius);
 
         // Unknown peers are about as far away as known contacts, so the longest known round trip predicts the response time.
-        var repeat = Between(settings.QueryTimeout / 2, Margin * longest, settings.QueryTimeout);
-        var least = settings.QueryGiveUp / 4;
-        return new LookupPace(repeat, Between(2 * repeat > least ? 2 * repeat : least, 2 * Margin * longest, settings.QueryGiveUp), radius);
+        var repeat = Clamp(settings.QueryTimeout / 2, Margin * longest, settings.QueryTimeout);
+        var min = settings.QueryGiveUp / 4;
+        return new LookupPace(repeat, Clamp(2 * repeat > min ? 2 * repeat : min, 2 * Margin * longest, settings.QueryGiveUp), radius);
     }
 
     /// <summary>Whether three quarters of the peers have responded, so that a search need not wait for the rest.</summary>
-    public static bool AreEnough(int answers, int asked) => 4 * answers >= 3 * asked;
+    public static bool AreEnough(int responses, int asked) => 4 * responses >= 3 * asked;
 
     /// <summary>Extends a time-out while responses are slow because a connection is busy.</summary>
-    /// <param name="wait">The normal time-out.</param>
-    /// <param name="longestAnswer">The longest response time in this lookup.</param>
-    public static TimeSpan Patience(TimeSpan wait, TimeSpan longestAnswer) => Margin * longestAnswer > wait ? Margin * longestAnswer : wait;
+    /// <param name="timeout">The normal time-out.</param>
+    /// <param name="longestResponse">The longest response time in this lookup.</param>
+    public static TimeSpan ExtendTimeout(TimeSpan timeout, TimeSpan longestResponse) => Margin * longestResponse > timeout ? Margin * longestResponse : timeout;
 
-    private static TimeSpan? Longest(NeighbourSnapshot table)
+    private static TimeSpan? LongestRoundTrip(NeighbourSnapshot table)
     {
         TimeSpan? longest = null;
         for (var bucket = Identity.PeerId.Bits - 1; bucket >= table.LowestBucket; bucket--)
@@ -73,5 +73,5 @@ internal sealed record LookupPace(TimeSpan Repeat, TimeSpan GiveUp, ulong Radius
         return longest;
     }
 
-    private static TimeSpan Between(TimeSpan least, TimeSpan value, TimeSpan most) => value > most ? most : value < least ? least : value;
+    private static TimeSpan Clamp(TimeSpan min, TimeSpan value, TimeSpan max) => value > max ? max : value < min ? min : value;
 }

@@ -17,7 +17,7 @@ internal struct LookupPaths
 
     private readonly CandidateList _candidates;
     private readonly int _count;
-    private bool _lacksStarts;
+    private bool _needsMoreStarts;
 
     /// <summary>Begins the paths with the contacts that a lookup knows at its start.</summary>
     /// <param name="candidates">The lookup's candidates.</param>
@@ -27,7 +27,7 @@ internal struct LookupPaths
     /// </param>
     public LookupPaths(CandidateList candidates, int count, bool isNewcomer)
     {
-        (_candidates, _count, _lacksStarts) = (candidates, count, isNewcomer);
+        (_candidates, _count, _needsMoreStarts) = (candidates, count, isNewcomer);
         if (count > 1)
             Begin(count);
     }
@@ -50,15 +50,15 @@ internal struct LookupPaths
         if (_candidates.IndexOf(closest) is >= 0 and var index)
             _candidates[index].IsOnPath = true;
 
-        if (_lacksStarts)
+        if (_needsMoreStarts)
         {
             Begin(NewcomerFactor * _count);
-            _lacksStarts = _candidates.Count < NewcomerFactor * _count;
+            _needsMoreStarts = _candidates.Count < NewcomerFactor * _count;
         }
     }
 
     /// <summary>Returns the closest candidate on a path that has neither answered nor failed and is in a wanted state, or -1.</summary>
-    public readonly int FirstOpen(Func<CandidateState, bool> wanted)
+    public readonly int FirstPending(Func<CandidateState, bool> wanted)
     {
         var all = _candidates.All;
         for (var i = 0; i < all.Length; i++)

@@ -21,9 +21,9 @@ public sealed class NodeLookup
     private LookupPaths _paths;
     private int _inFlight;
     private int _repeated;
-    private TimeSpan? _longestAnswer;
-    private Instant? _firstAnswerAt;
-    private Instant _lateAnswerAt = Instant.Never;
+    private TimeSpan? _longestResponse;
+    private Instant? _firstResponseAt;
+    private Instant _lateResponseAt = Instant.Never;
 
     /// <summary>Prepares a lookup. <see cref="TryNext"/> returns the contacts to query.</summary>
     /// <param name="self">The searching peer. It never becomes a candidate.</param>
@@ -47,7 +47,7 @@ public sealed class NodeLookup
         _candidates = new CandidateList(target, capacity: seeds.Count + (2 * settings.WantedFor(width)));
         _maxCandidates = width < settings.K ? settings.NarrowCandidates : settings.MaxCandidates;
         foreach (var seed in seeds)
-            Hear(seed, depth: 0);
+            AddCandidate(seed, depth: 0);
 
         var paths = width < settings.K ? settings.NarrowPaths : settings.Paths;
         _paths = new LookupPaths(_candidates, paths, isNewcomer: target == self && _candidates.Count < width);
@@ -69,13 +69,13 @@ public sealed class NodeLookup
     public int Failures { get; private set; }
 
     /// <summary>Whether the closest contacts have all answered, or the query limit is reached and no query is in flight.</summary>
-    public bool IsComplete => (IsSpent && _inFlight == 0) || FirstOpen(static _ => true) < 0 || (Pace is { NeedsEverybody: false } && HasEnoughAnswers());
+    public bool IsComplete => (IsAtQueryLimit && _inFlight == 0) || FirstPending(static _ => true) < 0 || (Pace is { WaitsForAll: false } && HasEnoughResponses());
 
     /// <summary>The timed-out contacts that the lookup does not wait for, if it does not need all responses.</summary>
-    internal IEnumerable<Contact> Spared => Pace is { NeedsEverybody: false } ? _candidates.ContactsIn(CandidateState.Late) : [];
+    internal IEnumerable<Contact> Stragglers => Pace is { WaitsForAll: false } ? _candidates.ContactsIn(CandidateState.Late) : [];
 
     /// <summary>The earliest time-out of a query, at which <see cref="Advance(Instant, ICollection{Contact})"/> has to be called.</summary>
-    public Instant NextDeadline => EarliestTimeOut();
+    public Instant NextDeadline => EarliestDeadline();
 
     /// <summary>
     /// The number of contacts remembered. It is bounded by <see cref="KademliaSettings.MaxCandidates"/> contacts still to
@@ -85,7 +85,7 @@ public sealed class NodeLookup
 
     private int Spares => Pace?.Spares ?? 0;
 
-    private bool IsSpent => Queries >= _settings.MaxQueries;
+    private bool IsAtQueryLimit => Queries >= _settings.MaxQueries;
 
     /// <summary>
     /// Returns the next contact to query, unless α queries are in flight or all of the closest contacts have been queried.
@@ -93,7 +93,7 @@ public sealed class NodeLookup
     public bool TryNext(Instant now, [NotNullWhen(true)] out Contact? contact)
     {
         contact = null;
-        if (IsSpent || (Pace is null && _inFlight >= _alpha))
+        if (IsAtQueryLimit || (Pace is null && _inFlight >= _alpha))
             return false;
 
         var index = NextToQuery();
@@ -101,7 +101,7 @@ public sealed class NodeLookup
             return false;
 
         ref var candidate = ref _candidates[index];
-        (candidate.State, candidate.AskedAt) = (CandidateState.InFlight, now);
+        (candidate.State, candidate.QueriedAt) = (CandidateState.InFlight, now);
         _inFlight++;
         Queries++;
         contact = candidate.Contact;
@@ -121,16 +121,16 @@ public sealed class NodeLookup
             return null;
 
         var candidate = _candidates[index];
-        Move(index, CandidateState.Answered);
-        var time = now - candidate.AskedAt;
-        _longestAnswer = time < _longestAnswer ? _longestAnswer : time;
-        _firstAnswerAt ??= now;
+        SetState(index, CandidateState.Answered);
+        var time = now - candidate.QueriedAt;
+        _longestResponse = time < _longestResponse ? _longestResponse : time;
+        _firstResponseAt ??= now;
         if (candidate.State == CandidateState.Late)
-            _lateAnswerAt = now;
+            _lateResponseAt = now;
 
         var count = Math.Min(contacts.Count, _settings.WantedFor(_width));
         for (var i = 0; i < count; i++)
-            Hear(contacts[i], Math.Min(candidate.Depth + 1, byte.MaxValue));
+            AddCandidate(contacts[i], Math.Min(candidate.Depth + 1, byte.MaxValue));
 
         _paths.Follow(from, contacts, count);
         return time;
@@ -144,7 +144,7 @@ public sealed class NodeLookup
         if (index < 0 || _candidates[index].State is not (CandidateState.InFlight or CandidateState.Late))
             return false;
 
-        Move(index, CandidateState.Failed);
+        SetState(index, CandidateState.Failed);
         Failures++;
         return true;
     }
@@ -167,9 +167,9 @@ public sealed class NodeLookup
         for (var i = 0; i < _candidates.Count; i++)
         {
             ref var candidate = ref _candidates[i];
-            if (candidate.State == CandidateState.InFlight && TimeOutOf(candidate) <= now)
+            if (candidate.State == CandidateState.InFlight && DeadlineOf(candidate) <= now)
             {
-                Move(i, CandidateState.Late);
+                SetState(i, CandidateState.Late);
                 candidate.LateSince = now;
             }
 
@@ -181,9 +181,9 @@ public sealed class NodeLookup
                 repeated.Add(candidate.Contact);
             }
 
-            if (candidate.State == CandidateState.Late && TimeOutOf(candidate) <= now)
+            if (candidate.State == CandidateState.Late && DeadlineOf(candidate) <= now)
             {
-                Move(i, CandidateState.Failed);
+                SetState(i, CandidateState.Failed);
                 Failures++;
                 givenUp.Add(candidate.Contact);
             }
@@ -204,10 +204,10 @@ public sealed class NodeLookup
             rounds = Math.Max(rounds, candidate.Depth + 1);
         }
 
-        return new LookupResult(Target, closest, Queries, rounds, Failures, IsSpent && FirstOpen(static _ => true) >= 0)
+        return new LookupResult(Target, closest, Queries, rounds, Failures, IsAtQueryLimit && FirstPending(static _ => true) >= 0)
         {
             Repeated = _repeated,
-            HasLateAnswers = _lateAnswerAt != Instant.Never,
+            HasLateAnswers = _lateResponseAt != Instant.Never,
         };
     }
 
@@ -215,28 +215,28 @@ public sealed class NodeLookup
     /// Returns the closest candidate that has not answered and is in a wanted state, among the first <see cref="_width"/> live ones
     /// and then among those on a path. Returns -1 if there is none.
     /// </summary>
-    private int FirstOpen(Func<CandidateState, bool> wanted, bool passesLate = false, int spares = 0)
+    private int FirstPending(Func<CandidateState, bool> wanted, bool skipsLate = false, int spares = 0)
     {
         // With spares, a contact that has not answered is weighted by the probability that it is alive: width ÷ (width + spares).
-        var (live, whole) = (0, _width + spares);
-        for (var i = 0; i < _candidates.Count && live < _width * whole; i++)
+        var (live, fullWeight) = (0, _width + spares);
+        for (var i = 0; i < _candidates.Count && live < _width * fullWeight; i++)
         {
             var state = _candidates[i].State;
-            if (state == CandidateState.Failed || (passesLate && state == CandidateState.Late))
+            if (state == CandidateState.Failed || (skipsLate && state == CandidateState.Late))
                 continue;
 
-            live += state == CandidateState.Answered ? whole : _width;
+            live += state == CandidateState.Answered ? fullWeight : _width;
             if (state != CandidateState.Answered && wanted(state))
                 return i;
         }
 
-        return _paths.FirstOpen(wanted);
+        return _paths.FirstPending(wanted);
     }
 
     /// <summary>Whether enough of the closest contacts have answered, and all pending candidates have timed out.</summary>
-    private bool HasEnoughAnswers()
+    private bool HasEnoughResponses()
     {
-        if (FirstOpen(static state => state != CandidateState.Late) >= 0)
+        if (FirstPending(static state => state != CandidateState.Late) >= 0)
             return false;
 
         var (live, answered) = (0, 0);
@@ -254,13 +254,13 @@ public sealed class NodeLookup
     /// </summary>
     private int NextToQuery()
     {
-        if (Pace is not null && _inFlight < _alpha && _paths.FirstOpen(IsUnasked) is >= 0 and var onPath)
+        if (Pace is not null && _inFlight < _alpha && _paths.FirstPending(IsUnqueried) is >= 0 and var onPath)
             return onPath;
 
         // While a contact is silent, query the next closest as well, as a replacement in case the silent contact fails.
-        return FirstOpen(IsUnasked, passesLate: Pace is { ReplacesSilent: true }, Spares);
+        return FirstPending(IsUnqueried, skipsLate: Pace is { ReplacesSilent: true }, Spares);
 
-        static bool IsUnasked(CandidateState state) => state == CandidateState.Heard;
+        static bool IsUnqueried(CandidateState state) => state == CandidateState.Unqueried;
     }
 
     /// <summary>
@@ -268,10 +268,10 @@ public sealed class NodeLookup
     /// retries a few queries, and the rest only after a late response has arrived.
     /// </summary>
     private bool IsRepeatDue(in LookupCandidate candidate) =>
-        candidate is { State: CandidateState.Late, IsRepeated: false } && Pace is not null && !IsSpent
-        && (Pace.RepeatsAll || _repeated < LookupPace.TrialRepeats || _lateAnswerAt != Instant.Never);
+        candidate is { State: CandidateState.Late, IsRepeated: false } && Pace is not null && !IsAtQueryLimit
+        && (Pace.RepeatsAll || _repeated < LookupPace.TrialRepeats || _lateResponseAt != Instant.Never);
 
-    private void Move(int index, CandidateState state)
+    private void SetState(int index, CandidateState state)
     {
         if (_candidates[index].State == CandidateState.InFlight)
             _inFlight--;
@@ -279,13 +279,13 @@ public sealed class NodeLookup
         _candidates[index].State = state;
     }
 
-    private Instant EarliestTimeOut()
+    private Instant EarliestDeadline()
     {
         var earliest = Instant.Never;
         foreach (ref readonly var candidate in _candidates.All)
         {
             if (candidate.State is CandidateState.InFlight or CandidateState.Late)
-                earliest = Instant.Min(earliest, IsRepeatDue(candidate) ? _lateAnswerAt : TimeOutOf(candidate));
+                earliest = Instant.Min(earliest, IsRepeatDue(candidate) ? _lateResponseAt : DeadlineOf(candidate));
         }
 
         return earliest;
@@ -295,20 +295,20 @@ public sealed class NodeLookup
     /// Returns the time at which a queried contact counts as late or, if it is late, as failed. With a pace, the second time-out starts at
     /// the retry, so that a pause of this process does not fail all contacts at once.
     /// </summary>
-    private Instant TimeOutOf(in LookupCandidate candidate)
+    private Instant DeadlineOf(in LookupCandidate candidate)
     {
         var isLate = candidate.State == CandidateState.Late;
         if (Pace is null)
-            return candidate.AskedAt + (isLate ? _settings.QueryGiveUp : _settings.QueryTimeout);
+            return candidate.QueriedAt + (isLate ? _settings.QueryGiveUp : _settings.QueryTimeout);
 
         // Before the first response, the delay may be due to this peer's own connection.
-        var giveUp = _longestAnswer is null ? _settings.QueryGiveUp : Pace.GiveUp;
-        var timeOut = isLate
-            ? candidate.LateSince + LookupPace.Patience(giveUp - Pace.Repeat, _longestAnswer ?? TimeSpan.Zero)
-            : candidate.AskedAt + LookupPace.Patience(Pace.Repeat, _longestAnswer ?? TimeSpan.Zero);
+        var giveUp = _longestResponse is null ? _settings.QueryGiveUp : Pace.FailAfter;
+        var deadline = isLate
+            ? candidate.LateSince + LookupPace.ExtendTimeout(giveUp - Pace.RetryAfter, _longestResponse ?? TimeSpan.Zero)
+            : candidate.QueriedAt + LookupPace.ExtendTimeout(Pace.RetryAfter, _longestResponse ?? TimeSpan.Zero);
 
         // The first response shortens the other time-outs, but must not move a deadline into the past.
-        return _firstAnswerAt is { } answeredAt && timeOut < answeredAt ? answeredAt : timeOut;
+        return _firstResponseAt is { } answeredAt && deadline < answeredAt ? answeredAt : deadline;
     }
 
     /// <summary>
@@ -317,12 +317,12 @@ public sealed class NodeLookup
     /// within the pace's radius. Delaying these queries would save nothing.
     /// </summary>
     private int LimitFor(Contact contact) =>
-        Pace is not null && (HasArrived() || Target.DistanceTo(contact.Id).Prefix < Pace.Radius)
+        Pace is not null && (HasConverged() || Target.DistanceTo(contact.Id).Prefix < Pace.Radius)
             ? Math.Max(_alpha, _settings.K + Spares)
             : _alpha;
 
     /// <summary>Whether the closest contact that has not timed out or failed has responded, and so knows no closer contact.</summary>
-    private bool HasArrived()
+    private bool HasConverged()
     {
         foreach (ref readonly var candidate in _candidates.All)
         {
@@ -337,7 +337,7 @@ public sealed class NodeLookup
     /// Adds a candidate. Queried contacts do not count towards the limit, because the query limit already bounds them. Evicting them could
     /// cause a second query, or lose live contacts that are farther than many dead ones.
     /// </summary>
-    private void Hear(Contact contact, int depth)
+    private void AddCandidate(Contact contact, int depth)
     {
         if (contact.Id != _self && contact.Mode != ContactMode.Leaf)
             _candidates.Add(contact, (byte)depth, limit: _maxCandidates + Queries - _repeated);

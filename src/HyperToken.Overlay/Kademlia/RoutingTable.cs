@@ -75,7 +75,7 @@ public sealed class RoutingTable : IBucketsByDepth
         (Existing(DepthOf(id)) is { } bucket ? bucket.Count : _snapshot.SizeAt(DepthOf(id))) < _settings.K;
 
     /// <summary>Whether the contact is in a bucket whose replacement cache is not empty.</summary>
-    internal bool IsAwaited(in PeerId id) => Existing(DepthOf(id)) is { WaitingCount: > 0 } bucket && bucket.Contains(id);
+    internal bool HasReplacementFor(in PeerId id) => Existing(DepthOf(id)) is { WaitingCount: > 0 } bucket && bucket.Contains(id);
 
     /// <summary>Records that a contact has just proven to be alive.</summary>
     public SeenOutcome Seen(Contact contact, Instant now)
@@ -87,7 +87,7 @@ public sealed class RoutingTable : IBucketsByDepth
 
         _dormant.Remove(contact.Id);
         var bucket = BucketFor(index);
-        if (_limits.Exclude(contact, bucket, this))
+        if (_limits.Rejects(contact, bucket, this))
         {
             _isPartial = true;
             return SeenOutcome.Crowded;
@@ -107,7 +107,7 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <param name="now">The current time.</param>
     public FailedOutcome Failed(in PeerId id, bool refused, Instant now)
     {
-        if (Thawed(id) is not { } bucket)
+        if (MutableBucketOf(id) is not { } bucket)
             return default;
 
         var outcome = bucket.Failed(Self, id, refused, _settings.MaxFailures, now);
@@ -128,7 +128,7 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <returns>Whether the contact is in the table and was not a suspect before.</returns>
     public bool Suspect(in PeerId id)
     {
-        if (Thawed(id) is not { } bucket || !bucket.Suspect(id))
+        if (MutableBucketOf(id) is not { } bucket || !bucket.Suspect(id))
             return false;
 
         NoteChange(bucket, id);
@@ -138,7 +138,7 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <summary>Records a measured round trip.</summary>
     public void Measured(in PeerId id, TimeSpan roundTrip)
     {
-        if (Thawed(id) is not { } bucket)
+        if (MutableBucketOf(id) is not { } bucket)
             return;
 
         bucket.Measured(id, roundTrip);
@@ -222,7 +222,7 @@ public sealed class RoutingTable : IBucketsByDepth
     }
 
     /// <summary>Returns the bucket for an id in a form that can be modified, or null if it is empty.</summary>
-    private KBucket? Thawed(in PeerId id)
+    private KBucket? MutableBucketOf(in PeerId id)
     {
         var depth = DepthOf(id);
         return Existing(depth) ?? (_snapshot.SizeAt(depth) > 0 ? BucketFor(PeerId.Bits - 1 - depth) : null);

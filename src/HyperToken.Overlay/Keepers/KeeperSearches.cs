@@ -64,7 +64,7 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
         search.Request = lookups.NextNumber;
         search.IsLookingUp = true;
         _byRequest.Add(search.Request, search);
-        lookups.Start(purpose, search.Key, width, turn.Neighbours, turn.Output, search.Region);
+        lookups.Start(purpose, search.Key, width, turn.Neighbours, turn.Output, search.Range);
     }
 
     /// <summary>
@@ -103,7 +103,7 @@ internal abstract class KeeperSearch(PeerId key, Instant deadline)
     public bool IsWaiting => IsLookingUp || Awaited.Count > 0;
 
     /// <summary>The range of ids whose peers get the request during the lookup, or null if all get it afterwards.</summary>
-    public virtual LookupRegion? Region => null;
+    public virtual LookupRange? Range => null;
 
     /// <summary>Queries more keepers or moves the deadline, depending on the responses so far.</summary>
     public abstract void Continue(Turn turn);

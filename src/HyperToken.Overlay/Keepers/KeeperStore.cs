@@ -17,12 +17,12 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
     private static readonly Comparer<Entry> ClosestFirst = Comparer<Entry>.Create(static (left, right) => left.Distance.CompareTo(right.Distance));
     private static readonly Comparer<Entry> EarliestFirst = Comparer<Entry>.Create(static (left, right) =>
     {
-        var byEnd = left.End.CompareTo(right.End);
-        return byEnd != 0 ? byEnd : left.Distance.CompareTo(right.Distance);
+        var byExpiry = left.Expiry.CompareTo(right.Expiry);
+        return byExpiry != 0 ? byExpiry : left.Distance.CompareTo(right.Distance);
     });
 
     private readonly Dictionary<PeerId, (TValue Value, Entry Entry)> _byKey = [];
-    private readonly SortedSet<Entry> _byEnd = new(EarliestFirst);
+    private readonly SortedSet<Entry> _byExpiry = new(EarliestFirst);
     private readonly SortedSet<Entry> _byDistance = new(ClosestFirst);
 
     public int Count => _byKey.Count;
@@ -31,7 +31,7 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
     public long Bytes { get; private set; }
 
     /// <summary>The earliest expiry of a value, or null if the store is empty.</summary>
-    public TTime? NextEnd { get; private set; }
+    public TTime? NextExpiry { get; private set; }
 
     public IEnumerable<(PeerId Key, TValue Value)> All => _byKey.Select(static pair => (pair.Key, pair.Value.Value));
 
@@ -39,7 +39,7 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
     public TValue? Find(in PeerId key) => _byKey.TryGetValue(key, out var kept) ? kept.Value : null;
 
     /// <summary>Whether a value of this length fits after replacing the key's current value and evicting all farther keys.</summary>
-    public bool HasRoomFor(in PeerId key, int length)
+    public bool HasCapacityFor(in PeerId key, int length)
     {
         var (keys, bytes) = Find(key) is { } replaced ? (Count, Bytes + length - replaced.Length) : (Count + 1, Bytes + length);
         if (Fits(keys, bytes))
@@ -57,42 +57,42 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
         return false;
     }
 
-    /// <summary>Adds or replaces the value of a key. The caller has checked <see cref="HasRoomFor"/>.</summary>
+    /// <summary>Adds or replaces the value of a key. The caller has checked <see cref="HasCapacityFor"/>.</summary>
     /// <returns>The evicted values of other keys.</returns>
     public List<TValue> Set(TValue value)
     {
-        var entry = new Entry(value.Key, self.DistanceTo(value.Key), value.End, value.Length);
+        var entry = new Entry(value.Key, self.DistanceTo(value.Key), value.Expiry, value.Length);
         if (_byKey.TryGetValue(entry.Key, out var replaced))
             Take(replaced.Entry);
 
-        List<TValue> displaced = [];
+        List<TValue> evicted = [];
         while (!Fits(Count + 1, Bytes + entry.Length))
-            displaced.Add(Take(_byDistance.Max!));
+            evicted.Add(Take(_byDistance.Max!));
 
         _byKey.Add(entry.Key, (value, entry));
-        _byEnd.Add(entry);
+        _byExpiry.Add(entry);
         _byDistance.Add(entry);
         Bytes += entry.Length;
-        NextEnd = _byEnd.Min?.End;
-        return displaced;
+        NextExpiry = _byExpiry.Min?.Expiry;
+        return evicted;
     }
 
     /// <summary>Removes and returns the first expired value, or null.</summary>
-    public TValue? TakeEnded(TTime now) => NextEnd?.CompareTo(now) <= 0 ? Take(_byEnd.Min!) : null;
+    public TValue? TakeExpired(TTime now) => NextExpiry?.CompareTo(now) <= 0 ? Take(_byExpiry.Min!) : null;
 
     private TValue Take(Entry entry)
     {
         _byKey.Remove(entry.Key, out var kept);
-        _byEnd.Remove(entry);
+        _byExpiry.Remove(entry);
         _byDistance.Remove(entry);
         Bytes -= entry.Length;
-        NextEnd = _byEnd.Min?.End;
+        NextExpiry = _byExpiry.Min?.Expiry;
         return kept.Value;
     }
 
     private bool Fits(int keys, long bytes) => keys <= maxKeys && bytes <= maxBytes;
 
-    private sealed record Entry(PeerId Key, Distance Distance, TTime End, int Length);
+    private sealed record Entry(PeerId Key, Distance Distance, TTime Expiry, int Length);
 }
 
 /// <summary>A value in a <see cref="KeeperStore{TValue, TTime}"/>.</summary>
@@ -100,7 +100,7 @@ internal interface IKept<out TTime>
 {
     PeerId Key { get; }
 
-    TTime End { get; }
+    TTime Expiry { get; }
 
     /// <summary>The bytes that count towards the store's limit.</summary>
     int Length { get; }

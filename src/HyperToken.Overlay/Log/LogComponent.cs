@@ -34,20 +34,20 @@ internal sealed class LogComponent : INodeComponent
     private readonly PageSender _sender;
     private readonly PageFetcher _fetcher;
     private readonly CursorKeepers _keepers;
-    private readonly LogReader? _filler;
+    private readonly LogReader? _backfillReader;
     private readonly LogReaders _readers;
     private readonly SubscriptionTable _subscriptions;
     private readonly LogPartners _partners;
     private readonly DiskCopies _copies;
     private readonly StreamEnds _ends;
     private readonly HandOverSender _handOver;
-    private readonly HandOverReceiver _takeOver;
+    private readonly HandOverReceiver _handOverReceiver;
     private readonly SubscriptionSurvey _survey;
     private readonly SubscriptionSteering _steering;
-    private readonly IdleWatch _idle;
+    private readonly UnattendedSubscriptionMonitor _unattended;
 
     /// <summary>The latest query of each kind from each peer. Each response costs a search, so a flood of queries is coalesced.</summary>
-    private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _questions = [];
+    private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _pendingQueries = [];
     private Instant _tickedAt;
     private long _bytesRead;
 
@@ -73,19 +73,19 @@ internal sealed class LogComponent : INodeComponent
         _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
         _keepers = new CursorKeepers(context, _file, _cursors, _partners, _requests);
         _handOver = new HandOverSender(context, _catalog, _cursors, _keepers, _partners, _requests);
-        _takeOver = new HandOverReceiver(context, _catalog, _local, _file, _heads, _fetcher, _requests);
+        _handOverReceiver = new HandOverReceiver(context, _catalog, _local, _file, _heads, _fetcher, _requests);
         _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks);
         _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers);
         var local = new LocalSubscriptions(context, _catalog, _subscriptions, _cursors);
         _survey = new SubscriptionSurvey(context, local, _partners, _requests);
         _steering = new SubscriptionSteering(context, _survey, local, _keepers, _partners, _requests);
-        _idle = new IdleWatch(context, _survey, local, _partners);
+        _unattended = new UnattendedSubscriptionMonitor(context, _survey, local, _partners);
         if (store is null)
             return;
 
-        _filler = _readers.Open(
+        _backfillReader = _readers.Open(
             new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now), onGap: static _ => { });
-        foreach (var track in _filler.Tracks)
+        foreach (var track in _backfillReader.Tracks)
             track.MarkRead(track.Stream.Filled);
     }
 
@@ -108,7 +108,7 @@ internal sealed class LogComponent : INodeComponent
                 foreach (var wait in kept.Waits)
                     _copies.Add(wait);
 
-                OnNews(kept.News);
+                OnUpdate(kept.Update);
                 break;
             case LogFrameArrived arrived:
                 OnFrame(arrived.From, arrived.Frame);
@@ -122,8 +122,8 @@ internal sealed class LogComponent : INodeComponent
             case MembersChanged members:
                 _partners.OnMembers(members.Others);
                 break;
-            case MemberVacant vacant:
-                _partners.OnVacant(vacant.Node);
+            case MemberHasNoPeer vacant:
+                _partners.OnMemberHasNoPeer(vacant.Node);
                 break;
             case DirectoryFound found:
                 _partners.OnLookedUp(found.Closest);
@@ -148,13 +148,13 @@ internal sealed class LogComponent : INodeComponent
     public void Advance(Instant now)
     {
         _context.Now = now + _context.Offset;
-        AnswerQuestions();
+        AnswerQueries();
         if (_context.Now >= _tickedAt + TickInterval || (_partners.IsStale && NeedsPartners))
             Tick();
 
         _survey.Advance();
-        var hasMore = FillFile();
-        _takeOver.Advance(isLeaving: _handOver.HasBegun);
+        var hasMore = BackfillFile();
+        _handOverReceiver.Advance(isLeaving: _handOver.HasBegun);
         _file?.Advance();
         _subscriptions.Advance();
         HandOver();
@@ -192,24 +192,24 @@ internal sealed class LogComponent : INodeComponent
     }
 
     public LogReport Report() => new(
-        _heads.HasTwin, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { },
+        _heads.HasDuplicateName, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { },
         [.. _subscriptions.All.Where(each => !each.Key.IsTransient).Select(each => each.Report())
             .OrderByDescending(each => (each.Delay, each.Gaps))])
     {
         // The monitor may not have noticed yet that a subscription is running here again.
-        Unattended = [.. _idle.Reports.ExceptBy(_subscriptions.All.Select(each => (each.Key.ShownTopic, each.Key.ShownName)),
+        Unattended = [.. _unattended.Reports.ExceptBy(_subscriptions.All.Select(each => (each.Key.DisplayTopic, each.Key.DisplayName)),
             each => (each.Topic, each.Name))],
     };
 
-    private void OnNews(LogNews news)
+    private void OnUpdate(LogUpdate update)
     {
-        foreach (var (id, last) in news.Evicted)
+        foreach (var (id, last) in update.Evicted)
         {
             _catalog.Get(id).Evicted = last;
             _catalog.Extend(_catalog.Get(id), last, last.At + _context.Settings.RememberFor);
         }
 
-        foreach (var (entry, form) in news.Envelopes)
+        foreach (var (entry, form) in update.Envelopes)
         {
             (entry.IsUnchecked, entry.IsOwnUnsigned) = (form == MessageForm.Unchecked, form == MessageForm.OwnUnsigned);
             entry.IsVouchedFor = form is MessageForm.Unsigned or MessageForm.OwnUnsigned;
@@ -228,8 +228,8 @@ internal sealed class LogComponent : INodeComponent
         switch (frame.Message)
         {
             case { ListHeads: not null } or { CheckDisk: not null }:
-                _context.Counters.Dropped += _questions.ContainsKey((from, frame.Message.SaysCase)) ? 1 : 0;
-                _questions[(from, frame.Message.SaysCase)] = frame.Message;
+                _context.Counters.Dropped += _pendingQueries.ContainsKey((from, frame.Message.SaysCase)) ? 1 : 0;
+                _pendingQueries[(from, frame.Message.SaysCase)] = frame.Message;
                 break;
             case { Read: not null }:
                 _sender.OnRead(from, frame.Message);
@@ -241,7 +241,7 @@ internal sealed class LogComponent : INodeComponent
                 _steering.OnRequest(from, frame.Message);
                 break;
             case { HandOver: not null }:
-                _takeOver.OnOffer(from, frame.Message);
+                _handOverReceiver.OnOffer(from, frame.Message);
                 break;
             default:
                 _requests.OnAnswer(from, frame.Message);
@@ -291,17 +291,17 @@ internal sealed class LogComponent : INodeComponent
         return !entry.IsUnchecked;
     }
 
-    private void AnswerQuestions()
+    private void AnswerQueries()
     {
-        foreach (var ((from, _), question) in _questions)
+        foreach (var ((from, _), query) in _pendingQueries)
         {
-            if (question.ListHeads is not null)
-                _heads.OnListHeads(from, question);
+            if (query.ListHeads is not null)
+                _heads.OnListHeads(from, query);
             else
-                _copies.OnCheck(from, question);
+                _copies.OnCheck(from, query);
         }
 
-        _questions.Clear();
+        _pendingQueries.Clear();
     }
 
     private void Tick()
@@ -311,7 +311,7 @@ internal sealed class LogComponent : INodeComponent
         _catalog.Expire();
         _chunks.Expire();
         _copies.Expire();
-        _memory.Review();
+        _memory.CheckBacklogs();
         _partners.Expire();
         if (!NeedsPartners)
             return;
@@ -320,15 +320,15 @@ internal sealed class LogComponent : INodeComponent
         _heads.Advance();
         _ends.Advance();
         _keepers.HandOverOrphans();
-        _idle.Advance();
+        _unattended.Advance();
     }
 
     /// <summary>Advances the file's reader, which fetches the entries that the file lacks. Returns true if more work is ready.</summary>
-    private bool FillFile()
+    private bool BackfillFile()
     {
         for (var budget = EntriesPerTurn; budget > 0; budget--)
         {
-            if (_file is not { Failure: null } || _filler!.Peek() is not var (track, entry))
+            if (_file is not { Failure: null } || _backfillReader!.Peek() is not var (track, entry))
                 return false;
 
             if (entry.First <= track.Stream.LastDropped)

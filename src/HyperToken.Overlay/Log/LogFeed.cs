@@ -13,7 +13,7 @@ internal sealed class LogFeed
     private readonly MessageMemory _memory;
     private readonly TimeSpan _offset;
     private readonly List<HeldMessage> _fresh = [];
-    private (StreamId, DatedNumber)[] _evicted;
+    private (StreamId, TimestampedSequence)[] _evicted;
 
     /// <param name="memory">The peer's memory.</param>
     /// <param name="now">The time by the peer's clock.</param>
@@ -27,22 +27,22 @@ internal sealed class LogFeed
         // The messages may be evicted before the next update, and archived messages would then lose their bytes.
         _fresh.ForEach(static held => held.Restore());
         _evicted = [.. FindEvicted(now)];
-        memory.Fresh = _fresh;
+        memory.NewForLog = _fresh;
     }
 
     /// <summary>
-    /// Takes the broadcasts that have arrived since the last call, which may be <see cref="LogNews.None"/>. Call it between the peer's
+    /// Takes the broadcasts that have arrived since the last call, which may be <see cref="LogUpdate.None"/>. Call it between the peer's
     /// turns.
     /// </summary>
-    public LogNews Take()
+    public LogUpdate Take()
     {
         if (_fresh.Count == 0 && _evicted.Length == 0)
-            return LogNews.None;
+            return LogUpdate.None;
 
-        var news = new LogNews(_fresh.ConvertAll(held => (EntryOf(held), held.Form)), _evicted);
+        var update = new LogUpdate(_fresh.ConvertAll(held => (EntryOf(held), held.Form)), _evicted);
         _fresh.Clear();
         _evicted = [];
-        return news;
+        return update;
     }
 
     /// <summary>
@@ -51,7 +51,7 @@ internal sealed class LogFeed
     /// </summary>
     public void Restore(IEnumerable<LogEntry> own, Instant now)
     {
-        _memory.Fresh = null;
+        _memory.NewForLog = null;
         foreach (var entry in own)
         {
             foreach (var envelope in entry.Envelopes())
@@ -61,10 +61,10 @@ internal sealed class LogFeed
             }
         }
 
-        _memory.Fresh = _fresh;
+        _memory.NewForLog = _fresh;
     }
 
-    private IEnumerable<(StreamId, DatedNumber)> FindEvicted(Instant now)
+    private IEnumerable<(StreamId, TimestampedSequence)> FindEvicted(Instant now)
     {
         var kept = _fresh.GroupBy(held => held.Stream).ToDictionary(stream => stream.Key, stream => stream.Min(held => held.Sequence));
         var large = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromWire(held.Envelope.Bytes).OpenAll()[0])
@@ -78,8 +78,8 @@ internal sealed class LogFeed
             while (large.Contains((id, last)))
                 last--;
 
-            if (!streams[place].IsOfChunks && _memory.Has(id, last))
-                yield return (id, new DatedNumber(last, evictedBefore));
+            if (!streams[place].CarriesChunks && _memory.Has(id, last))
+                yield return (id, new TimestampedSequence(last, evictedBefore));
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class LogFeed
 /// <summary>An update from a peer to its log.</summary>
 /// <param name="Envelopes">The broadcasts that the peer has received or published. Each chunk is still an entry of its own.</param>
 /// <param name="Evicted">For each stream, the last message that was evicted from the peer's memory before the log started.</param>
-internal sealed record LogNews(IReadOnlyList<(LogEntry Entry, MessageForm Form)> Envelopes, IReadOnlyList<(StreamId Stream, DatedNumber Last)> Evicted)
+internal sealed record LogUpdate(IReadOnlyList<(LogEntry Entry, MessageForm Form)> Envelopes, IReadOnlyList<(StreamId Stream, TimestampedSequence Last)> Evicted)
 {
-    public static readonly LogNews None = new([], []);
+    public static readonly LogUpdate None = new([], []);
 }

@@ -15,7 +15,7 @@ namespace HyperToken.Overlay.Log;
 /// <param name="output">Receives the signals for the log.</param>
 internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsent, INodeOutput output)
 {
-    private const int UsualMaxBytes = 64 << 20;
+    private const int DefaultMaxBytes = 64 << 20;
 
     /// <summary>The memory overhead of a signal, in bytes.</summary>
     private const int Overhead = 512;
@@ -23,14 +23,14 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
     /// <summary>The maximum number of this peer's messages whose callers wait for a commit.</summary>
     public const int MaxPublishers = 4096;
 
-    private readonly int _maxBytes = UsualMaxBytes;
+    private readonly int _maxBytes = DefaultMaxBytes;
     private List<DiskWait> _waits = [];
     private long _bytes;
     private int _publishers;
     private Instant _packLeftAt;
     private bool _isNew = true;
 
-    public MemoryShare Memory { init => _maxBytes = value.Of(UsualMaxBytes); }
+    public MemoryShare Memory { init => _maxBytes = value.Of(DefaultMaxBytes); }
 
     /// <summary>
     /// The number of other peers' entries and frames that were dropped because the mailbox was full. Replay fetches the entries later.
@@ -72,23 +72,23 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
     public void Flush()
     {
         _isNew = false;
-        var news = IsFull ? DropOthers(feed.Take()) : feed.Take();
-        if (news is { Envelopes: [], Evicted: [] } && _waits.Count == 0)
+        var update = IsFull ? DropOthers(feed.Take()) : feed.Take();
+        if (update is { Envelopes: [], Evicted: [] } && _waits.Count == 0)
             return;
 
-        if (unsent?.Unsent is { } pack && pack.LastLeftAt != _packLeftAt)
-            (pack.CommitGroup, _packLeftAt) = (_publishers, pack.LastLeftAt);
+        if (unsent?.Unsent is { } pack && pack.LastSentAt != _packLeftAt)
+            (pack.CommitGroup, _packLeftAt) = (_publishers, pack.LastSentAt);
 
-        Send(new BroadcastsKept(news, _waits, news.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length) + Overhead));
+        Send(new BroadcastsKept(update, _waits, update.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length) + Overhead));
         _waits = [];
     }
 
     /// <summary>Never drops this peer's own messages, because no other copy may exist.</summary>
-    private LogNews DropOthers(LogNews news)
+    private LogUpdate DropOthers(LogUpdate update)
     {
-        var own = news.Envelopes.Where(each => each.Entry.Envelopes().First().OpenAll()[0].Origin == self).ToArray();
-        Dropped += news.Envelopes.Count - own.Length;
-        return news with { Envelopes = own };
+        var own = update.Envelopes.Where(each => each.Entry.Envelopes().First().OpenAll()[0].Origin == self).ToArray();
+        Dropped += update.Envelopes.Count - own.Length;
+        return update with { Envelopes = own };
     }
 
     private void Send(LogInput input)

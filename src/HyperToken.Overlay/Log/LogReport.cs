@@ -1,15 +1,15 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>A snapshot of a log's state.</summary>
-/// <param name="HasTwin">Whether another live node has this node's name.</param>
+/// <param name="HasDuplicateName">Whether another live node has this node's name.</param>
 /// <param name="FileBytes">The size of the file's content, or null without a file.</param>
 /// <param name="FileFailure">Why the file cannot be written, or null if it can.</param>
 /// <param name="Counters">The totals since the start.</param>
 /// <param name="Subscriptions">The named subscriptions of this node, those that are furthest behind first.</param>
-internal sealed record LogReport(bool HasTwin, long? FileBytes, string? FileFailure, LogCounters Counters, IReadOnlyList<SubscriptionReport> Subscriptions)
+internal sealed record LogReport(bool HasDuplicateName, long? FileBytes, string? FileFailure, LogCounters Counters, IReadOnlyList<SubscriptionReport> Subscriptions)
 {
     /// <summary>The report of a log that has not started yet.</summary>
-    public static readonly LogReport Idle = new(HasTwin: false, FileBytes: null, FileFailure: null, new LogCounters(), []);
+    public static readonly LogReport Idle = new(HasDuplicateName: false, FileBytes: null, FileFailure: null, new LogCounters(), []);
 
     /// <summary>Subscriptions and groups that have a backlog and run nowhere. One node reports them for the whole network.</summary>
     public IReadOnlyList<SubscriptionReport> Unattended { get; init; } = [];

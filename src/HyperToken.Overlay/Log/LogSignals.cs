@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Log;
 internal abstract record LogInput(long Bytes) : NodeSignal;
 
 /// <summary>The broadcasts of one turn of the peer, and the publishers that wait until their messages are on disk.</summary>
-internal sealed record BroadcastsKept(LogNews News, IReadOnlyList<DiskWait> Waits, long Bytes) : LogInput(Bytes);
+internal sealed record BroadcastsKept(LogUpdate Update, IReadOnlyList<DiskWait> Waits, long Bytes) : LogInput(Bytes);
 
 internal sealed record LogFrameArrived(PeerId From, LogFrame Frame, long Bytes) : LogInput(Bytes);
 
@@ -31,10 +31,10 @@ internal sealed record DiskWaitEnded(DiskWait Wait, Exception? Failure) : NodeSi
 /// <summary>Sends a frame over an open link, or drops it.</summary>
 internal sealed record SendLogFrame(PeerId To, LogFrame Frame) : NodeSignal;
 
-/// <summary>Opens a link to a member of the cluster. If the member runs no peer, the response is <see cref="MemberVacant"/>.</summary>
+/// <summary>Opens a link to a member of the cluster. If the member runs no peer, the response is <see cref="MemberHasNoPeer"/>.</summary>
 internal sealed record ConnectToMember(string Node) : NodeSignal;
 
-internal sealed record MemberVacant(string Node) : NodeSignal;
+internal sealed record MemberHasNoPeer(string Node) : NodeSignal;
 
 /// <summary>Looks up the peers closest to an id. The response is <see cref="DirectoryFound"/>.</summary>
 internal sealed record FindDirectory(PeerId Target) : NodeSignal;

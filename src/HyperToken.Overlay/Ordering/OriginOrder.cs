@@ -12,13 +12,13 @@ internal sealed class OriginOrder<TItem>
 {
     private readonly Dictionary<PeerId, Stream> _streams = [];
     private readonly RelayCounters _counters;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _gapTimeout;
     private readonly TimeSpan _settleTime;
     private readonly int _maxHeld;
     private readonly int _maxOrigins;
     private int _held;
 
-    /// <param name="patience">The maximum time that a message waits for an earlier one.</param>
+    /// <param name="gapTimeout">The maximum time that a message waits for an earlier one.</param>
     /// <param name="maxHeld">The maximum number of waiting messages over all origins, at least 1. Beyond it, a gap is skipped.</param>
     /// <param name="maxOrigins">
     /// The maximum number of origins to remember, at least 1. Beyond it, the least recently active origin is evicted.
@@ -28,11 +28,11 @@ internal sealed class OriginOrder<TItem>
     /// How long to wait for still earlier messages of a new origin after its earliest message so far has arrived. A peer that has just
     /// started receives the latest messages first. Repair then delivers the rest of those published since its start.
     /// </param>
-    public OriginOrder(TimeSpan patience, int maxHeld, int maxOrigins, RelayCounters counters, TimeSpan settleTime = default)
+    public OriginOrder(TimeSpan gapTimeout, int maxHeld, int maxOrigins, RelayCounters counters, TimeSpan settleTime = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxHeld, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxOrigins, 1);
-        _patience = patience;
+        _gapTimeout = gapTimeout;
         _settleTime = settleTime;
         _maxHeld = maxHeld;
         _maxOrigins = maxOrigins;
@@ -68,7 +68,7 @@ internal sealed class OriginOrder<TItem>
     {
         ArgumentNullException.ThrowIfNull(next);
         var stream = StreamOf(origin, incarnation, sequence, now, next);
-        stream.LastHeard = now;
+        stream.LastReceivedAt = now;
         if (!stream.HasBegun && incarnation == stream.Incarnation)
             Settle(stream, sequence, now);
 
@@ -114,17 +114,17 @@ internal sealed class OriginOrder<TItem>
 
         foreach (var stream in _streams.Values)
         {
-            while (stream.WaitingSince + _patience <= now || stream.BeginsAt <= now)
-                GiveUp(stream, next);
+            while (stream.WaitingSince + _gapTimeout <= now || stream.BeginsAt <= now)
+                SkipGap(stream, next);
         }
 
         SetDeadline();
     }
 
     /// <summary>Skips the gap behind which messages have waited the longest.</summary>
-    public void GiveUpOldest(Action<TItem> next)
+    public void SkipOldestGap(Action<TItem> next)
     {
-        GiveUp(_streams.Values.MinBy(stream => stream.WaitingSince.Micros)!, next);
+        SkipGap(_streams.Values.MinBy(stream => stream.WaitingSince.Micros)!, next);
         SetDeadline();
     }
 
@@ -136,7 +136,7 @@ internal sealed class OriginOrder<TItem>
             if (incarnation > stream.Incarnation)
             {
                 if (!stream.HasBegun)
-                    GiveUp(stream, next);
+                    SkipGap(stream, next);
 
                 // The receiver was running before this incarnation, so it waits for the first messages as for any other gap.
                 FlushAll(stream, next);
@@ -149,7 +149,7 @@ internal sealed class OriginOrder<TItem>
 
         if (_streams.Count >= _maxOrigins)
         {
-            var (silent, forgotten) = _streams.MinBy(known => known.Value.LastHeard.Micros);
+            var (silent, forgotten) = _streams.MinBy(known => known.Value.LastReceivedAt.Micros);
             FlushAll(forgotten, next);
             _streams.Remove(silent);
         }
@@ -176,12 +176,12 @@ internal sealed class OriginOrder<TItem>
         stream.Arrivals.Enqueue((sequence, now));
         _held++;
         if (_held > _maxHeld)
-            GiveUp(stream, next);
+            SkipGap(stream, next);
 
         SetDeadline();
     }
 
-    private void GiveUp(Stream stream, Action<TItem> next)
+    private void SkipGap(Stream stream, Action<TItem> next)
     {
         if (stream.HasBegun)
             _counters.GapsGivenUp++;
@@ -228,7 +228,7 @@ internal sealed class OriginOrder<TItem>
             return;
 
         foreach (var stream in _streams.Values)
-            NextDeadline = Instant.Min(NextDeadline, Instant.Min(stream.BeginsAt, stream.WaitingSince + _patience));
+            NextDeadline = Instant.Min(NextDeadline, Instant.Min(stream.BeginsAt, stream.WaitingSince + _gapTimeout));
     }
 
     private sealed class Stream
@@ -257,7 +257,7 @@ internal sealed class OriginOrder<TItem>
             set => _beginsAt = value;
         }
 
-        public Instant LastHeard { get; set; }
+        public Instant LastReceivedAt { get; set; }
 
         public SortedDictionary<ulong, TItem> Held { get; } = [];
 

@@ -92,7 +92,7 @@ internal sealed class ActiveStrategy
             return;
 
         var self = turn.Neighbours.Table.Self;
-        Mesh.Want(turn.Neighbours.Table.Closest(self, _settings.MaxNaiveLinks), turn);
+        Mesh.RequestLinks(turn.Neighbours.Table.Closest(self, _settings.MaxNaiveLinks), turn);
         _lookups.Start(LookupPurpose.Maintenance, self, _settings.Kademlia.K, turn.Neighbours, turn.Output);
     }
 
@@ -102,7 +102,7 @@ internal sealed class ActiveStrategy
     /// </summary>
     private void UseRecords(RoleSnapshot? role, Instant now)
     {
-        _records.Follow(Current, role, now);
+        _records.OnStrategyChanged(Current, role, now);
         if (Current == RoutingStrategy.Hybrid)
             _routes.UseRecords(_records.Locator);
     }
@@ -122,7 +122,7 @@ internal sealed class MeshLinks
     /// <summary>
     /// Answers with every peer that this one is linked to or knows, so that a newcomer learns the whole mesh from one query.
     /// </summary>
-    public static FindNodeReplyFrame AnswerTo(Contact from, FindNodeFrame find, PeerNeighbours neighbours) =>
+    public static FindNodeReplyFrame ReplyTo(Contact from, FindNodeFrame find, PeerNeighbours neighbours) =>
         new(find.Request,
         [
             .. neighbours.Linked
@@ -134,12 +134,12 @@ internal sealed class MeshLinks
         ]);
 
     /// <summary>Requests the missing links. Each one counts towards the limit until <see cref="StopWaitingFor"/> is called for it.</summary>
-    public void Want(IReadOnlyList<Contact> contacts, Turn turn)
+    public void RequestLinks(IReadOnlyList<Contact> contacts, Turn turn)
     {
         foreach (var contact in contacts)
         {
-            var hasRoom = turn.Neighbours.Linked.Count + _wanted.Count < _limit;
-            if (hasRoom && contact.Id != turn.Neighbours.Table.Self && !turn.Neighbours.HasLink(contact.Id) && _wanted.Add(contact.Id))
+            var hasCapacity = turn.Neighbours.Linked.Count + _wanted.Count < _limit;
+            if (hasCapacity && contact.Id != turn.Neighbours.Table.Self && !turn.Neighbours.HasLink(contact.Id) && _wanted.Add(contact.Id))
                 turn.Signal(new LinkWanted(contact));
         }
     }

@@ -11,16 +11,16 @@ internal sealed class BroadcastOutbox(
     /// <summary>
     /// An isolated peer, such as a single relay, signs its messages only to retain them for repair, so they can wait for a larger pack.
     /// </summary>
-    private static readonly TimeSpan LingerAlone = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan IsolatedLinger = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The number of contacts that the last pack or single broadcast was sent to.</summary>
     public int LastSentTo { get; private set; }
 
     /// <summary>Whether this peer signs its messages although it has no neighbour to send them to.</summary>
-    public bool IsAlone => LastSentTo == 0 && router.Publisher.Signer is not null && neighbours is { Linked.Count: 0, Table.Count: 0 };
+    public bool IsIsolated => LastSentTo == 0 && router.Publisher.Signer is not null && neighbours is { Linked.Count: 0, Table.Count: 0 };
 
     /// <summary>The time from which the host should send the next pack. The send buffer must not be empty.</summary>
-    public Instant PackDueAt => router.Publisher.PackDueAt(IsAlone && !settings.HasLogFile ? LingerAlone : settings.Broadcast.Linger);
+    public Instant PackDueAt => router.Publisher.PackDueAt(IsIsolated && !settings.HasLogFile ? IsolatedLinger : settings.Broadcast.Linger);
 
     /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
     public void SendPack(Turn turn) => OnPublished(router.Publisher.SendPack(strategy.Plan, turn), turn);

@@ -9,9 +9,9 @@ namespace HyperToken.Overlay.Peer;
 /// </summary>
 internal sealed class ContactSet : ILinkedContacts
 {
-    private const int FirstSize = 4;
+    private const int InitialSize = 4;
 
-    private Contact?[] _slots = new Contact?[FirstSize];
+    private Contact?[] _slots = new Contact?[InitialSize];
 
     public int Count { get; private set; }
 

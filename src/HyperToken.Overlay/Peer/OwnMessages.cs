@@ -31,7 +31,7 @@ internal sealed class OwnMessages
     public Func<ulong>? SharedCounter { private get; set; }
 
     /// <summary>Returns the exception for a payload that is too long, or null.</summary>
-    public static ArgumentException? RefusalOf(ReadOnlyMemory<byte> payload, int maxBytes) =>
+    public static ArgumentException? ValidateLength(ReadOnlyMemory<byte> payload, int maxBytes) =>
         payload.Length > maxBytes ? new ArgumentException($"A payload can have at most {maxBytes} bytes, but this one has {payload.Length}.", nameof(payload)) : null;
 
     /// <summary>Whether a broadcast is valid, and short enough for the send buffer.</summary>
@@ -48,7 +48,7 @@ internal sealed class OwnMessages
     public EnvelopeBody Compose(string type, ReadOnlyMemory<byte> payload, PeerId? target, Instant now, string? clientId = null)
     {
         ArgumentNullException.ThrowIfNull(type);
-        if (RefusalOf(payload, _maxPayloadBytes) is { } refusal)
+        if (ValidateLength(payload, _maxPayloadBytes) is { } refusal)
             throw refusal;
         if (type.Length > EnvelopeBody.MaxTypeLength)
             throw new ArgumentException($"A message type can have at most {EnvelopeBody.MaxTypeLength} characters, but this one has {type.Length}.", nameof(type));

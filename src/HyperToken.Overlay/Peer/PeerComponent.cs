@@ -25,7 +25,7 @@ public sealed class PeerComponent
     private readonly PeerSettings _settings;
     private readonly Membership _membership;
     private readonly LookupStarter _lookups;
-    private readonly PeerAuthentication _authentication;
+    private readonly MessageAuthentication _authentication;
 
     /// <summary>Creates a peer without contacts.</summary>
     /// <param name="self">The peer's own contact record.</param>
@@ -57,14 +57,14 @@ public sealed class PeerComponent
         _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K)) { Region = self.Region };
         _memory = memory ?? new MessageMemory(settings.Broadcast.Repair);
         _memory.Counters = Counters;
-        _authentication = PeerAuthentication.Of(self, keys, settings, _memory.Cluster, Counters);
+        _authentication = MessageAuthentication.Of(self, keys, settings, _memory.Cluster, Counters);
         _memory.Signatures = _authentication.Signatures;
         _lookups = new LookupStarter(settings, Counters);
         _features = new PeerFeatures(
             self, settings, incarnation, keys, _authentication, _neighbours, _lookups, _memory, seen, random, scratch);
         _membership = new Membership(self.Id, settings, random, _lookups);
         if (_features.Strategy.StartsAsLeaf)
-            (self, _neighbours.Role) = (self.In(ContactMode.Leaf), RoleSnapshot.Unattached);
+            (self, _neighbours.Role) = (self.With(ContactMode.Leaf), RoleSnapshot.Unattached);
 
         _dispatcher = new PeerDispatcher(self, settings, _authentication, _neighbours, _features, _membership, _lookups);
     }
@@ -91,7 +91,7 @@ public sealed class PeerComponent
     public int RegionsUnderWay => _features.Broadcasts.OpenRegions;
 
     /// <summary>The number of missed broadcasts that this peer has requested.</summary>
-    public int FetchesUnderWay => _features.Repair.Open;
+    public int FetchesUnderWay => _features.Repair.PendingCount;
 
     /// <summary>The number of broadcasts kept for repair.</summary>
     public int MessagesKept => _features.Repair.Kept;
@@ -170,7 +170,7 @@ public sealed class PeerComponent
     public void Join(IReadOnlyList<Contact> seeds, Instant now, IPeerOutput output)
     {
         var turn = _features.BeginTurn(now, output);
-        _features.Repair.Started(now);
+        _features.Repair.OnStarted(now);
 
         // With the automatic strategy, a peer starts as a server and may have become a leaf since.
         var isServer = !_features.Strategy.StartsAsLeaf && !_neighbours.IsLeaf;
@@ -301,8 +301,8 @@ public sealed class PeerComponent
     internal FrameVerdict Receive(Contact from, Frame frame, LinkTrust trust, Instant now, IPeerOutput output) =>
         _dispatcher.Receive(from, frame, trust, now, output);
 
-    /// <inheritdoc cref="BroadcastPublisher.RoomWithin"/>
-    internal PublishRoom RoomToPublish(PublishSettings limits) => _features.Broadcasts.Publisher.RoomWithin(limits);
+    /// <inheritdoc cref="BroadcastPublisher.CapacityWithin"/>
+    internal PublishCapacity CapacityToPublish(PublishSettings limits) => _features.Broadcasts.Publisher.CapacityWithin(limits);
 
     /// <summary>
     /// Broadcasts a message through the send buffer, unless the message is too long for it. The payload must not change afterwards. From
@@ -336,9 +336,9 @@ public sealed class PeerComponent
 
     /// <inheritdoc cref="ClosedCluster.OnLinkUp"/>
     internal void OnLinkUp(Contact neighbour, LinkTrust trust, LinkAbilities abilities, Instant now, IPeerOutput output) =>
-        _authentication.Signatures?.Cluster?.OnLinkUp(Self, neighbour, trust, abilities, _features.QuietTurn(now, output));
+        _authentication.Signatures?.Cluster?.OnLinkUp(Self, neighbour, trust, abilities, _features.BeginTurnKeepingDeadline(now, output));
 
     /// <inheritdoc cref="ClosedCluster.OnLogStarted"/>
     internal void OnLogStarted(Instant now, IPeerOutput output) =>
-        _authentication.Signatures?.Cluster?.OnLogStarted(Self, _features.QuietTurn(now, output));
+        _authentication.Signatures?.Cluster?.OnLogStarted(Self, _features.BeginTurnKeepingDeadline(now, output));
 }

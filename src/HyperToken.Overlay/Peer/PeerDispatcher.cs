@@ -15,7 +15,7 @@ namespace HyperToken.Overlay.Peer;
 internal sealed class PeerDispatcher(
     Contact self,
     PeerSettings settings,
-    PeerAuthentication authentication,
+    MessageAuthentication authentication,
     PeerNeighbours neighbours,
     PeerFeatures features,
     Membership membership,
@@ -28,7 +28,7 @@ internal sealed class PeerDispatcher(
     // Most frames need these. Direct references avoid a cache miss for each object in between.
     private readonly PeerCounters _counters = lookups.Counters;
     private readonly ActiveStrategy _strategy = features.Strategy;
-    private readonly AnswerTimeouts _timeouts = features.Broadcasts.Timeouts;
+    private readonly ResponseTimeouts _timeouts = features.Broadcasts.Timeouts;
 
     /// <summary>The peer's own contact record.</summary>
     public Contact Self { get; private set; } = self;
@@ -42,7 +42,7 @@ internal sealed class PeerDispatcher(
         ArgumentNullException.ThrowIfNull(from);
         ArgumentNullException.ThrowIfNull(output);
         var turn = frame is PingFrame or PongFrame or FindNodeFrame or FindNodeReplyFrame
-            ? features.QuietTurn(now, output)
+            ? features.BeginTurnKeepingDeadline(now, output)
             : features.BeginTurn(now, output);
         var verified = _verifier is null ? frame : _verifier.Check(from, frame, now);
         if (verified is null)
@@ -52,7 +52,7 @@ internal sealed class PeerDispatcher(
         if (verdict == FrameVerdict.Malformed)
             return verdict;
 
-        if (_signatures?.TakeDoubted(now) is { } origin)
+        if (_signatures?.TakeOriginToRecheck(now) is { } origin)
             FetchRecord(origin, from, output);
 
         _counters.FramesReceived++;
@@ -63,7 +63,7 @@ internal sealed class PeerDispatcher(
 
     public void Handle(PeerSignal signal, Instant now, IPeerOutput output)
     {
-        var turn = features.QuietTurn(now, output);
+        var turn = features.BeginTurnKeepingDeadline(now, output);
         UpdateView(signal, turn);
         membership.Handle(signal, turn);
         features.OnSignal(signal, turn);
@@ -71,7 +71,7 @@ internal sealed class PeerDispatcher(
 
     public void Advance(Instant now, IPeerOutput output)
     {
-        var turn = features.QuietTurn(now, output);
+        var turn = features.BeginTurnKeepingDeadline(now, output);
         _seenContacts.Advance(turn);
         membership.Advance(turn);
         features.Advance(turn);
@@ -82,7 +82,7 @@ internal sealed class PeerDispatcher(
     /// </summary>
     public void BeforeLinkOpens(Instant now, IPeerOutput output)
     {
-        if (features.Outbox.IsAlone)
+        if (features.Outbox.IsIsolated)
             features.Outbox.SendAllPacks(features.BeginTurn(now, output));
     }
 
@@ -105,11 +105,11 @@ internal sealed class PeerDispatcher(
                 if (_strategy.Mesh is null)
                     turn.Signal(new QueryReceived(from, find.Request, find.Target, find.Count));
                 else
-                    turn.Send(from, MeshLinks.AnswerTo(from, find, neighbours));
+                    turn.Send(from, MeshLinks.ReplyTo(from, find, neighbours));
                 break;
             case FindNodeReplyFrame reply:
                 turn.Signal(new QueryAnswered(from, reply.Request, reply.Contacts));
-                _strategy.Mesh?.Want(reply.Contacts, turn);
+                _strategy.Mesh?.RequestLinks(reply.Contacts, turn);
                 break;
             case RegisterFrame when !from.IsDialable && _strategy.TryStartRole():
                 turn.Signal(new RoleStarted(membership.Seeds, _strategy.Current, IsServer: true));
@@ -183,7 +183,7 @@ internal sealed class PeerDispatcher(
             case LinkOpened opened:
                 BeforeLinkOpens(turn.Now, turn.Output);
                 neighbours.Opened(opened.Contact);
-                _verifier?.Met(opened.Contact);
+                _verifier?.AddAuthenticated(opened.Contact);
                 _strategy.Mesh?.StopWaitingFor(opened.Contact.Id);
                 break;
             case LinkClosed closed:
@@ -194,7 +194,7 @@ internal sealed class PeerDispatcher(
                 _strategy.Mesh?.StopWaitingFor(failed.Contact.Id);
                 break;
             case LookupCompleted lookup:
-                lookups.Conditions.Completed(lookup.Result);
+                lookups.Conditions.OnLookupCompleted(lookup.Result);
                 break;
             case RolePublished role:
                 neighbours.Role = role.Snapshot;

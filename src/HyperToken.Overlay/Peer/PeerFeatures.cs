@@ -33,7 +33,7 @@ internal sealed class PeerFeatures
         PeerSettings settings,
         ulong incarnation,
         KeyPair? keys,
-        PeerAuthentication authentication,
+        MessageAuthentication authentication,
         PeerNeighbours neighbours,
         LookupStarter lookups,
         MessageMemory memory,
@@ -107,13 +107,13 @@ internal sealed class PeerFeatures
     public Turn BeginTurn(Instant now, IPeerOutput output)
     {
         _deadline = null;
-        return QuietTurn(now, output);
+        return BeginTurnKeepingDeadline(now, output);
     }
 
     /// <summary>
     /// Begins a turn without invalidating the cached deadline. The turn's output holds back this peer's messages until they are signed.
     /// </summary>
-    public Turn QuietTurn(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.Through(output) ?? output);
+    public Turn BeginTurnKeepingDeadline(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.WrapOutput(output) ?? output);
 
     /// <summary>Returns the feature that handles a frame, or null.</summary>
     public IPeerFeature? FeatureOf(Frame frame) => frame switch

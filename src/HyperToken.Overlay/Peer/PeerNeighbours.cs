@@ -37,7 +37,7 @@ public sealed class PeerNeighbours
     /// <summary>
     /// Reads the host's set of links from now on, instead of building one from <see cref="LinkOpened"/> and <see cref="LinkClosed"/>.
     /// </summary>
-    internal void ReadLinksFrom(ILinkedContacts register) => _linked = register;
+    internal void ReadLinksFrom(ILinkedContacts links) => _linked = links;
 
     internal void Opened(Contact contact) => (_linked as ContactSet)?.Set(contact);
 
@@ -61,7 +61,7 @@ public sealed class PeerScratch
     internal Broadcast.Repair.DigestBuilder Digests { get; } = new();
 
     /// <summary>Compares a received digest with this peer's messages.</summary>
-    internal Broadcast.Repair.SenderLack Lacks { get; } = new();
+    internal Broadcast.Repair.DigestComparer DigestComparer { get; } = new();
 
     /// <summary>The signals that have not been dispatched yet.</summary>
     internal Queue<PeerSignal> Signals { get; } = [];

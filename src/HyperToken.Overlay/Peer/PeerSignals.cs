@@ -163,7 +163,7 @@ public sealed record LookupRequested(
     uint Number, LookupPurpose Purpose, PeerId Target, int Width, int Alpha, int Wanted, IReadOnlyList<Contact> Seeds) : PeerSignal
 {
     /// <summary>The range of ids around the target in which every contact must respond, or null.</summary>
-    internal LookupRegion? Region { get; init; }
+    internal LookupRange? Range { get; init; }
 
     /// <summary>The time-outs of a latency-sensitive lookup, or null for maintenance.</summary>
     internal LookupPace? Pace { get; init; }

@@ -21,7 +21,7 @@ internal sealed class ContactVerifier
     public ContactVerifier(PeerCounters counters) => _counters = counters;
 
     /// <summary>Remembers the record of a peer that has proven its identity over a link.</summary>
-    public void Met(Contact contact)
+    public void AddAuthenticated(Contact contact)
     {
         if (contact.IsSigned && !(Find(contact.Id)?.Sequence >= contact.Sequence))
             Keep(contact);
@@ -42,9 +42,9 @@ internal sealed class ContactVerifier
             case AnnounceFrame announce:
                 return announce with { Contact = from };
             case FindNodeReplyFrame reply:
-                return Believe(from.Id, reply.Contacts, now) is { } contacts ? reply with { Contacts = contacts } : null;
+                return Filter(from.Id, reply.Contacts, now) is { } contacts ? reply with { Contacts = contacts } : null;
             case FindRecordReplyFrame reply:
-                return Believe(from.Id, reply.Closest, now) is { } closest ? reply with { Closest = closest } : null;
+                return Filter(from.Id, reply.Closest, now) is { } closest ? reply with { Closest = closest } : null;
             case RegisteredFrame registered:
                 return Check(from.Id, registered, now);
             default:
@@ -53,21 +53,21 @@ internal sealed class ContactVerifier
     }
 
     /// <summary>Returns the acceptable contacts, or null if one is forged.</summary>
-    /// <param name="teller">The peer that sent the contacts. The signature checks count against its budget.</param>
-    /// <param name="told">The contacts it sent.</param>
+    /// <param name="sender">The peer that sent the contacts. The signature checks count against its budget.</param>
+    /// <param name="received">The contacts it sent.</param>
     /// <param name="now">The current time.</param>
-    public IReadOnlyList<Contact>? Believe(in PeerId teller, IReadOnlyList<Contact> told, Instant now)
+    public IReadOnlyList<Contact>? Filter(in PeerId sender, IReadOnlyList<Contact> received, Instant now)
     {
-        var believed = new List<Contact>(told.Count);
-        foreach (var contact in told)
+        var accepted = new List<Contact>(received.Count);
+        foreach (var contact in received)
         {
-            if (!TryBelieve(teller, contact, now, out var known))
+            if (!TryAccept(sender, contact, now, out var known))
                 return null;
             if (known is not null)
-                believed.Add(known);
+                accepted.Add(known);
         }
 
-        return believed;
+        return accepted;
     }
 
     private RegisteredFrame? Check(in PeerId from, RegisteredFrame frame, Instant now)
@@ -75,41 +75,41 @@ internal sealed class ContactVerifier
         var others = new List<SupernodeLoad>(frame.Others.Count);
         foreach (var other in frame.Others)
         {
-            if (!TryBelieve(from, other.Contact, now, out var known))
+            if (!TryAccept(from, other.Contact, now, out var known))
                 return null;
             if (known is not null)
                 others.Add(other with { Contact = known });
         }
 
         Contact? rival = null;
-        if (frame.Rival is not null && !TryBelieve(from, frame.Rival.Contact, now, out rival))
+        if (frame.Rival is not null && !TryAccept(from, frame.Rival.Contact, now, out rival))
             return null;
 
         return frame with { Others = others, Rival = rival is null ? null : frame.Rival! with { Contact = rival } };
     }
 
-    /// <param name="teller">The peer that sent the contact.</param>
-    /// <param name="told">The contact it sent.</param>
+    /// <param name="sender">The peer that sent the contact.</param>
+    /// <param name="received">The contact it sent.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="believed">The acceptable record of that peer. Null if the contact is unsigned or the sender's budget is spent.</param>
+    /// <param name="accepted">The acceptable record of that peer. Null if the contact is unsigned or the sender's budget is spent.</param>
     /// <returns>False if the contact is forged.</returns>
-    private bool TryBelieve(in PeerId teller, Contact told, Instant now, out Contact? believed)
+    private bool TryAccept(in PeerId sender, Contact received, Instant now, out Contact? accepted)
     {
-        believed = Find(told.Id);
-        if (believed is not null && (believed.Sequence > told.Sequence || believed.IsSameAs(told)))
+        accepted = Find(received.Id);
+        if (accepted is not null && (accepted.Sequence > received.Sequence || accepted.IsSameAs(received)))
             return true;
 
-        if (!told.IsSigned || !_budget.TrySpend(teller, now))
+        if (!received.IsSigned || !_budget.TrySpend(sender, now))
         {
             _counters.ContactsRefused++;
             return true;
         }
 
-        if (!told.Verify())
+        if (!received.Verify())
             return false;
 
-        if (believed is null || believed.Sequence < told.Sequence)
-            Keep(believed = told);
+        if (accepted is null || accepted.Sequence < received.Sequence)
+            Keep(accepted = received);
 
         return true;
     }
@@ -139,19 +139,19 @@ internal sealed class CheckBudget(int burst = CheckBudget.Burst, int perSecond =
     private readonly TimeSpan _cost = TimeSpan.FromSeconds(1) / perSecond;
 
     /// <summary>The time at which each peer's budget is full again.</summary>
-    private readonly Dictionary<PeerId, Instant> _paidAt = [];
+    private readonly Dictionary<PeerId, Instant> _fullAt = [];
 
     /// <summary>Takes one check from a peer's budget. Returns false if the budget is spent.</summary>
-    public bool TrySpend(in PeerId teller, Instant now)
+    public bool TrySpend(in PeerId sender, Instant now)
     {
-        var paidAt = (_paidAt.TryGetValue(teller, out var known) && known > now ? known : now) + _cost;
-        if (paidAt - now > burst * _cost)
+        var fullAt = (_fullAt.TryGetValue(sender, out var known) && known > now ? known : now) + _cost;
+        if (fullAt - now > burst * _cost)
             return false;
 
-        if (_paidAt.Count >= MaxSenders && !_paidAt.ContainsKey(teller))
-            _paidAt.Remove(_paidAt.MinBy(static entry => entry.Value.Micros).Key);
+        if (_fullAt.Count >= MaxSenders && !_fullAt.ContainsKey(sender))
+            _fullAt.Remove(_fullAt.MinBy(static entry => entry.Value.Micros).Key);
 
-        _paidAt[teller] = paidAt;
+        _fullAt[sender] = fullAt;
         return true;
     }
 }

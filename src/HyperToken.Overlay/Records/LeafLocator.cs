@@ -33,8 +33,8 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     public IReadOnlyList<Contact>? Known(in PeerId leaf, Instant now)
     {
         var located = _located.Find(leaf, now);
-        return OwnRecord(leaf, now) is { } own && !(own.Record.Sequence < located?.Sequence)
-            ? own.Located.Supernodes
+        return StoredRecord(leaf, now) is { } stored && !(stored.Record.Sequence < located?.Sequence)
+            ? stored.Located.Supernodes
             : located?.Supernodes;
     }
 
@@ -47,11 +47,11 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     public void Search(in PeerId leaf, uint number, Turn turn)
     {
         // Requests for one leaf share a search, so their number needs a limit too.
-        if (Running.Sum(search => search.Numbers.Count) >= MaxSearches)
+        if (Running.Sum(search => search.RequestNumbers.Count) >= MaxSearches)
             _counters.LocatesRefused++;
         else if (Begin(leaf, turn) is { } search)
         {
-            search.Numbers.Add(number);
+            search.RequestNumbers.Add(number);
             return;
         }
 
@@ -81,8 +81,8 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
         var result = search.Result;
         _located.Set(result, search.Record, turn.Now);
         _onLocated(result, turn);
-        foreach (var asked in search.Numbers)
-            turn.Signal(new LocateCompleted(asked, result));
+        foreach (var request in search.RequestNumbers)
+            turn.Signal(new LocateCompleted(request, result));
     }
 
     private LocateSearch? Begin(PeerId leaf, Turn turn)
@@ -98,8 +98,8 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
 
         _counters.Locates++;
         var begun = new LocateSearch(leaf, turn.Now);
-        if (OwnRecord(leaf, turn.Now) is { } own)
-            begun.Consider(own.Record, own.Located);
+        if (StoredRecord(leaf, turn.Now) is { } stored)
+            begun.Consider(stored.Record, stored.Located);
 
         LookUp(begun, LocateReplicas.LookupWidth, turn);
         return begun;
@@ -134,7 +134,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
         return !isFault;
     }
 
-    private (SignedRecord Record, LocateRecord Located)? OwnRecord(in PeerId leaf, Instant now) =>
+    private (SignedRecord Record, LocateRecord Located)? StoredRecord(in PeerId leaf, Instant now) =>
         _store.Find(leaf, RecordKind.Locate, now) is { } record && TryRead(record, now, out var located) ? (record, located) : null;
 
     /// <summary>
@@ -142,5 +142,5 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     /// </summary>
     private bool TryRead(SignedRecord record, Instant now, [NotNullWhen(true)] out LocateRecord? located) =>
         LocateRecord.TryRead(record, out located)
-        && (Verifier is null || Verifier.Believe(record.Key, located.Supernodes, now)?.Count == located.Supernodes.Count);
+        && (Verifier is null || Verifier.Filter(record.Key, located.Supernodes, now)?.Count == located.Supernodes.Count);
 }

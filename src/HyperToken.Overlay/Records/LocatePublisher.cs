@@ -26,19 +26,19 @@ internal sealed class LocatePublisher
 
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan TimeToLive = SignedRecord.MaxTimeToLive;
     private readonly PeerId _self;
     private readonly KeyPair? _keys;
     private readonly RandomSource _random;
     private readonly LookupStarter _lookups;
     private readonly PeerCounters _counters;
-    private readonly HashSet<PeerId> _asked = [];
+    private readonly HashSet<PeerId> _pending = [];
     private Contact[] _supernodes = [];
     private ulong _sequence;
     private uint? _lookup;
     private Instant _dueAt = Instant.Never;
-    private Instant _waitsUntil = Instant.Never;
+    private Instant _responseDeadline = Instant.Never;
     private int _sent;
     private int _kept;
     private bool _isBehind;
@@ -53,7 +53,7 @@ internal sealed class LocatePublisher
     public PlanSet Plans { get; init; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.Min(_dueAt, _waitsUntil);
+    public Instant NextDeadline => Instant.Min(_dueAt, _responseDeadline);
 
     /// <summary>Applies a change of role or attachments.</summary>
     public void OnRolePublished(RoleSnapshot role, Instant now)
@@ -73,8 +73,8 @@ internal sealed class LocatePublisher
 
     public void Advance(Turn turn)
     {
-        if (_waitsUntil <= turn.Now)
-            CountAnswers(turn.Now);
+        if (_responseDeadline <= turn.Now)
+            EvaluateResponses(turn.Now);
         if (_dueAt > turn.Now)
             return;
 
@@ -107,7 +107,7 @@ internal sealed class LocatePublisher
     /// <summary>Processes a peer's response to a request to store the record.</summary>
     public void OnStoreReply(Contact from, StoreReplyFrame reply, Instant now)
     {
-        if (reply.Request != _sequence || !_asked.Remove(from.Id))
+        if (reply.Request != _sequence || !_pending.Remove(from.Id))
         {
             _counters.UnmatchedReplies++;
             return;
@@ -119,19 +119,19 @@ internal sealed class LocatePublisher
             _counters.StoresFailed++;
 
         _isBehind |= reply.Outcome is StoreOutcome.Older or StoreOutcome.Conflict;
-        if (_asked.Count == 0)
-            CountAnswers(now);
+        if (_pending.Count == 0)
+            EvaluateResponses(now);
     }
 
     /// <summary>Handles a peer that cannot be reached.</summary>
     public void OnSendFailed(Contact contact, StoreFrame store, Instant now)
     {
-        if (store.Request != _sequence || !_asked.Remove(contact.Id))
+        if (store.Request != _sequence || !_pending.Remove(contact.Id))
             return;
 
         _counters.StoresFailed++;
-        if (_asked.Count == 0)
-            CountAnswers(now);
+        if (_pending.Count == 0)
+            EvaluateResponses(now);
     }
 
     /// <summary>
@@ -153,15 +153,15 @@ internal sealed class LocatePublisher
         GiveUpWaiting();
         var record = LocateRecord.Create(_self, _supernodes, ++_sequence, TimeToLive, _keys, Plans);
         _counters.RecordsPublished++;
-        (_sent, _kept, _isBehind, _waitsUntil) = (keepers.Length, 0, false, turn.Now + AnswerWait);
+        (_sent, _kept, _isBehind, _responseDeadline) = (keepers.Length, 0, false, turn.Now + ResponseTimeout);
         foreach (var keeper in keepers)
-            _asked.Add(keeper.Id);
+            _pending.Add(keeper.Id);
         foreach (var keeper in keepers)
             turn.Send(keeper, new StoreFrame(_sequence, record));
     }
 
     /// <summary>Evaluates the responses. If fewer than half of the peers store the record, it is published again soon.</summary>
-    private void CountAnswers(Instant now)
+    private void EvaluateResponses(Instant now)
     {
         GiveUpWaiting();
         if (2 * _kept >= _sent || _supernodes.Length == 0)
@@ -175,9 +175,9 @@ internal sealed class LocatePublisher
 
     private void GiveUpWaiting()
     {
-        _counters.StoresFailed += _asked.Count;
-        _asked.Clear();
-        _waitsUntil = Instant.Never;
+        _counters.StoresFailed += _pending.Count;
+        _pending.Clear();
+        _responseDeadline = Instant.Never;
     }
 
     /// <summary>Stops publishing, because the peer is a supernode or has none. Records stored elsewhere expire by themselves.</summary>

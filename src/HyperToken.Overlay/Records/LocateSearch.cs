@@ -11,27 +11,27 @@ namespace HyperToken.Overlay.Records;
 /// A search for one leaf. It looks up the leaf's id, then asks the closest supernodes for the leaf's record. If none of them has the
 /// record, it asks the next closest. The best record wins.
 /// </summary>
-internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf, now + Limit)
+internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf, now + SearchTimeout)
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(1);
-    private readonly Instant _endsAt = now + Limit;
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
+    private readonly Instant _endsAt = now + SearchTimeout;
     private readonly Queue<Contact> _toAsk = [];
     private PlanSet _plans;
     private int _queries;
     private int _rounds;
-    private Contact? _itself;
-    private bool _wasAsked;
+    private Contact? _target;
+    private bool _hasQueried;
 
     /// <summary>The application's requests for this leaf. They end together with the search.</summary>
-    public List<uint> Numbers { get; } = [];
+    public List<uint> RequestNumbers { get; } = [];
 
     /// <summary>The best record so far, or null.</summary>
     public SignedRecord? Record { get; private set; }
 
     public IReadOnlyList<Contact> Supernodes { get; private set; } = [];
 
-    public LocateResult Result => new(Key, _itself is null ? Supernodes : [_itself], _queries, _rounds) { Plans = _itself?.Plans ?? _plans };
+    public LocateResult Result => new(Key, _target is null ? Supernodes : [_target], _queries, _rounds) { Plans = _target?.Plans ?? _plans };
 
     /// <summary>
     /// Whether a record is better than the current one. Signed records win over unsigned ones, then the higher sequence wins.
@@ -55,7 +55,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         _rounds = result.Rounds;
         if (result.Found)
         {
-            _itself = result.Closest[0];
+            _target = result.Closest[0];
             return;
         }
 
@@ -67,11 +67,11 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
     public override void Continue(Turn turn)
     {
         // A record stored by this peer does not end the search, because others may have a newer one.
-        if (IsWaiting || (_wasAsked && Record is not null) || _endsAt <= turn.Now)
+        if (IsWaiting || (_hasQueried && Record is not null) || _endsAt <= turn.Now)
             return;
 
-        _wasAsked = true;
-        Deadline = Instant.Min(_endsAt, turn.Now + AnswerWait);
+        _hasQueried = true;
+        Deadline = Instant.Min(_endsAt, turn.Now + ResponseTimeout);
         List<Contact> keepers = [];
         while (keepers.Count < LocateReplicas.Count && _toAsk.TryDequeue(out var next))
             keepers.Add(next);

@@ -9,8 +9,8 @@ namespace HyperToken.Overlay.Records;
 internal sealed class LocatedLeaves
 {
     private const int Capacity = 1024;
-    private static readonly TimeSpan FoundFor = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan MissedFor = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan HitLifetime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MissLifetime = TimeSpan.FromSeconds(2);
     private readonly Dictionary<PeerId, Located> _located = [];
     private readonly Queue<PeerId> _order = [];
 
@@ -26,7 +26,7 @@ internal sealed class LocatedLeaves
             _order.Enqueue(result.Leaf);
         }
 
-        _located[result.Leaf] = new Located(result.Supernodes, record?.Sequence ?? 0, now + (result.Found ? FoundFor : MissedFor));
+        _located[result.Leaf] = new Located(result.Supernodes, record?.Sequence ?? 0, now + (result.Found ? HitLifetime : MissLifetime));
     }
 
     /// <summary>Returns the cached result for a leaf, or null if there is none or it has expired.</summary>

@@ -72,7 +72,7 @@ internal sealed class RecordExchange : IPeerFeature
     }
 
     /// <summary>Applies a change of strategy. With <see cref="RoutingStrategy.Hybrid"/>, a leaf publishes its attachments.</summary>
-    public void Follow(RoutingStrategy strategy, RoleSnapshot? role, Instant now)
+    public void OnStrategyChanged(RoutingStrategy strategy, RoleSnapshot? role, Instant now)
     {
         _publishes = strategy == RoutingStrategy.Hybrid;
         if (_publishes)
@@ -146,12 +146,12 @@ internal sealed class RecordExchange : IPeerFeature
         return StoreOutcome.Full;
     }
 
-    private IReadOnlyList<Contact> Closest(Contact asker, FindRecordFrame find, PeerNeighbours neighbours)
+    private IReadOnlyList<Contact> Closest(Contact requester, FindRecordFrame find, PeerNeighbours neighbours)
     {
         IReadOnlyList<Contact> known = neighbours.Role is { IsLeaf: true } leaf
             ? leaf.Supernodes
             : neighbours.Table.Closest(find.Key, _settings.Kademlia.K, skipSuspects: true);
-        return [.. known.Where(contact => contact.Id != asker.Id)];
+        return [.. known.Where(contact => contact.Id != requester.Id)];
     }
 }
 

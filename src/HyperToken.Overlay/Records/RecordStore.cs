@@ -46,16 +46,16 @@ internal sealed class RecordStore
     public long Bytes => _kept?.Bytes ?? 0;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _kept?.NextEnd ?? Instant.Never;
+    public Instant NextDeadline => _kept?.NextExpiry ?? Instant.Never;
 
     /// <summary>Returns the record of a key, or null if there is none or it has expired.</summary>
     public SignedRecord? Find(in PeerId key, RecordKind kind, Instant now) =>
-        _kept?.Find(key) is { } kept && kept.Record.Kind == kind && kept.End > now ? kept.Record : null;
+        _kept?.Find(key) is { } kept && kept.Record.Kind == kind && kept.Expiry > now ? kept.Record : null;
 
     /// <summary>Removes expired records.</summary>
     public void Advance(Instant now)
     {
-        while (_kept?.TakeEnded(now) is not null)
+        while (_kept?.TakeExpired(now) is not null)
             _counters.RecordsExpired++;
     }
 
@@ -65,7 +65,7 @@ internal sealed class RecordStore
         ArgumentNullException.ThrowIfNull(record);
         Advance(now);
         var kept = Find(record.Key, record.Kind, now);
-        var outcome = LimitsOf(record) ?? Compare(record, kept) ?? Replace(record, kept, now);
+        var outcome = CheckLimits(record) ?? Compare(record, kept) ?? Replace(record, kept, now);
         if (outcome is StoreOutcome.Stored or StoreOutcome.Renewed)
             _counters.RecordsStored++;
         else
@@ -75,7 +75,7 @@ internal sealed class RecordStore
     }
 
     /// <summary>Checks a record against the limits that do not need its signature.</summary>
-    private StoreOutcome? LimitsOf(SignedRecord record)
+    private StoreOutcome? CheckLimits(SignedRecord record)
     {
         if (!Enum.IsDefined(record.Kind))
             return StoreOutcome.UnknownKind;
@@ -99,21 +99,21 @@ internal sealed class RecordStore
 
         var isConflict = record.Sequence == kept.Sequence
             && record.IsSigned == kept.IsSigned
-            && !record.SaysTheSameAs(kept);
+            && !record.HasSameSignedFields(kept);
         return isConflict ? StoreOutcome.Conflict : null;
     }
 
     private StoreOutcome Replace(SignedRecord record, SignedRecord? kept, Instant now)
     {
         _kept ??= new(_self, _settings.MaxRecords, _settings.MaxBytes);
-        if (!_kept.HasRoomFor(record.Key, record.Length))
+        if (!_kept.HasCapacityFor(record.Key, record.Length))
             return StoreOutcome.Full;
         if (kept?.IsSameAs(record) != true && Refusal(record.Verify()) is { } refusal)
             return refusal;
 
         var displaced = _kept.Set(new KeptRecord(record, now + record.TimeToLive));
         _counters.RecordsDisplaced += displaced.Count;
-        return kept?.SaysTheSameAs(record) == true ? StoreOutcome.Renewed : StoreOutcome.Stored;
+        return kept?.HasSameSignedFields(record) == true ? StoreOutcome.Renewed : StoreOutcome.Stored;
     }
 
     /// <summary>Converts a verdict into a reason to refuse the record. Unsigned records were checked against the settings before.</summary>
@@ -126,7 +126,7 @@ internal sealed class RecordStore
         _ => StoreOutcome.BadSignature,
     };
 
-    private readonly record struct KeptRecord(SignedRecord Record, Instant End) : IKept<Instant>
+    private readonly record struct KeptRecord(SignedRecord Record, Instant Expiry) : IKept<Instant>
     {
         public PeerId Key => Record.Key;
 

@@ -158,7 +158,7 @@ public sealed class SignedRecord
     /// Whether two records agree in everything that is signed. Their signatures may still differ, because each signing produces
     /// a new one.
     /// </summary>
-    internal bool SaysTheSameAs(SignedRecord other) =>
+    internal bool HasSameSignedFields(SignedRecord other) =>
         Kind == other.Kind
         && Key == other.Key
         && Sequence == other.Sequence
@@ -167,7 +167,7 @@ public sealed class SignedRecord
 
     /// <summary>Whether both are the same signed record, so that verifying one of them is enough.</summary>
     internal bool IsSameAs(SignedRecord other) =>
-        SaysTheSameAs(other)
+        HasSameSignedFields(other)
         && PublicKey.Span.SequenceEqual(other.PublicKey.Span)
         && Signature.Span.SequenceEqual(other.Signature.Span);
 }

@@ -44,24 +44,24 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     }
 
     /// <summary>Sends the keepers' result to the client.</summary>
-    public void Answered(ulong number, ClaimResult result)
+    public void OnResult(ulong number, ClaimResult result)
     {
         if (Finish(number) is { } request)
-            request.Answer(ClaimMessage.Answer(request.Type, request.Number, result));
+            request.Respond(ClaimMessage.Response(request.Type, request.Number, result));
     }
 
     /// <summary>Tells a client that its request has failed.</summary>
-    public void Failed(ulong number, string reason)
+    public void OnFailure(ulong number, string reason)
     {
         if (Finish(number) is { } request)
-            request.Answer(ClaimMessage.Failure(request.Type, request.Number, reason));
+            request.Respond(ClaimMessage.Failure(request.Type, request.Number, reason));
     }
 
     /// <summary>Notifies the subscribed clients of two claims that contradict each other.</summary>
     public void ReportConflict(Claim first, Claim second)
     {
         ServerMessage? notice = null;
-        foreach (var client in clients.All.Where(client => client.Claims?.HearsContradictions == true))
+        foreach (var client in clients.All.Where(client => client.Claims?.WantsContradictions == true))
             client.Send(notice ??= ClaimMessage.Contradiction(first, second), Urgency.Certain);
     }
 
@@ -70,8 +70,8 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         var account = request.Client.Claims ??= new ClaimAccount();
         if (request.Type == "relay:contradictions")
         {
-            account.HearsContradictions = true;
-            request.Answer(ClaimMessage.Answer(request.Type, request.Number));
+            account.WantsContradictions = true;
+            request.Respond(ClaimMessage.Response(request.Type, request.Number));
             return;
         }
 
@@ -79,7 +79,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         if (_running.Count >= MaxRunning || !account.Admit(turn.Now))
         {
             counters.ClaimRequestsRefused++;
-            request.Answer(ClaimMessage.Failure(request.Type, request.Number, "There are too many requests.", RetryAfter));
+            request.Respond(ClaimMessage.Failure(request.Type, request.Number, "There are too many requests.", RetryAfter));
             return;
         }
 
@@ -98,13 +98,13 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         _running.Add(++_lastNumber, request);
         request.Client.Claims!.Running++;
         if (!output.TryAskKeepers(_lastNumber, key, claim))
-            Failed(_lastNumber, "This relay knows no claims.");
+            OnFailure(_lastNumber, "This relay knows no claims.");
     }
 
     private void Refuse(Request request, string reason)
     {
         counters.Unreadable++;
-        request.Answer(ClaimMessage.Failure(request.Type, request.Number, reason));
+        request.Respond(ClaimMessage.Failure(request.Type, request.Number, reason));
     }
 
     private Request? Finish(ulong number)
@@ -121,7 +121,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     /// <param name="Number">The number that the client has given it.</param>
     private sealed record Request(RelayClient Client, string Type, double Number)
     {
-        public void Answer(ServerMessage answer) => Client.Send(answer, Urgency.Certain);
+        public void Respond(ServerMessage response) => Client.Send(response, Urgency.Certain);
     }
 }
 
@@ -131,16 +131,16 @@ internal sealed class ClaimAccount
     /// <summary>The maximum number of requests that one client can have in flight.</summary>
     public const int MaxRunning = 8;
 
-    /// <summary>The number of requests that one client may make in a burst. After that, one is admitted per <see cref="Pause"/>.</summary>
+    /// <summary>The number of requests that one client may make in a burst. After that, one is admitted per <see cref="RefillInterval"/>.</summary>
     public const int Burst = 50;
 
-    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    public static readonly TimeSpan RefillInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The time at which the client has its full burst again.</summary>
     private Instant _refilledAt = Instant.Zero;
 
     /// <summary>Whether the client has subscribed to contradictions.</summary>
-    public bool HearsContradictions { get; set; }
+    public bool WantsContradictions { get; set; }
 
     /// <summary>The number of requests in flight.</summary>
     public int Running { get; set; }
@@ -148,11 +148,11 @@ internal sealed class ClaimAccount
     /// <summary>Decides whether to carry out a request. Refused requests do not count.</summary>
     public bool Admit(Instant now)
     {
-        var paidAt = (_refilledAt > now ? _refilledAt : now) + Pause;
-        if (Running >= MaxRunning || paidAt - now > Burst * Pause)
+        var refilledAt = (_refilledAt > now ? _refilledAt : now) + RefillInterval;
+        if (Running >= MaxRunning || refilledAt - now > Burst * RefillInterval)
             return false;
 
-        _refilledAt = paidAt;
+        _refilledAt = refilledAt;
         return true;
     }
 }

@@ -8,10 +8,10 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class ClientList
 {
-    private const int PageSize = 256;
+    private const int BatchSize = 256;
     private readonly Dictionary<string, RelayClient> _byId = [];
     private readonly List<RelayClient> _clients = [];
-    private readonly List<MessageBatch?> _pages = [];
+    private readonly List<MessageBatch?> _batches = [];
 
     /// <summary>The number of clients.</summary>
     public int Count => _clients.Count;
@@ -25,12 +25,12 @@ internal sealed class ClientList
     public void Add(RelayClient client)
     {
         _byId.Add(client.Id, client);
-        client.Place = _clients.Count;
+        client.ListIndex = _clients.Count;
         _clients.Add(client);
-        if (client.Place % PageSize == 0)
-            _pages.Add(null);
+        if (client.ListIndex % BatchSize == 0)
+            _batches.Add(null);
 
-        Changed(client.Place);
+        InvalidateBatch(client.ListIndex);
     }
 
     /// <returns>False if the client was not on the list.</returns>
@@ -41,13 +41,13 @@ internal sealed class ClientList
 
         // Move the last client to the free index.
         var last = _clients[^1];
-        Changed(last.Place);
-        Changed(client.Place);
-        _clients[client.Place] = last;
-        last.Place = client.Place;
+        InvalidateBatch(last.ListIndex);
+        InvalidateBatch(client.ListIndex);
+        _clients[client.ListIndex] = last;
+        last.ListIndex = client.ListIndex;
         _clients.RemoveAt(_clients.Count - 1);
-        if (_clients.Count % PageSize == 0)
-            _pages.RemoveAt(_pages.Count - 1);
+        if (_clients.Count % BatchSize == 0)
+            _batches.RemoveAt(_batches.Count - 1);
 
         return true;
     }
@@ -55,12 +55,12 @@ internal sealed class ClientList
     /// <summary>Sends a listed client the notices about all other clients.</summary>
     public void Introduce(RelayClient client)
     {
-        for (var page = 0; page < _pages.Count; page++)
+        for (var batch = 0; batch < _batches.Count; batch++)
         {
-            var notices = _pages[page] ??= new MessageBatch(_clients.Skip(page * PageSize).Take(PageSize).Select(other => other.Joined));
-            client.Send(notices, except: client.Place / PageSize == page ? client.Place % PageSize : -1);
+            var notices = _batches[batch] ??= new MessageBatch(_clients.Skip(batch * BatchSize).Take(BatchSize).Select(other => other.JoinedNotice));
+            client.Send(notices, except: client.ListIndex / BatchSize == batch ? client.ListIndex % BatchSize : -1);
         }
     }
 
-    private void Changed(int place) => _pages[place / PageSize] = null;
+    private void InvalidateBatch(int index) => _batches[index / BatchSize] = null;
 }

@@ -29,12 +29,12 @@ internal sealed class ClientRouter(
     {
         counters.Received++;
         NoteFormat(client, message.Format);
-        HandleInTurn(client, message, turn);
+        HandleOrQueue(client, message, turn);
     }
 
     /// <summary>Decides pending room requests, and then handles the messages that were queued behind them.</summary>
     public void DecideRoomRequests(RelayTurn turn) =>
-        requests.Decide(turn.Now, (client, message) => HandleInTurn(client, message, turn));
+        requests.Decide(turn.Now, (client, message) => HandleOrQueue(client, message, turn));
 
     /// <summary>
     /// Records the format that a client uses. A client that has sent a binary message also receives binary messages, if the
@@ -47,9 +47,9 @@ internal sealed class ClientRouter(
     }
 
     /// <summary>Handles a message, or queues it while the client waits for a room.</summary>
-    private void HandleInTurn(RelayClient client, ClientMessage message, RelayTurn turn)
+    private void HandleOrQueue(RelayClient client, ClientMessage message, RelayTurn turn)
     {
-        if (client.Wait is not { } wait)
+        if (client.PendingRoom is not { } wait)
             Handle(client, message, turn);
         else if (!wait.TryAdd(message))
             counters.MeanwhileDropped++;
@@ -115,7 +115,7 @@ internal sealed class ClientRouter(
 
         var forwarded = message.From(client.Id);
         counters.Direct += client.Room is { } code
-            ? rooms.Find(code)!.TellAll(forwarded, Urgency.Broadcast, except: client, message.DirectPeerIds)
+            ? rooms.Find(code)!.DeliverToAll(forwarded, Urgency.Broadcast, except: client, message.DirectPeerIds)
             : rooms.Lobby.Send(forwarded, Urgency.Broadcast, except: client, message.DirectPeerIds);
         overlay.Publish(client, message, place: null, turn);
     }

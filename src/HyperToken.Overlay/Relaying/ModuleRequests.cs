@@ -19,7 +19,7 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
     public DateTimeOffset TimeOrigin { get; set; } = DateTimeOffset.UnixEpoch;
 
     /// <summary>Adds the module's fields to a welcome, and decides whether the client takes part in forwarding.</summary>
-    public ServerMessage Complete(ServerMessage welcome, RelayClient client, Instant now)
+    public ServerMessage ExtendWelcome(ServerMessage welcome, RelayClient client, Instant now)
     {
         if (!client.HasModule && client.Key is null)
             return welcome;
@@ -33,7 +33,7 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
         }
 
         writer.Field(",\"key\":"u8, client.Key ?? "");
-        if (client.Traits.IsChecked)
+        if (client.Traits.RequiresAuthorization)
             writer.Raw(",\"isChecked\":true"u8);
 
         client.Forwarding = client.Traits.Forwarding;

@@ -17,7 +17,7 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class OverlayReceiver(
     RelaySettings settings,
     RoomList rooms,
-    RoomCopies copies,
+    RoomSnapshots snapshots,
     RemotePosts posts,
     ClientRouter router,
     RemoteRelayList relays,
@@ -36,16 +36,16 @@ internal sealed class OverlayReceiver(
     public Instant NextDeadline => _order.NextDeadline;
 
     /// <summary>Processes a direct message at once, and a broadcast after all earlier broadcasts of its origin.</summary>
-    public void Hear(EnvelopeBody message, RelayTurn turn)
+    public void Receive(EnvelopeBody message, RelayTurn turn)
     {
         if (message.Target is null)
-            _order.Add(message.Origin, message.Incarnation, message.Sequence, message, turn.Now, next => HearBroadcast(next, turn));
-        else if (RelayComponent.IsBetweenRelays(message) && TryOpen(message, out var opened))
-            HearForOne(opened, message, turn);
+            _order.Add(message.Origin, message.Incarnation, message.Sequence, message, turn.Now, next => OnBroadcast(next, turn));
+        else if (RelayComponent.IsBetweenRelays(message) && TryParse(message, out var parsed))
+            OnDirectMessage(parsed, message, turn);
     }
 
     /// <summary>Passes on the broadcast of a peer that is not a relay, or of the application of this relay's own peer.</summary>
-    public void HearPeer(in PeerId peer, string type, ReadOnlyMemory<byte> payload)
+    public void OnPeerBroadcast(in PeerId peer, string type, ReadOnlyMemory<byte> payload)
     {
         if (PeerMessage.TryCreate(type, payload, peer.ToString()) is { } message)
             rooms.Lobby.Send(message, Urgency.Broadcast);
@@ -54,22 +54,22 @@ internal sealed class OverlayReceiver(
     }
 
     /// <summary>Stops waiting for broadcasts that are missing for too long.</summary>
-    public void Advance(RelayTurn turn) => _order.Advance(turn.Now, message => HearBroadcast(message, turn));
+    public void Advance(RelayTurn turn) => _order.Advance(turn.Now, message => OnBroadcast(message, turn));
 
-    private void HearForOne(RelayMessage message, EnvelopeBody from, RelayTurn turn)
+    private void OnDirectMessage(RelayMessage message, EnvelopeBody from, RelayTurn turn)
     {
         if (message.PeerLetter is { } letter)
-            letterReceiver.Hear(letter, from.Origin);
+            letterReceiver.Receive(letter, from.Origin);
         else if (message.Letters is { } letters && relays.SenderOf(from, turn.Now) is { } relay)
-            letterReceiver.Hear(letters, relay, turn.Now);
+            letterReceiver.Receive(letters, relay, turn.Now);
     }
 
-    private void HearBroadcast(EnvelopeBody message, RelayTurn turn)
+    private void OnBroadcast(EnvelopeBody message, RelayTurn turn)
     {
         if (RelayComponent.IsBetweenRelays(message))
         {
-            if (TryOpen(message, out var opened) && relays.SenderOf(message, turn.Now) is { } relay)
-                HearRelay(opened, relay, turn);
+            if (TryParse(message, out var parsed) && relays.SenderOf(message, turn.Now) is { } relay)
+                OnRelayMessage(parsed, relay, turn);
         }
         else if (message.Type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
         {
@@ -79,61 +79,61 @@ internal sealed class OverlayReceiver(
         {
             // SenderOf also records that the relay is alive.
             var relay = relays.SenderOf(message, turn.Now);
-            if (Read(client, message.Payload, message.Origin, relay) is { } said)
-                counters.Direct += rooms.Lobby.Send(said.From(client), Urgency.Broadcast, direct: said.DirectPeerIds);
+            if (Read(client, message.Payload, message.Origin, relay) is { } clientMessage)
+                counters.Direct += rooms.Lobby.Send(clientMessage.From(client), Urgency.Broadcast, direct: clientMessage.DirectPeerIds);
         }
         else
         {
-            HearPeer(message.Origin, message.Type, message.Payload);
+            OnPeerBroadcast(message.Origin, message.Type, message.Payload);
         }
     }
 
-    private void HearRelay(RelayMessage message, RemoteRelay relay, RelayTurn turn)
+    private void OnRelayMessage(RelayMessage message, RemoteRelay relay, RelayTurn turn)
     {
         switch (message.SaysCase)
         {
             case RelayMessage.SaysOneofCase.Presence:
-                relays.Hear(message.Presence, relay, turn.Now);
+                relays.Receive(message.Presence, relay, turn.Now);
                 if (message.Presence.Version > relay.Version)
-                    letterSender.AskForRoster(relay, turn);
+                    letterSender.RequestRoster(relay, turn);
 
                 router.DecideRoomRequests(turn);
                 break;
             case RelayMessage.SaysOneofCase.Roster:
-                relays.Hear(message.Roster, relay, turn.Now);
+                relays.Receive(message.Roster, relay, turn.Now);
                 router.DecideRoomRequests(turn);
                 break;
             case RelayMessage.SaysOneofCase.Farewell:
-                relays.Forget(relay, Departure.Cut, turn.Now);
+                relays.Remove(relay, Departure.ConnectionLost, turn.Now);
                 break;
             case RelayMessage.SaysOneofCase.Room:
-                HearRoom(message.Room, relay, turn.Now);
+                OnRoomBroadcast(message.Room, relay, turn.Now);
                 break;
             case RelayMessage.SaysOneofCase.Writes when message.Writes.Place is { } place:
-                sync.Note(relay, place, isNext: true);
-                copies.Merge(message.Writes, turn.Now);
+                sync.TrackPosition(relay, place, isNext: true);
+                snapshots.Merge(message.Writes, turn.Now);
                 break;
         }
     }
 
     /// <summary>Passes on what a client of another relay has broadcast to its room.</summary>
-    private void HearRoom(RoomBroadcast broadcast, RemoteRelay relay, Instant now)
+    private void OnRoomBroadcast(RoomBroadcast broadcast, RemoteRelay relay, Instant now)
     {
         if (broadcast.Place is { } place)
-            sync.Note(relay, place, isNext: true);
+            sync.TrackPosition(relay, place, isNext: true);
         if (rooms.Find(broadcast.Room) is not { } room
-            || Read(broadcast.Client, broadcast.Message.Memory, relay.Id, relay, isMember: broadcast.Author.Length > 0) is not { } said)
+            || Read(broadcast.Client, broadcast.Message.Memory, relay.Id, relay, isMember: broadcast.Author.Length > 0) is not { } clientMessage)
             return;
 
-        var message = said.From(broadcast.Client);
+        var message = clientMessage.From(broadcast.Client);
         if (broadcast.Author.Length == 0)
-            counters.Direct += room.TellAll(message, Urgency.Broadcast, direct: said.DirectPeerIds);
+            counters.Direct += room.DeliverToAll(message, Urgency.Broadcast, direct: clientMessage.DirectPeerIds);
         else if (broadcast is { Place: not null, Post: not null })
-            posts.Add(room, RoomPost.Of(broadcast, message, said.DirectPeerIds), now);
+            posts.Add(room, RoomPost.Of(broadcast, message, clientMessage.DirectPeerIds), now);
         else
-            room.Tell(broadcast.Author, broadcast.User, message, said.DirectPeerIds);
+            room.Deliver(broadcast.Author, broadcast.User, message, clientMessage.DirectPeerIds);
 
-        rooms.Settle(room, now);
+        rooms.AdvanceRoom(room, now);
     }
 
     private ClientMessage? Read(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay, bool isMember = false)
@@ -144,17 +144,17 @@ internal sealed class OverlayReceiver(
         return message;
     }
 
-    private bool TryOpen(EnvelopeBody message, [NotNullWhen(true)] out RelayMessage? opened)
+    private bool TryParse(EnvelopeBody message, [NotNullWhen(true)] out RelayMessage? parsed)
     {
         try
         {
-            opened = RelayMessage.Parser.ParseFrom(message.Payload.Span);
+            parsed = RelayMessage.Parser.ParseFrom(message.Payload.Span);
             return true;
         }
         catch (InvalidProtocolBufferException)
         {
             counters.Refused++;
-            opened = null;
+            parsed = null;
             return false;
         }
     }

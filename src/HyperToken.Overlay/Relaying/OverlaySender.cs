@@ -14,7 +14,7 @@ internal sealed class OverlaySender(
     PeerId self, RelaySettings settings, PresencePublisher presence, RemoteRelayList relays, LetterSender letters, RelayCounters counters)
 {
     /// <summary>The maximum overhead in bytes of wrapping a client's message for another relay: ids, a room and their lengths.</summary>
-    private const int MaxWrapping = 200;
+    private const int MaxEnvelopeBytes = 200;
 
     /// <summary>Broadcasts a client's message to its room, or to everybody if it is in none.</summary>
     /// <param name="client">The sender.</param>
@@ -64,7 +64,7 @@ internal sealed class OverlaySender(
     }
 
     private int MaxBytesOf(RelayClient client) =>
-        settings.MaxPayloadBytes - MaxWrapping - (client.Member is { } member ? member.CalculateSize() - member.Me.Length : 0);
+        settings.MaxPayloadBytes - MaxEnvelopeBytes - (client.Member is { } member ? member.CalculateSize() - member.Me.Length : 0);
 
     private bool Fits(RelayClient client, ClientMessage message)
     {

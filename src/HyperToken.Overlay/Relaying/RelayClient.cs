@@ -26,7 +26,7 @@ public sealed class RelayClient
     public string? Room { get; internal set; }
 
     /// <summary>The notice that this client has joined. All receivers share it.</summary>
-    internal ServerMessage Joined => _joined ??= ServerNotices.Joined(Id, ModuleVersion);
+    internal ServerMessage JoinedNotice => _joined ??= ServerNotices.Joined(Id, ModuleVersion);
 
     /// <summary>The version of <c>hypertoken.js</c> that the client uses, or 0 if it does not use it.</summary>
     internal int ModuleVersion { get; }
@@ -57,7 +57,7 @@ public sealed class RelayClient
     internal RoomPermit? Permit { get; set; }
 
     /// <summary>How the client has left, or how a disconnection would be classified now.</summary>
-    internal Departure Departure { get; set; } = Departure.Cut;
+    internal Departure Departure { get; set; } = Departure.ConnectionLost;
 
     /// <summary>The group with which the client receives broadcasts. Null while it is neither in a room nor in the lobby.</summary>
     internal Audience? Audience { get; set; }
@@ -75,19 +75,19 @@ public sealed class RelayClient
     internal string? Session { get; set; }
 
     /// <summary>Buffers messages while the client is disconnected. Null while it is connected.</summary>
-    internal AwayPort? Away => Port as AwayPort;
+    internal BufferingPort? OfflineBuffer => Port as BufferingPort;
 
     /// <summary>The format in which the client receives messages.</summary>
     internal MessageFormat Format { get; set; }
 
     /// <summary>The client's index in its <see cref="Audience"/>.</summary>
-    internal int Seat { get; set; }
+    internal int AudienceIndex { get; set; }
 
     /// <summary>The client's index in the <see cref="ClientList"/>.</summary>
-    internal int Place { get; set; }
+    internal int ListIndex { get; set; }
 
     /// <summary>The client's pending request to enter a room, or null.</summary>
-    internal RoomWait? Wait { get; set; }
+    internal PendingRoomRequest? PendingRoom { get; set; }
 
     internal void Send(ServerMessage message, Urgency urgency) => Port.Send(message.In(Format), Format, urgency);
 
@@ -119,7 +119,7 @@ internal sealed record ClientTraits
     public RoomPermit? Lobby { get; init; }
 
     /// <summary>Whether the application authorizes the client's actions.</summary>
-    public bool IsChecked => Lobby is not null;
+    public bool RequiresAuthorization => Lobby is not null;
 
     public bool StartsInLobby => !SkipsLobby && Lobby?.MayEnter != false;
 }

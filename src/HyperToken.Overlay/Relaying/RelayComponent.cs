@@ -24,7 +24,7 @@ public sealed class RelayComponent
     private readonly ClientList _clients = new();
     private readonly RoomList _rooms;
     private readonly RoomMoves _moves;
-    private readonly RelayStart _start;
+    private readonly RelayStartup _start;
     private readonly RoomSync _sync;
     private readonly RoomRequests _roomRequests;
     private readonly SessionList _sessions;
@@ -54,7 +54,7 @@ public sealed class RelayComponent
         _presence = new PresencePublisher(settings, _clients, stream);
         _rooms = new RoomList(settings, Counters);
         _moves = new RoomMoves(_rooms, _clients, _presence, stream, Counters);
-        Copies = new RoomCopies(_rooms, stream, Counters);
+        Snapshots = new RoomSnapshots(_rooms, stream, Counters);
         var posts = new RemotePosts(settings.Rooms, _rooms);
         _remoteClients = new RemoteClientList(settings, _clients, _rooms, _moves, syncs, Counters);
         _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
@@ -62,13 +62,13 @@ public sealed class RelayComponent
         _claims = new ClaimRequests(_clients, secrets, Counters);
         _greeter = new Greeter(_clients, _remoteClients, _relays, _module, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
-        _start = new RelayStart(settings, _relays, syncs, posts);
-        _sync = new RoomSync(settings, _rooms, Copies, syncs, _start, _letterSender, Counters);
+        _start = new RelayStartup(settings, _relays, syncs, posts);
+        _sync = new RoomSync(settings, _rooms, Snapshots, syncs, _start, _letterSender, Counters);
         var sender = new OverlaySender(self, settings, _presence, _relays, _letterSender, Counters);
         var members = new MemberRequests(settings, secrets, _rooms, _moves, stream, _module, sender, Counters);
         _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _start, _relays, Counters);
         _router = new ClientRouter(settings, _clients, _rooms, _roomRequests, members, _claims, _module, _letterReceiver, sender, Counters);
-        _overlay = new OverlayReceiver(settings, _rooms, Copies, posts, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
+        _overlay = new OverlayReceiver(settings, _rooms, Snapshots, posts, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
     }
 
     /// <summary>The number of connected clients.</summary>
@@ -102,7 +102,7 @@ public sealed class RelayComponent
     internal RoomList Rooms => _rooms;
 
     /// <summary>Lets the host restore the rooms that it has stored.</summary>
-    internal RoomCopies Copies { get; }
+    internal RoomSnapshots Snapshots { get; }
 
     /// <summary>The relay's counters.</summary>
     public RelayCounters Counters { get; } = new();
@@ -143,11 +143,11 @@ public sealed class RelayComponent
         ArgumentNullException.ThrowIfNull(ports);
         var newcomers = ports.Select(CreateClient).ToArray();
         _greeter.Welcome(newcomers, now);
-        _rooms.Lobby.Send(new MessageBatch(newcomers.Select(client => client.Joined)));
+        _rooms.Lobby.Send(new MessageBatch(newcomers.Select(client => client.JoinedNotice)));
         foreach (var client in newcomers)
         {
             _clients.Add(client);
-            _presence.Note(client, now);
+            _presence.NoteChange(client, now);
             if (client.Traits.StartsInLobby)
                 _rooms.Lobby.Add(client);
         }
@@ -168,7 +168,7 @@ public sealed class RelayComponent
         {
             _sessions.Remove(client);
             _roomRequests.Cancel(client);
-            _presence.Note(client, now, hasLeft: true);
+            _presence.NoteChange(client, now, hasLeft: true);
         }
 
         _moves.Remove(gone, now);
@@ -191,7 +191,7 @@ public sealed class RelayComponent
     public bool TryKeep(RelayClient client, Instant now)
     {
         ArgumentNullException.ThrowIfNull(client);
-        var isKept = _sessions.TryKeep(client, now);
+        var isKept = _sessions.TrySuspend(client, now);
         _moves.EndForwarding(client, now);
         return isKept;
     }
@@ -212,8 +212,8 @@ public sealed class RelayComponent
 
         _moves.EndForwarding(client, now);
         _greeter.WelcomeBack(client, now);
-        if (previous is AwayPort away)
-            away.HandOver(port);
+        if (previous is BufferingPort away)
+            away.FlushTo(port);
         else
             replaced = previous;
 
@@ -243,7 +243,7 @@ public sealed class RelayComponent
     {
         ArgumentNullException.ThrowIfNull(message);
         var turn = new RelayTurn(now, output);
-        _overlay.Hear(message, turn);
+        _overlay.Receive(message, turn);
         Synchronize(turn);
     }
 
@@ -251,7 +251,7 @@ public sealed class RelayComponent
     /// <param name="self">The peer.</param>
     /// <param name="type">The kind of message.</param>
     /// <param name="payload">The content.</param>
-    public void HearOwn(in PeerId self, string type, ReadOnlyMemory<byte> payload) => _overlay.HearPeer(self, type, payload);
+    public void HearOwn(in PeerId self, string type, ReadOnlyMemory<byte> payload) => _overlay.OnPeerBroadcast(self, type, payload);
 
     /// <summary>Processes the outcome of a message that <see cref="IRelayOutput.Send"/> sent.</summary>
     /// <param name="to">The receiving relay.</param>
@@ -259,7 +259,7 @@ public sealed class RelayComponent
     /// <param name="now">The current time.</param>
     /// <param name="output">Receives the relay's requests to its peer.</param>
     public void Sent(PeerId to, bool isDelivered, Instant now, IRelayOutput output) =>
-        _letterSender.Sent(to, isDelivered, new RelayTurn(now, output));
+        _letterSender.OnSendResult(to, isDelivered, new RelayTurn(now, output));
 
     /// <summary>Processes the result of a lookup that <see cref="IRelayOutput.Find"/> started.</summary>
     /// <param name="target">The id that was looked up.</param>
@@ -267,7 +267,7 @@ public sealed class RelayComponent
     /// <param name="now">The current time.</param>
     /// <param name="output">Receives the relay's requests to its peer.</param>
     public void Found(PeerId target, IReadOnlyList<Contact> closest, Instant now, IRelayOutput output) =>
-        _letterSender.Found(target, closest, new RelayTurn(now, output));
+        _letterSender.OnLookupResult(target, closest, new RelayTurn(now, output));
 
     /// <summary>Processes the result of <see cref="IRelayOutput.TryAskKeepers"/>.</summary>
     /// <param name="number">The number of the request.</param>
@@ -275,7 +275,7 @@ public sealed class RelayComponent
     public void ClaimsAnswered(ulong number, ClaimResult result)
     {
         ArgumentNullException.ThrowIfNull(result);
-        _claims.Answered(number, result);
+        _claims.OnResult(number, result);
     }
 
     /// <summary>Notifies a client that the peer could not start or complete its claim request.</summary>
@@ -284,7 +284,7 @@ public sealed class RelayComponent
     public void ClaimsFailed(ulong number, string reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        _claims.Failed(number, reason);
+        _claims.OnFailure(number, reason);
     }
 
     /// <summary>Notifies the subscribed clients that two claims contradict each other.</summary>
@@ -306,7 +306,7 @@ public sealed class RelayComponent
         _letterSender.Advance(turn);
         _letterReceiver.Advance(now);
         _presence.Advance(turn, IsAlone);
-        _relays.ForgetSilent(now);
+        _relays.RemoveSilent(now);
         _greeter.Advance(now);
         Disconnect(_sessions.ExpiredAt(now), now);
     }

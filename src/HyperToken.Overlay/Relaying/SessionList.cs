@@ -13,39 +13,39 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
 {
     /// <summary>The maximum number of suspended sessions.</summary>
-    private const int MaxAway = 1000;
+    private const int MaxSuspended = 1000;
 
     private readonly Dictionary<string, RelayClient> _sessions = [];
-    private readonly HashSet<RelayClient> _away = [];
+    private readonly HashSet<RelayClient> _suspended = [];
 
     /// <summary>The time at which the next suspended session expires.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(_away, client => client.Away!.Until);
+    public Instant NextDeadline => Instant.EarliestOf(_suspended, client => client.OfflineBuffer!.ExpiresAt);
 
     /// <summary>Gives a client a session, unless the client requires authorization or the session is in use.</summary>
     public void Add(RelayClient client, string session)
     {
-        if (!client.Traits.IsChecked && _sessions.TryAdd(session, client))
+        if (!client.Traits.RequiresAuthorization && _sessions.TryAdd(session, client))
             client.Session = session;
     }
 
     /// <summary>Ends the session of a client that has left, if it has one.</summary>
     public void Remove(RelayClient client)
     {
-        _away.Remove(client);
+        _suspended.Remove(client);
         if (client.Session is { } session)
             _sessions.Remove(session);
     }
 
     /// <summary>Suspends the session of a disconnected client, and starts to buffer its messages.</summary>
     /// <returns>False if the client has no session, or too many sessions are suspended.</returns>
-    public bool TryKeep(RelayClient client, Instant now)
+    public bool TrySuspend(RelayClient client, Instant now)
     {
-        if (client.Session is null || resumeLimit == TimeSpan.Zero || _away.Count >= MaxAway)
+        if (client.Session is null || resumeLimit == TimeSpan.Zero || _suspended.Count >= MaxSuspended)
             return false;
 
-        client.Port = new AwayPort(now + resumeLimit, counters);
-        (client.IsListening, client.Departure) = (false, Departure.Overdue);
-        return _away.Add(client);
+        client.Port = new BufferingPort(now + resumeLimit, counters);
+        (client.IsListening, client.Departure) = (false, Departure.SessionExpired);
+        return _suspended.Add(client);
     }
 
     /// <summary>Resumes a session on a new connection.</summary>
@@ -53,30 +53,30 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     /// <param name="port">Sends messages to the client.</param>
     /// <param name="client">The client.</param>
     /// <param name="previous">
-    /// The client's previous port: an <see cref="AwayPort"/>, unless the disconnection has not been reported yet.
+    /// The client's previous port: an <see cref="BufferingPort"/>, unless the disconnection has not been reported yet.
     /// </param>
     /// <returns>False if no client has this session.</returns>
     public bool TryResume(
         string session, IClientPort port, [NotNullWhen(true)] out RelayClient? client, [NotNullWhen(true)] out IClientPort? previous)
     {
         (client, previous) = (null, null);
-        if (port is IClientTraits { Traits.IsChecked: true } || !_sessions.TryGetValue(session, out client))
+        if (port is IClientTraits { Traits.RequiresAuthorization: true } || !_sessions.TryGetValue(session, out client))
             return false;
 
-        _away.Remove(client);
+        _suspended.Remove(client);
         previous = client.Port;
         (client.Port, client.Format) = (port, MessageFormat.Json);
-        (client.IsListening, client.Departure) = (false, Departure.Cut);
+        (client.IsListening, client.Departure) = (false, Departure.ConnectionLost);
         client.Traits = (port as IClientTraits)?.Traits ?? client.Traits;
         return true;
     }
 
     /// <summary>Returns the clients whose sessions have expired.</summary>
-    public IReadOnlyList<RelayClient> ExpiredAt(Instant now) => [.. _away.Where(client => client.Away!.Until <= now)];
+    public IReadOnlyList<RelayClient> ExpiredAt(Instant now) => [.. _suspended.Where(client => client.OfflineBuffer!.ExpiresAt <= now)];
 }
 
 /// <summary>Buffers messages for a disconnected client.</summary>
-internal sealed class AwayPort : IClientPort
+internal sealed class BufferingPort : IClientPort
 {
     /// <summary>The capacity for one client, in bytes. Each message counts as its length plus 64 bytes.</summary>
     private const int MaxBytes = 256 << 10;
@@ -87,10 +87,10 @@ internal sealed class AwayPort : IClientPort
     private readonly RelayCounters _counters;
     private int _bytes;
 
-    public AwayPort(Instant until, RelayCounters counters) => (Until, _counters) = (until, counters);
+    public BufferingPort(Instant expiresAt, RelayCounters counters) => (ExpiresAt, _counters) = (expiresAt, counters);
 
     /// <summary>The time at which the session expires. It expires at once if a message that must arrive is dropped.</summary>
-    public Instant Until { get; private set; }
+    public Instant ExpiresAt { get; private set; }
 
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
     {
@@ -103,11 +103,11 @@ internal sealed class AwayPort : IClientPort
 
         _counters.AwayDropped++;
         if (urgency == Urgency.Certain)
-            Until = Instant.Zero;
+            ExpiresAt = Instant.Zero;
     }
 
     /// <summary>Sends the buffered messages to the resumed client.</summary>
-    public void HandOver(IClientPort port)
+    public void FlushTo(IClientPort port)
     {
         while (_missed.TryDequeue(out var missed))
             port.Send(missed.Message, missed.Format, missed.Urgency);

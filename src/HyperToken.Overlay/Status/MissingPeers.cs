@@ -10,12 +10,12 @@ namespace HyperToken.Overlay.Status;
 public sealed class MissingPeers
 {
     private const int MaxRemembered = 1_000;
-    private static readonly TimeSpan MissingFor = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 
     /// <summary>After a goodbye, the link closes and the contact is evicted. Within this time, neither counts as a loss.</summary>
-    private static readonly TimeSpan LeavingTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LeaveGracePeriod = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<PeerId, Known> _known = [];
+    private readonly Dictionary<PeerId, KnownPeer> _known = [];
 
     /// <summary>Records that the link to a neighbour broke, or that the routing table evicted the neighbour.</summary>
     public void Lost(Contact neighbour, Instant now)
@@ -23,7 +23,7 @@ public sealed class MissingPeers
         ArgumentNullException.ThrowIfNull(neighbour);
 
         // A peer that cannot be dialled may have moved to other neighbours.
-        if (neighbour.IsDialable && Remember(neighbour.Id, now) is { LostAddress: null } known && now >= known.LeavingUntil)
+        if (neighbour.IsDialable && GetOrAdd(neighbour.Id, now) is { LostAddress: null } known && now >= known.LeavingUntil)
             (known.LostAddress, known.SeenAt, known.HasLeft) = (neighbour.Address, now, false);
     }
 
@@ -56,31 +56,31 @@ public sealed class MissingPeers
     {
         ArgumentNullException.ThrowIfNull(answers);
         ArgumentNullException.ThrowIfNull(linked);
-        ForgetOld(now);
+        RemoveExpired(now);
         foreach (var neighbour in linked)
             ReplaceByAddress(neighbour);
 
         var silent = _known.Values.Where(known => !answers.ContainsKey(known.Id)).ToArray();
         foreach (var (id, node) in answers.OrderByDescending(answer => answer.Value.Uptime))
         {
-            if (Remember(id, now) is not { } known)
+            if (GetOrAdd(id, now) is not { } known)
                 continue;
             if (known.Name is null)
                 ReplaceByName(silent, node, now);
 
             // An answer may be overtaken by the goodbye that followed it.
             var isLeaving = known.HasLeft && node.Uptime > now - known.SeenAt && now < known.LeavingUntil;
-            _known[id] = new Known(id, now) { Name = node.Name, AnsweredAt = now, LeavingUntil = isLeaving ? known.LeavingUntil : default, HasLeft = isLeaving };
+            _known[id] = new KnownPeer(id, now) { Name = node.Name, AnsweredAt = now, LeavingUntil = isLeaving ? known.LeavingUntil : default, HasLeft = isLeaving };
         }
 
-        return [.. silent.Where(known => known.IsMissed).Select(known => new MissingPeer(known.Id, known.Name ?? known.LostAddress!, now - known.SeenAt))];
+        return [.. silent.Where(known => known.IsMissing).Select(known => new MissingPeer(known.Id, known.Name ?? known.LostAddress!, now - known.SeenAt))];
     }
 
     /// <summary>Records a peer's goodbye, so that the peer is not reported as missing.</summary>
     internal void Left(PeerId id, Instant now)
     {
-        if (Remember(id, now) is { } known)
-            (known.LostAddress, known.LeavingUntil, known.SeenAt, known.HasLeft) = (null, now + LeavingTime, now, true);
+        if (GetOrAdd(id, now) is { } known)
+            (known.LostAddress, known.LeavingUntil, known.SeenAt, known.HasLeft) = (null, now + LeaveGracePeriod, now, true);
     }
 
     /// <summary>Records a new link. If the neighbour had shut down gracefully, it has restarted, and its next loss counts.</summary>
@@ -99,12 +99,12 @@ public sealed class MissingPeers
     /// <summary>The neighbours that have vanished without a goodbye within the last ten minutes, and were not met since.</summary>
     internal IEnumerable<MissingPeer> Vanished(Instant now)
     {
-        ForgetOld(now);
+        RemoveExpired(now);
         return _known.Values.Where(known => known.LostAddress is not null).Select(known => new MissingPeer(known.Id, known.LostAddress!, now - known.SeenAt));
     }
 
     /// <summary>A newcomer replaces one peer of its name that last answered before the newcomer started; if possible, one whose address is in use again.</summary>
-    private static void ReplaceByName(IEnumerable<Known> silent, NodeStatus newcomer, Instant now)
+    private static void ReplaceByName(IEnumerable<KnownPeer> silent, NodeStatus newcomer, Instant now)
     {
         var namesakes = silent.Where(known => !known.IsReplaced && known.Name == newcomer.Name && newcomer.Uptime < now - known.AnsweredAt);
         if (namesakes.MinBy(known => known.LostAddress is not null) is { } replaced)
@@ -121,25 +121,25 @@ public sealed class MissingPeers
     }
 
     /// <summary>Gets or adds a peer's entry. Returns null if the table is full.</summary>
-    private Known? Remember(PeerId id, Instant now)
+    private KnownPeer? GetOrAdd(PeerId id, Instant now)
     {
-        ForgetOld(now);
+        RemoveExpired(now);
         if (!_known.TryGetValue(id, out var known) && _known.Count < MaxRemembered)
-            _known[id] = known = new Known(id, now);
+            _known[id] = known = new KnownPeer(id, now);
 
         return known;
     }
 
-    private void ForgetOld(Instant now)
+    private void RemoveExpired(Instant now)
     {
         foreach (var (id, known) in _known)
         {
-            if (now - known.SeenAt > MissingFor)
+            if (now - known.SeenAt > Retention)
                 _known.Remove(id);
         }
     }
 
-    private sealed class Known(PeerId id, Instant seenAt)
+    private sealed class KnownPeer(PeerId id, Instant seenAt)
     {
         public PeerId Id => id;
 
@@ -159,7 +159,7 @@ public sealed class MissingPeers
 
         public bool HasLeft { get; set; }
 
-        public bool IsMissed => !IsReplaced && !HasLeft && (Name ?? LostAddress) is not null;
+        public bool IsMissing => !IsReplaced && !HasLeft && (Name ?? LostAddress) is not null;
     }
 }
 

@@ -107,10 +107,10 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Serializes this status as the response to the request with the given number.</summary>
     public byte[] ToPayload(ulong question)
     {
-        var told = new StatusTold
+        var wire = new StatusTold
         {
             Number = question,
-            Name = Cut(Name),
+            Name = Truncate(Name),
             Version = Version,
             Role = Role,
             IsRelay = IsRelay,
@@ -132,13 +132,13 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Unattended = { Unattended.Take(MaxSubscriptions).Select(Write) },
             UnattendedCount = (uint)UnattendedCount,
             Encryption = { Encryption.ToDictionary(kind => kind.Key, kind => (uint)kind.Value) },
-            Topics = { Topics.Take(MaxTopics).DistinctBy(topic => Cut(topic.Key)).ToDictionary(topic => Cut(topic.Key), topic => (uint)topic.Value) },
+            Topics = { Topics.Take(MaxTopics).DistinctBy(topic => Truncate(topic.Key)).ToDictionary(topic => Truncate(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
-            Troubles = { CutTroubles(Troubles) },
+            Troubles = { TruncateTroubles(Troubles) },
             Secrets = { Secrets },
         };
-        told.Linked.AddRange(Linked.Take(MaxLinked));
-        return new StatusPayload { Told = told }.ToByteArray();
+        wire.Linked.AddRange(Linked.Take(MaxLinked));
+        return new StatusPayload { Told = wire }.ToByteArray();
     }
 
     /// <summary>Parses a message. Returns null if it is not a valid status response.</summary>
@@ -147,36 +147,36 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     public static NodeStatus? TryRead(EnvelopeBody message, out ulong question)
     {
         question = 0;
-        if (Open(message)?.Told is not { Linked.Count: <= MaxLinked } told || Math.Max(told.Name.Length, Math.Max(told.Version.Length, told.Role.Length)) > MaxNameLength)
+        if (Open(message)?.Told is not { Linked.Count: <= MaxLinked } wire || Math.Max(wire.Name.Length, Math.Max(wire.Version.Length, wire.Role.Length)) > MaxNameLength)
             return null;
 
-        question = told.Number;
-        return new NodeStatus(told.Name, told.Version, told.Role)
+        question = wire.Number;
+        return new NodeStatus(wire.Name, wire.Version, wire.Role)
         {
-            IsRelay = told.IsRelay,
-            Uptime = Span(told.UptimeMillis),
-            Clients = Int(told.Clients),
-            Links = Int(told.Links),
-            Contacts = Int(told.Contacts),
-            EstimatedPeers = Int(told.EstimatedPeers),
-            Published = Long(told.Published),
-            Delivered = Long(told.Delivered),
-            Payloads = Long(told.Payloads),
-            Repaired = Long(told.Repaired),
-            Dropped = Long(told.Dropped),
-            BytesOut = Long(told.BytesOut),
-            MemoryMiB = Int(told.MemoryMib),
-            Hops = Int(told.Hops),
-            Linked = told.Linked,
-            Subscriptions = [.. told.Subscriptions.Take(MaxSubscriptions).Select(Read)],
-            SubscriptionCount = Int(told.SubscriptionCount),
-            Unattended = [.. told.Unattended.Take(MaxSubscriptions).Select(Read)],
-            UnattendedCount = Int(told.UnattendedCount),
-            Encryption = [.. told.Encryption.Where(kind => kind.Key.Length <= MaxNameLength).Take(MaxEncryptions).Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
-            Topics = [.. told.Topics.Where(topic => topic.Key.Length <= MaxNameLength).Take(MaxTopics).Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
-            TopicCount = Int(told.TopicCount),
-            Troubles = [.. CutTroubles(told.Troubles)],
-            Secrets = [.. told.Secrets.Take(MaxSecrets).Select(Cut)],
+            IsRelay = wire.IsRelay,
+            Uptime = Span(wire.UptimeMillis),
+            Clients = Int(wire.Clients),
+            Links = Int(wire.Links),
+            Contacts = Int(wire.Contacts),
+            EstimatedPeers = Int(wire.EstimatedPeers),
+            Published = Long(wire.Published),
+            Delivered = Long(wire.Delivered),
+            Payloads = Long(wire.Payloads),
+            Repaired = Long(wire.Repaired),
+            Dropped = Long(wire.Dropped),
+            BytesOut = Long(wire.BytesOut),
+            MemoryMiB = Int(wire.MemoryMib),
+            Hops = Int(wire.Hops),
+            Linked = wire.Linked,
+            Subscriptions = [.. wire.Subscriptions.Take(MaxSubscriptions).Select(Read)],
+            SubscriptionCount = Int(wire.SubscriptionCount),
+            Unattended = [.. wire.Unattended.Take(MaxSubscriptions).Select(Read)],
+            UnattendedCount = Int(wire.UnattendedCount),
+            Encryption = [.. wire.Encryption.Where(kind => kind.Key.Length <= MaxNameLength).Take(MaxEncryptions).Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
+            Topics = [.. wire.Topics.Where(topic => topic.Key.Length <= MaxNameLength).Take(MaxTopics).Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
+            TopicCount = Int(wire.TopicCount),
+            Troubles = [.. TruncateTroubles(wire.Troubles)],
+            Secrets = [.. wire.Secrets.Take(MaxSecrets).Select(Truncate)],
         };
     }
 
@@ -190,8 +190,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
 
     private static StatusSubscription Write(SubscriptionReport report) => new()
     {
-        Topic = Cut(report.Topic),
-        Name = Cut(report.Name),
+        Topic = Truncate(report.Topic),
+        Name = Truncate(report.Name),
         State = (uint)report.State,
         Behind = (ulong)report.Behind,
         DelayMillis = (ulong)report.Delay.TotalMilliseconds,
@@ -207,25 +207,25 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             : null,
     };
 
-    private static SubscriptionReport Read(StatusSubscription told) =>
-        new(Cut(told.Topic), Cut(told.Name), (SubscriptionState)Int(told.State), Long(told.Behind), Span(told.DelayMillis),
-            Int(told.Unconfirmed), Long(told.Gaps))
+    private static SubscriptionReport Read(StatusSubscription wire) =>
+        new(Truncate(wire.Topic), Truncate(wire.Name), (SubscriptionState)Int(wire.State), Long(wire.Behind), Span(wire.DelayMillis),
+            Int(wire.Unconfirmed), Long(wire.Gaps))
         {
-            MayHaveLostCursor = told.MayHaveLostCursor,
-            Failing = Int(told.Failing),
-            Parked = Int(told.Parked),
-            IsStalled = told.IsStalled,
-            IsStuck = told.IsStuck,
-            OldestFailure = told.OldestFailure is { } failure ? Read(failure) : null,
+            MayHaveLostCursor = wire.MayHaveLostCursor,
+            Failing = Int(wire.Failing),
+            Parked = Int(wire.Parked),
+            IsStalled = wire.IsStalled,
+            IsStuck = wire.IsStuck,
+            OldestFailure = wire.OldestFailure is { } failure ? Read(failure) : null,
         };
 
-    private static Failure Read(StatusFailure told) => new(
-        told.Id, Int(told.Attempts), told.Cause[..Math.Min(told.Cause.Length, Outcome.MaxCauseLength)], Instant.Zero, TimeSpan.Zero,
-        told.IsParked);
+    private static Failure Read(StatusFailure wire) => new(
+        wire.Id, Int(wire.Attempts), wire.Cause[..Math.Min(wire.Cause.Length, Outcome.MaxCauseLength)], Instant.Zero, TimeSpan.Zero,
+        wire.IsParked);
 
-    private static string Cut(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
+    private static string Truncate(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
 
-    private static IEnumerable<string> CutTroubles(IEnumerable<string> troubles) => troubles.Take(MaxTroubles).Select(text => text[..Math.Min(text.Length, MaxTroubleLength)]);
+    private static IEnumerable<string> TruncateTroubles(IEnumerable<string> troubles) => troubles.Take(MaxTroubles).Select(text => text[..Math.Min(text.Length, MaxTroubleLength)]);
 
     private static TimeSpan Span(ulong millis) => TimeSpan.FromMilliseconds(Math.Min(millis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2));
 

@@ -20,7 +20,7 @@ public sealed record StatusQuestion(ulong Number, double Share)
     /// <summary>The maximum number of requests that a peer handles concurrently, so that a flood cannot overload it.</summary>
     public const int MaxAtOnce = 16;
 
-    private const uint Whole = 1_000_000;
+    private const uint PartsPerMillion = 1_000_000;
     private const ulong GoldenRatio = 0x9E3779B97F4A7C15;
 
     /// <summary>Creates a request for a network of a given size.</summary>
@@ -31,13 +31,13 @@ public sealed record StatusQuestion(ulong Number, double Share)
     {
         // Multiplying spreads ids that are close to each other, and the upper half depends on every bit.
         var mixed = (peer.Prefix ^ Number) * GoldenRatio;
-        return (mixed >> 32) * (double)Whole / (1UL << 32) < Share * Whole;
+        return (mixed >> 32) * (double)PartsPerMillion / (1UL << 32) < Share * PartsPerMillion;
     }
 
     /// <summary>Serializes the request.</summary>
-    public byte[] ToPayload() => new StatusPayload { Asked = new StatusAsked { Number = Number, Share = (uint)Math.Ceiling(Math.Clamp(Share, 0, 1) * Whole) } }.ToByteArray();
+    public byte[] ToPayload() => new StatusPayload { Asked = new StatusAsked { Number = Number, Share = (uint)Math.Ceiling(Math.Clamp(Share, 0, 1) * PartsPerMillion) } }.ToByteArray();
 
     /// <summary>Parses a broadcast. Returns null if it is not a status request.</summary>
     public static StatusQuestion? TryRead(EnvelopeBody broadcast) =>
-        NodeStatus.Open(broadcast)?.Asked is { } asked ? new StatusQuestion(asked.Number, Math.Min(1, asked.Share / (double)Whole)) : null;
+        NodeStatus.Open(broadcast)?.Asked is { } asked ? new StatusQuestion(asked.Number, Math.Min(1, asked.Share / (double)PartsPerMillion)) : null;
 }

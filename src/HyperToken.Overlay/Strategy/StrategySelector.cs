@@ -15,7 +15,7 @@ internal sealed class StrategySelector
     private readonly AutoSettings _settings;
     private readonly NetworkSizeSmoother _size = new();
     private Instant? _changedAt;
-    private Instant? _doubtedSince;
+    private Instant? _stabilityChangedAt;
     private bool? _hasStableNodes;
     private bool _isSecondChoice;
 
@@ -59,16 +59,16 @@ internal sealed class StrategySelector
         return true;
     }
 
-    /// <param name="sure">The lower bound of the network's size, with the margin subtracted.</param>
-    /// <param name="possible">The upper bound of the network's size, with the margin added.</param>
-    private RoutingStrategy Next(double sure, double possible)
+    /// <param name="minSize">The lower bound of the network's size, with the margin subtracted.</param>
+    /// <param name="maxSize">The upper bound of the network's size, with the margin added.</param>
+    private RoutingStrategy Next(double minSize, double maxSize)
     {
         if (_hasStableNodes == false ? Current == RoutingStrategy.Supernode : _isSecondChoice)
             return Choose(_size.Size);
 
-        var (least, most) = (Choose(sure), Choose(possible));
-        return Rank(least) > Rank(Current) ? least
-            : Rank(most) < Rank(Current) ? most
+        var (lowest, highest) = (Choose(minSize), Choose(maxSize));
+        return Rank(lowest) > Rank(Current) ? lowest
+            : Rank(highest) < Rank(Current) ? highest
             : Current;
     }
 
@@ -83,16 +83,16 @@ internal sealed class StrategySelector
         _hasStableNodes ??= hasStableNodes;
         if (hasStableNodes == _hasStableNodes)
         {
-            _doubtedSince = null;
+            _stabilityChangedAt = null;
             return;
         }
 
-        _doubtedSince ??= now;
-        if (now - _doubtedSince < _settings.Dwell)
+        _stabilityChangedAt ??= now;
+        if (now - _stabilityChangedAt < _settings.Dwell)
             return;
 
         _hasStableNodes = hasStableNodes;
-        _doubtedSince = null;
+        _stabilityChangedAt = null;
     }
 
     /// <summary>Orders the strategies by the size of network that they suit.</summary>
@@ -114,7 +114,7 @@ internal sealed class NetworkSizeSmoother
     private const double SettledWeight = 0.1;
 
     /// <summary>A change by this factor is six standard errors of one estimate, so it cannot be noise.</summary>
-    private const double Far = 4;
+    private const double ResetFactor = 4;
 
     private double _weight = 1;
     private bool _wasExact;
@@ -154,7 +154,7 @@ internal sealed class NetworkSizeSmoother
     {
         // The table was complete with few contacts and now suggests a very different size: the peer has just joined a network, so
         // start over.
-        if (_wasExact && (size > Far * Size || Size > Far * size))
+        if (_wasExact && (size > ResetFactor * Size || Size > ResetFactor * size))
             _weight = 1;
 
         Move(size, _weight);

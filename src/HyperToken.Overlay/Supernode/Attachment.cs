@@ -6,13 +6,13 @@ namespace HyperToken.Overlay.Supernode;
 /// <summary>A leaf's view of a supernode that it is attached to, or has asked to attach to.</summary>
 internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 {
-    private const int AnswersOfNew = 4;
+    private const int MaxResponsesWhileNew = 4;
 
     /// <summary>An offset for round trips, so that the small differences within a local network hardly count.</summary>
-    private static readonly TimeSpan Indifference = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RoundTripOffset = TimeSpan.FromMilliseconds(20);
 
     private TimeSpan? _roundTrip;
-    private long _answers;
+    private long _responses;
 
     public SupernodeLoad Load { get; private set; } = load;
 
@@ -32,15 +32,15 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     public Instant DueAt { get; private set; } = Instant.Never;
 
     /// <summary>The time of the first unanswered request, or null if all were answered.</summary>
-    public Instant? AskedAt { get; private set; }
+    public Instant? RequestedAt { get; private set; }
 
-    public bool IsNewAndNearerThan(Attachment other) => _answers <= AnswersOfNew && DistanceBeside(other) < 0.8;
+    public bool IsNewAndNearerThan(Attachment other) => _responses <= MaxResponsesWhileNew && DistanceRelativeTo(other) < 0.8;
 
     /// <summary>
     /// Returns the number of primary leaves, weighted by distance: at twice the round trip of <paramref name="other"/>, they count 1.4
     /// times.
     /// </summary>
-    public double CostBeside(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceBeside(other));
+    public double CostRelativeTo(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceRelativeTo(other));
 
     /// <summary>
     /// Samples the round trip. A lower sample applies at once. A higher one is smoothed, because it may include opening a link or a busy
@@ -48,23 +48,23 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     /// </summary>
     public void Measure(Instant now)
     {
-        _answers++;
-        if (Unanswered == 1 && now - AskedAt is { } time)
+        _responses++;
+        if (Unanswered == 1 && now - RequestedAt is { } time)
             _roundTrip = _roundTrip is { } known && known < time ? known + ((time - known) / 8) : time;
     }
 
-    public void Asked(bool isPrimary, Instant now, Instant dueAt)
+    public void OnRequestSent(bool isPrimary, Instant now, Instant dueAt)
     {
         WantsPrimary = isPrimary;
-        AskedAt ??= now;
+        RequestedAt ??= now;
         Unanswered++;
         DueAt = dueAt;
     }
 
-    public void Answered(SupernodeLoad answer, int networkSize, Instant dueAt)
+    public void OnResponse(SupernodeLoad answer, int networkSize, Instant dueAt)
     {
-        (Load, NetworkSize, IsAttached, Unanswered, DueAt, AskedAt) = (answer, networkSize, true, 0, dueAt, null);
+        (Load, NetworkSize, IsAttached, Unanswered, DueAt, RequestedAt) = (answer, networkSize, true, 0, dueAt, null);
     }
 
-    private double DistanceBeside(Attachment other) => (_roundTrip + Indifference) / (other._roundTrip + Indifference) ?? 1;
+    private double DistanceRelativeTo(Attachment other) => (_roundTrip + RoundTripOffset) / (other._roundTrip + RoundTripOffset) ?? 1;
 }

@@ -15,10 +15,10 @@ internal sealed class ChosenSupernodes
     private const int MaxUnanswered = 3;
 
     /// <summary>The number of requests per heartbeat interval if a supernode does not answer.</summary>
-    private const int AsksPerHeartbeat = 4;
+    private const int RequestsPerHeartbeat = 4;
 
     /// <summary>The number of heartbeat intervals after which a full supernode may be asked again.</summary>
-    private const int BelievedHeartbeats = 2;
+    private const int FullExpiryHeartbeats = 2;
 
     /// <summary>A leaf whose primary has all leaves and whose standby has none moves on average once in this many heartbeats.</summary>
     private const int MoveOneIn = 4;
@@ -29,14 +29,14 @@ internal sealed class ChosenSupernodes
     private readonly SupernodeSettings _settings;
     private readonly RandomSource _random;
     private readonly List<Attachment> _all = [];
-    private readonly AnswerTimes _answerTimes;
+    private readonly HeartbeatTimeout _timeout;
     private Attachment? _primary;
 
     public ChosenSupernodes(SupernodeSettings settings, RandomSource random)
     {
         _settings = settings;
         _random = random;
-        _answerTimes = new AnswerTimes(settings.HeartbeatInterval / AsksPerHeartbeat, 2 * settings.HeartbeatInterval);
+        _timeout = new HeartbeatTimeout(settings.HeartbeatInterval / RequestsPerHeartbeat, 2 * settings.HeartbeatInterval);
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -69,7 +69,7 @@ internal sealed class ChosenSupernodes
     public IEnumerable<SupernodeLoad> Loads =>
         _all.Where(attachment => attachment.IsAttached).Select(attachment => attachment.Load);
 
-    private IEnumerable<Attachment> StandbysWithRoom =>
+    private IEnumerable<Attachment> StandbysWithCapacity =>
         _all.Where(attachment => attachment != _primary && attachment.Load.PrimaryLeaves < _settings.MaxLeaves);
 
     public bool Contains(in PeerId id) => Find(id) is not null;
@@ -78,29 +78,29 @@ internal sealed class ChosenSupernodes
     public void Fill(SupernodeDirectory directory, Turn turn)
     {
         while (_all.Count < _settings.SupernodesPerLeaf && Draw(directory, turn) is { } known)
-            AskNew(known, isPrimary: !HasPrimary && !_all.Exists(attachment => attachment.WantsPrimary), directory, turn);
+            AddAndRegister(known, isPrimary: !HasPrimary && !_all.Exists(attachment => attachment.WantsPrimary), directory, turn);
 
         ChoosePrimary(directory, turn);
     }
 
     /// <summary>Registers with a contact that is not in the directory, such as a bootstrap peer.</summary>
-    public void Try(Contact contact, Turn turn)
+    public void RegisterWith(Contact contact, Turn turn)
     {
         if (Find(contact.Id) is null)
-            turn.Send(contact, Register(isPrimary: true));
+            turn.Send(contact, CreateRegisterFrame(isPrimary: true));
     }
 
     /// <summary>Returns the time that the latest response took. Null if several requests were open, or if a link had to be opened.</summary>
     public TimeSpan? RoundTripTo(in PeerId id, Instant now) =>
-        Find(id) is { IsAttached: true, Unanswered: 1, AskedAt: { } askedAt } ? now - askedAt : null;
+        Find(id) is { IsAttached: true, Unanswered: 1, RequestedAt: { } askedAt } ? now - askedAt : null;
 
     /// <summary>Processes a supernode's response.</summary>
     /// <returns>Whether the attachments have changed.</returns>
-    public bool OnRegistered(Contact from, RegisteredFrame answer, SupernodeDirectory directory, Turn turn)
+    public bool OnRegistered(Contact from, RegisteredFrame response, SupernodeDirectory directory, Turn turn)
     {
         var attachment = Find(from.Id);
-        _answerTimes.Answered(from.Id, attachment?.AskedAt, turn.Now);
-        if (answer.Outcome is RegisterOutcome.Full or RegisterOutcome.NotSupernode)
+        _timeout.OnResponse(from.Id, attachment?.RequestedAt, turn.Now);
+        if (response.Outcome is RegisterOutcome.Full or RegisterOutcome.NotSupernode)
         {
             if (attachment is null)
                 return false;
@@ -112,18 +112,18 @@ internal sealed class ChosenSupernodes
 
         if (attachment is null)
         {
-            attachment = new Attachment(new SupernodeLoad(from, 0, 0), wantsPrimary: answer.Outcome == RegisterOutcome.Primary);
+            attachment = new Attachment(new SupernodeLoad(from, 0, 0), wantsPrimary: response.Outcome == RegisterOutcome.Primary);
             _all.Add(attachment);
         }
 
         var isNew = !attachment.IsAttached;
         attachment.Measure(turn.Now);
-        attachment.Answered(new SupernodeLoad(from, answer.PrimaryLeaves, answer.StandbyLeaves), answer.NetworkSize, turn.Now + NextHeartbeat());
+        attachment.OnResponse(new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), response.NetworkSize, turn.Now + NextHeartbeat());
         var before = _primary;
-        if (answer.Outcome == RegisterOutcome.Primary)
+        if (response.Outcome == RegisterOutcome.Primary)
             MakePrimary(attachment, turn);
         else if (attachment.WantsPrimary || _primary == attachment)
-            Refused(attachment, directory, turn);
+            OnPrimaryRefused(attachment, directory, turn);
 
         return DropSurplus(turn) || isNew || before != _primary;
     }
@@ -132,18 +132,18 @@ internal sealed class ChosenSupernodes
     /// Asks a supernode immediately because it did not acknowledge a message. That message counts as the first unanswered
     /// request.
     /// </summary>
-    public void Suspected(in PeerId id, Turn turn)
+    public void OnSuspected(in PeerId id, Turn turn)
     {
         if (Find(id) is not { IsAttached: true, Unanswered: 0 } attachment)
             return;
 
-        attachment.Asked(attachment.WantsPrimary, turn.Now, turn.Now);
-        Ask(attachment, attachment.WantsPrimary, turn);
+        attachment.OnRequestSent(attachment.WantsPrimary, turn.Now, turn.Now);
+        SendRegister(attachment, attachment.WantsPrimary, turn);
     }
 
     /// <summary>Removes a supernode that is gone.</summary>
     /// <returns>Whether the attachments have changed.</returns>
-    public bool Lost(in PeerId id, SupernodeDirectory directory, Turn turn)
+    public bool OnLost(in PeerId id, SupernodeDirectory directory, Turn turn)
     {
         if (Find(id) is not { } attachment)
             return false;
@@ -168,12 +168,12 @@ internal sealed class ChosenSupernodes
 
         // Move only with some probability. All leaves of the same two supernodes see the same difference, and would otherwise
         // overload the other one together.
-        var standby = StandbysWithRoom
+        var standby = StandbysWithCapacity
             .Where(attachment => IsForeign(primary.Contact, turn) || !IsForeign(attachment.Contact, turn))
-            .MinBy(attachment => attachment.CostBeside(primary));
-        var difference = primary.Load.PrimaryLeaves - (standby?.CostBeside(primary) ?? double.PositiveInfinity);
+            .MinBy(attachment => attachment.CostRelativeTo(primary));
+        var difference = primary.Load.PrimaryLeaves - (standby?.CostRelativeTo(primary) ?? double.PositiveInfinity);
         if (standby is not null && difference > 1 && (standby.IsNewAndNearerThan(primary) || _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference))
-            Ask(standby, isPrimary: true, turn);
+            SendRegister(standby, isPrimary: true, turn);
         else if (_random.Next(ExchangeOneIn) == 0)
             Exchange(directory, turn);
     }
@@ -188,10 +188,10 @@ internal sealed class ChosenSupernodes
 
         var lacksLocal = IsForeign(primary.Contact, turn);
         var lacksForeign = _settings.SupernodesPerLeaf > 1 && !_all.Exists(attachment => IsForeign(attachment.Contact, turn));
-        if (lacksLocal && StandbysWithRoom.FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
-            Ask(standby, isPrimary: true, turn);
+        if (lacksLocal && StandbysWithCapacity.FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
+            SendRegister(standby, isPrimary: true, turn);
         else if ((lacksLocal || lacksForeign) && Draw(directory, turn, contact => IsForeign(contact, turn) == lacksForeign) is { } other)
-            AskNew(other, isPrimary: lacksLocal, directory, turn);
+            AddAndRegister(other, isPrimary: lacksLocal, directory, turn);
         else
             return false;
 
@@ -204,9 +204,9 @@ internal sealed class ChosenSupernodes
         _all.TrueForAll(other => IsForeign(other.Contact, turn) == (other == attachment));
 
     /// <summary>Picks another supernode that may have capacity, at random.</summary>
-    private SupernodeDirectory.Known? Draw(SupernodeDirectory directory, Turn turn, Predicate<Contact>? isWanted = null) =>
+    private SupernodeDirectory.Entry? Draw(SupernodeDirectory directory, Turn turn, Predicate<Contact>? isWanted = null) =>
         directory.Draw(
-            _random, known => Find(known.Contact.Id) is null && HasRoom(known, turn.Now) && isWanted?.Invoke(known.Contact) != false);
+            _random, known => Find(known.Contact.Id) is null && HasCapacity(known, turn.Now) && isWanted?.Invoke(known.Contact) != false);
 
     private void Exchange(SupernodeDirectory directory, Turn turn)
     {
@@ -215,7 +215,7 @@ internal sealed class ChosenSupernodes
 
         var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.Leaves);
         if (other.PrimaryLeaves + other.StandbyLeaves < fullest)
-            AskNew(other, isPrimary: false, directory, turn);
+            AddAndRegister(other, isPrimary: false, directory, turn);
     }
 
     /// <summary>Repeats requests that are due.</summary>
@@ -229,12 +229,12 @@ internal sealed class ChosenSupernodes
                 continue;
             if (attachment.Unanswered < MaxUnanswered)
             {
-                Ask(attachment, attachment.WantsPrimary, turn);
+                SendRegister(attachment, attachment.WantsPrimary, turn);
                 continue;
             }
 
             (lost ??= []).Add(attachment.Contact);
-            _answerTimes.GivenUp(attachment.Contact.Id, attachment.AskedAt);
+            _timeout.OnTimedOut(attachment.Contact.Id, attachment.RequestedAt);
         }
 
         return lost ?? [];
@@ -256,26 +256,26 @@ internal sealed class ChosenSupernodes
     /// Whether a supernode may have capacity. A report that it is full expires, because a leaf that knows no other supernode would
     /// otherwise never retry.
     /// </summary>
-    private bool HasRoom(SupernodeDirectory.Known known, Instant now) =>
-        known.PrimaryLeaves < _settings.MaxLeaves || now - known.At >= BelievedHeartbeats * _settings.HeartbeatInterval;
+    private bool HasCapacity(SupernodeDirectory.Entry known, Instant now) =>
+        known.PrimaryLeaves < _settings.MaxLeaves || now - known.UpdatedAt >= FullExpiryHeartbeats * _settings.HeartbeatInterval;
 
-    private RegisterFrame Register(bool isPrimary) => new(isPrimary, Self.Score, Self.IsEligible);
+    private RegisterFrame CreateRegisterFrame(bool isPrimary) => new(isPrimary, Self.Score, Self.IsEligible);
 
     /// <summary>Adds jitter to the heartbeat interval, so that the leaves of a supernode do not stay synchronised.</summary>
     private TimeSpan NextHeartbeat() => _settings.HeartbeatInterval + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
 
-    private void AskNew(SupernodeDirectory.Known known, bool isPrimary, SupernodeDirectory directory, Turn turn)
+    private void AddAndRegister(SupernodeDirectory.Entry known, bool isPrimary, SupernodeDirectory directory, Turn turn)
     {
         var attachment = new Attachment(new SupernodeLoad(known.Contact, known.PrimaryLeaves, known.StandbyLeaves), isPrimary);
         _all.Add(attachment);
-        directory.Referred(known.Contact.Id);
-        Ask(attachment, isPrimary, turn);
+        directory.CountReferral(known.Contact.Id);
+        SendRegister(attachment, isPrimary, turn);
     }
 
-    private void Ask(Attachment attachment, bool isPrimary, Turn turn)
+    private void SendRegister(Attachment attachment, bool isPrimary, Turn turn)
     {
-        attachment.Asked(isPrimary, turn.Now, turn.Now + _answerTimes.Wait);
-        turn.Send(attachment.Contact, Register(isPrimary));
+        attachment.OnRequestSent(isPrimary, turn.Now, turn.Now + _timeout.Current);
+        turn.Send(attachment.Contact, CreateRegisterFrame(isPrimary));
     }
 
     private void MakePrimary(Attachment attachment, Turn turn)
@@ -287,11 +287,11 @@ internal sealed class ChosenSupernodes
         var old = _primary;
         _primary = attachment;
         if (old is not null && old != attachment)
-            Ask(old, isPrimary: false, turn);
+            SendRegister(old, isPrimary: false, turn);
     }
 
     /// <summary>Handles a supernode that has no capacity for another primary leaf and keeps this peer as a standby leaf.</summary>
-    private void Refused(Attachment attachment, SupernodeDirectory directory, Turn turn)
+    private void OnPrimaryRefused(Attachment attachment, SupernodeDirectory directory, Turn turn)
     {
         attachment.WantsPrimary = false;
         if (_primary == attachment)
@@ -313,11 +313,11 @@ internal sealed class ChosenSupernodes
         if (HasPrimary || _all.Exists(attachment => attachment.WantsPrimary))
             return;
 
-        var standby = StandbysWithRoom.MinBy(attachment => (IsForeign(attachment.Contact, turn), attachment.Load.PrimaryLeaves));
+        var standby = StandbysWithCapacity.MinBy(attachment => (IsForeign(attachment.Contact, turn), attachment.Load.PrimaryLeaves));
         if (standby is not null)
-            Ask(standby, isPrimary: true, turn);
+            SendRegister(standby, isPrimary: true, turn);
         else if (Draw(directory, turn) is { } known)
-            AskNew(known, isPrimary: true, directory, turn);
+            AddAndRegister(known, isPrimary: true, directory, turn);
     }
 
     private bool DropSurplus(Turn turn)

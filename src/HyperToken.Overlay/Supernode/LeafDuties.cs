@@ -42,11 +42,11 @@ internal sealed class LeafDuties(
         Supernodes.Fill(directory, turn);
         Supernodes.Balance(directory, turn);
 
-        _election.IsOrphan(Supernodes.Count == 0 && directory.Count == 0 && own.Phase is RolePhase.Leaf or RolePhase.Applying, turn.Now);
+        _election.SetOrphaned(Supernodes.Count == 0 && directory.Count == 0 && own.Phase is RolePhase.Leaf or RolePhase.Applying, turn.Now);
         if (_election.OrphanedAt is not { } orphanedAt)
             return;
 
-        Ask(directory.Fallbacks, turn);
+        RegisterWith(directory.Fallbacks, turn);
         if (own.Self.IsDialable && turn.Now - orphanedAt >= settings.ElectionDelay && BestRival(turn.Now).Contact.Id == own.Self.Id)
             EnterMesh(turn.Output);
     }
@@ -56,24 +56,24 @@ internal sealed class LeafDuties(
     {
         _isJoinReported = false;
         if (!Supernodes.HasPrimary)
-            Ask(directory.BootstrapPeers, turn);
+            RegisterWith(directory.BootstrapPeers, turn);
     }
 
     /// <summary>Processes a supernode's response, including its list of other supernodes.</summary>
-    public void OnRegistered(Contact from, RegisteredFrame answer, Turn turn)
+    public void OnRegistered(Contact from, RegisteredFrame response, Turn turn)
     {
-        foreach (var other in answer.Others)
+        foreach (var other in response.Others)
         {
             if (other.Contact.Id != own.Self.Id)
                 RecordSupernode(other, turn);
         }
 
-        if (answer.Outcome is not RegisterOutcome.NotSupernode)
-            directory.HeardOf(new SupernodeLoad(from, answer.PrimaryLeaves, answer.StandbyLeaves), turn.Now);
+        if (response.Outcome is not RegisterOutcome.NotSupernode)
+            directory.UpdateLoad(new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), turn.Now);
         else
             directory.Remove(from.Id);
-        if (answer.Rival is { } rival && rival.Contact.Id != own.Self.Id)
-            _election.Heard(rival, turn.Now);
+        if (response.Rival is { } rival && rival.Contact.Id != own.Self.Id)
+            _election.AddRival(rival, turn.Now);
         if (own.Phase == RolePhase.Supernode)
             return;
 
@@ -81,7 +81,7 @@ internal sealed class LeafDuties(
             turn.Signal(new SupernodeAnswered(from, roundTrip));
 
         var wasAttached = Supernodes.Count;
-        own.HasNews |= Supernodes.OnRegistered(from, answer, directory, turn);
+        own.HasChanged |= Supernodes.OnRegistered(from, response, directory, turn);
         Supernodes.Fill(directory, turn);
         if (Supernodes.Count > wasAttached && _isJoinReported)
             turn.Signal(new ContactReturned(from));
@@ -102,7 +102,7 @@ internal sealed class LeafDuties(
 
         _election.Remove(from.Id);
         var load = new SupernodeLoad(announce.Contact, announce.PrimaryLeaves, announce.StandbyLeaves);
-        directory.Heard(load, announce.Score, announce.Supernodes, turn.Now);
+        directory.Update(load, announce.Score, announce.Supernodes, turn.Now);
         if (own.Role == PeerRole.Supernode)
             return;
 
@@ -120,23 +120,23 @@ internal sealed class LeafDuties(
         SupernodeLoad[] known =
         [
             .. Supernodes.Loads
-                .Concat(directory.Name(from.Id, Instant.Zero, random))
+                .Concat(directory.ChooseReferrals(from.Id, Instant.Zero, random))
                 .DistinctBy(load => load.Contact.Id)
                 .Where(load => load.Contact.Id != from.Id),
         ];
         if (known.Length == 0 && from.IsDialable)
-            _election.Heard(new Rival(from, register.Score), turn.Now);
+            _election.AddRival(new Rival(from, register.Score), turn.Now);
 
         var rival = known.Length == 0 && own.Self.IsDialable ? BestRival(turn.Now) : null;
         turn.Send(from, new RegisteredFrame(RegisterOutcome.NotSupernode, 0, 0, networkSize, known, rival));
     }
 
     /// <summary>Forgets a contact that is gone.</summary>
-    public void Lost(Contact contact, Turn turn)
+    public void OnContactLost(Contact contact, Turn turn)
     {
         directory.Remove(contact.Id);
         _election.Remove(contact.Id);
-        own.HasNews |= Supernodes.Lost(contact.Id, directory, turn);
+        own.HasChanged |= Supernodes.OnLost(contact.Id, directory, turn);
     }
 
     /// <summary>Becomes a candidate because a supernode asks for help.</summary>
@@ -155,7 +155,7 @@ internal sealed class LeafDuties(
     /// <summary>Counts a supernode's vote on this candidate.</summary>
     public void OnConfirm(Contact from, ConfirmFrame confirm, IPeerOutput output)
     {
-        _candidacy?.Answered(from.Id, confirm.IsConfirmed);
+        _candidacy?.RecordVote(from.Id, confirm.IsConfirmed);
         if (_candidacy is { IsAnswered: true } candidacy)
             Decide(candidacy, output);
     }
@@ -186,9 +186,9 @@ internal sealed class LeafDuties(
 
         _voters = _isJoinReported ? null : [.. _election.Rivals.Concat(directory.BootstrapPeers).Select(contact => contact.Id)];
         _votersDue = _isJoinReported ? Instant.Never : turn.Now + settings.HeartbeatInterval;
-        _election.IsOrphan(false, Instant.Zero);
+        _election.SetOrphaned(false, Instant.Zero);
         Supernodes.DetachAll(turn.Output);
-        own.HasNews = true;
+        own.HasChanged = true;
     }
 
     /// <summary>
@@ -241,10 +241,10 @@ internal sealed class LeafDuties(
     /// <summary>Records that the peer joins as a server. <see cref="Joining.Membership"/> reports that join.</summary>
     public void JoinedAsServer() => _isJoinReported = true;
 
-    private void Ask(IReadOnlyList<Contact> contacts, Turn turn)
+    private void RegisterWith(IReadOnlyList<Contact> contacts, Turn turn)
     {
         foreach (var contact in contacts)
-            Supernodes.Try(contact, turn);
+            Supernodes.RegisterWith(contact, turn);
     }
 
     /// <summary>
@@ -260,7 +260,7 @@ internal sealed class LeafDuties(
         if (own.Role == PeerRole.Supernode && !table.Contains(id) && table.HasRoomFor(id) && !directory.Contains(id))
             turn.Send(load.Contact, PingFrame.Untracked);
 
-        directory.HeardOf(load, turn.Now);
+        directory.UpdateLoad(load, turn.Now);
     }
 
     private void Decide(Candidacy candidacy, IPeerOutput output)

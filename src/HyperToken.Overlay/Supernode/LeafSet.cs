@@ -70,7 +70,7 @@ internal sealed class LeafSet
     public bool Expire(Instant now)
     {
         var any = false;
-        foreach (var leaf in _leaves.Values.Where(leaf => now - leaf.HeardAt > MissedHeartbeats * _settings.HeartbeatInterval).ToArray())
+        foreach (var leaf in _leaves.Values.Where(leaf => now - leaf.LastHeartbeatAt > MissedHeartbeats * _settings.HeartbeatInterval).ToArray())
             any |= Remove(leaf.Contact.Id);
 
         return any;
@@ -95,16 +95,16 @@ internal sealed class LeafSet
         // With regions, standby leaves are candidates too; otherwise a region with many supernodes would keep gaining more. A primary leaf
         // from another region has priority, because its region has no supernode with capacity.
         var candidates = All.Where(leaf => (leaf.IsPrimary || region.IsSet) && leaf.Contact.IsDialable && (isUrgent || leaf.IsEligible));
-        var away = candidates.Where(leaf => leaf is { IsPrimary: true, Contact.Region.IsSet: true } && region.IsForeign(leaf.Contact));
+        var foreign = candidates.Where(leaf => leaf is { IsPrimary: true, Contact.Region.IsSet: true } && region.IsForeign(leaf.Contact));
         Leaf? best = null;
-        var equals = 0;
-        foreach (var leaf in away.Any() ? away : candidates)
+        var ties = 0;
+        foreach (var leaf in foreign.Any() ? foreign : candidates)
         {
             if (leaf.Score < best?.Score)
                 continue;
 
-            equals = leaf.Score == best?.Score ? equals + 1 : 1;
-            if (random.Next(equals) == 0)
+            ties = leaf.Score == best?.Score ? ties + 1 : 1;
+            if (random.Next(ties) == 0)
                 best = leaf;
         }
 
@@ -116,6 +116,6 @@ internal sealed class LeafSet
     /// <param name="IsPrimary">Whether it gets payloads.</param>
     /// <param name="Score">Its score, 0 to 1.</param>
     /// <param name="IsEligible">Whether it could become a supernode.</param>
-    /// <param name="HeardAt">The time of its last heartbeat.</param>
-    public sealed record Leaf(Contact Contact, bool IsPrimary, float Score, bool IsEligible, Instant HeardAt);
+    /// <param name="LastHeartbeatAt">The time of its last heartbeat.</param>
+    public sealed record Leaf(Contact Contact, bool IsPrimary, float Score, bool IsEligible, Instant LastHeartbeatAt);
 }

@@ -50,10 +50,10 @@ internal readonly struct RoleDispatcher(
 
                 break;
             case DetachFrame:
-                own.HasNews |= supernode.Leaves.Remove(from.Id);
+                own.HasChanged |= supernode.Leaves.Remove(from.Id);
                 break;
             case GoodbyeFrame:
-                Lost(from, turn);
+                OnContactLost(from, turn);
                 break;
             case AnnounceFrame announce:
                 leaf.OnAnnounce(from, announce, turn);
@@ -71,9 +71,9 @@ internal readonly struct RoleDispatcher(
     }
 
     /// <summary>Forgets a contact that is gone.</summary>
-    public void Lost(Contact contact, Turn turn)
+    public void OnContactLost(Contact contact, Turn turn)
     {
-        own.HasNews |= supernode.Leaves.Remove(contact.Id);
-        leaf.Lost(contact, turn);
+        own.HasChanged |= supernode.Leaves.Remove(contact.Id);
+        leaf.OnContactLost(contact, turn);
     }
 }

@@ -42,7 +42,7 @@ public sealed class SupernodeComponent
         _settings = settings.Supernode;
         _auto = settings.Auto;
         _random = random;
-        _own = new OwnRole(self.Mode == ContactMode.Leaf ? self : self.In(ContactMode.Leaf));
+        _own = new OwnRole(self.Mode == ContactMode.Leaf ? self : self.With(ContactMode.Leaf));
         _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K)) { Region = self.Region };
         _leaf = new LeafDuties(_settings, _own, _neighbours, _directory, random);
         _supernode = new SupernodeDuties(_settings, _own, _neighbours, _directory, random);
@@ -95,18 +95,18 @@ public sealed class SupernodeComponent
             case LinkClosed closed:
                 _neighbours.Closed(closed.Contact.Id);
                 if (closed.Lost)
-                    _dispatcher.Lost(closed.Contact, turn);
+                    _dispatcher.OnContactLost(closed.Contact, turn);
                 break;
             case ContactSuspected suspected:
-                _leaf.Supernodes.Suspected(suspected.Contact.Id, turn);
+                _leaf.Supernodes.OnSuspected(suspected.Contact.Id, turn);
                 break;
             case ContactDistrusted distrusted:
                 _directory.Distrust(distrusted.Contact.Id, now);
                 if (_leaf.Supernodes.Contains(distrusted.Contact.Id))
-                    _dispatcher.Lost(distrusted.Contact, turn);
+                    _dispatcher.OnContactLost(distrusted.Contact, turn);
                 break;
             case SendFailed failed:
-                _dispatcher.Lost(failed.Contact, turn);
+                _dispatcher.OnContactLost(failed.Contact, turn);
                 break;
             case SendQueuesSampled sample:
                 _meter.Add(sample);
@@ -121,7 +121,7 @@ public sealed class SupernodeComponent
                 Follow(wanted.Strategy, now);
                 break;
             case StrategyChanged changed:
-                Changed(changed, output);
+                OnStrategyChanged(changed, output);
                 break;
             case MeshEntered when _own.Phase == RolePhase.Entering:
                 _supernode.Begin(turn);
@@ -141,7 +141,7 @@ public sealed class SupernodeComponent
         foreach (var silent in _leaf.Supernodes.Advance(turn))
         {
             _meter.Reliability.Failed(now);
-            _dispatcher.Lost(silent, turn);
+            _dispatcher.OnContactLost(silent, turn);
         }
 
         _leaf.Advance(turn);
@@ -193,7 +193,7 @@ public sealed class SupernodeComponent
         var turn = new Turn(_neighbours, now, output);
         _neighbours.Table = table;
         if (last.Role == PeerRole.Supernode || _settings.IsPermanent || !StrategyPlans.HasRoles(strategy))
-            GoOnAsSupernode(last, strategy, seeds, turn);
+            ResumeAsSupernode(last, strategy, seeds, turn);
         else
             BeginAsLeaf(last, strategy, seeds, turn);
 
@@ -203,7 +203,7 @@ public sealed class SupernodeComponent
         Publish(output);
     }
 
-    private void GoOnAsSupernode(RoleSnapshot last, RoutingStrategy strategy, IReadOnlyList<Contact> seeds, Turn turn)
+    private void ResumeAsSupernode(RoleSnapshot last, RoutingStrategy strategy, IReadOnlyList<Contact> seeds, Turn turn)
     {
         if (last.Role == PeerRole.Supernode)
             _own.StaySupernode();
@@ -248,8 +248,8 @@ public sealed class SupernodeComponent
         }
 
         _nextEvaluation = turn.Now + Jittered(_settings.EvaluationInterval);
-        _own.HasNews = true;
-        Measure(turn.Now);
+        _own.HasChanged = true;
+        UpdateScore(turn.Now);
         SendHeartbeats(turn);
         ScheduleHeartbeat(turn.Now);
     }
@@ -268,7 +268,7 @@ public sealed class SupernodeComponent
         }
     }
 
-    private void Measure(Instant now)
+    private void UpdateScore(Instant now)
     {
         _meter.Update(_own, _neighbours.Linked.Count, now);
         _leaf.Supernodes.Self = (Score, _own.IsEligible);
@@ -276,7 +276,7 @@ public sealed class SupernodeComponent
 
     private void Evaluate(Turn turn)
     {
-        Measure(turn.Now);
+        UpdateScore(turn.Now);
         if (_own.Phase != RolePhase.Supernode || !HasRoles)
             return;
 
@@ -320,7 +320,7 @@ public sealed class SupernodeComponent
         _automatic.Begin(now);
     }
 
-    private void Changed(StrategyChanged changed, IPeerOutput output)
+    private void OnStrategyChanged(StrategyChanged changed, IPeerOutput output)
     {
         _strategy = changed.To;
         _linksStayUntil = changed.LinksStayUntil;
@@ -335,10 +335,10 @@ public sealed class SupernodeComponent
 
     private void Publish(IPeerOutput output)
     {
-        if (!_own.HasNews)
+        if (!_own.HasChanged)
             return;
 
-        _own.HasNews = false;
+        _own.HasChanged = false;
         output.Signal(new RolePublished(new RoleSnapshot(
             Role,
             _leaf.Supernodes.ToContacts(),

@@ -16,7 +16,7 @@ internal sealed class SupernodeDirectory
     public const int FreshHeartbeats = 4;
 
     /// <summary>The maximum number of supernodes in a referral.</summary>
-    private const int MaxNamed = 3;
+    private const int MaxReferrals = 3;
 
     /// <summary>The maximum number of former supernodes to remember. Beyond it, the oldest is forgotten.</summary>
     private const int MaxFormer = 8;
@@ -24,7 +24,7 @@ internal sealed class SupernodeDirectory
     /// <summary>The maximum number of distrusted peers to remember. Beyond it, the oldest is forgotten.</summary>
     private const int MaxDistrusted = 32;
 
-    private readonly Dictionary<PeerId, Known> _known = [];
+    private readonly Dictionary<PeerId, Entry> _known = [];
     private readonly List<Contact> _former = [];
     private readonly Dictionary<PeerId, Instant> _distrusted = [];
 
@@ -35,7 +35,7 @@ internal sealed class SupernodeDirectory
     public Instant FreshSince { get; set; }
 
     /// <summary>The entries that are not stale.</summary>
-    public IEnumerable<Known> Fresh => _known.Values.Where(known => known.At >= FreshSince);
+    public IEnumerable<Entry> Fresh => _known.Values.Where(known => known.UpdatedAt >= FreshSince);
 
     /// <summary>The contacts of all known supernodes.</summary>
     public IEnumerable<Contact> Contacts => _known.Values.Select(known => known.Contact);
@@ -52,26 +52,26 @@ internal sealed class SupernodeDirectory
     public bool Contains(in PeerId id) => _known.ContainsKey(id);
 
     /// <summary>Records a supernode's load, whether reported by itself or by another peer.</summary>
-    public void Heard(SupernodeLoad load, float score, int supernodes, Instant now)
+    public void Update(SupernodeLoad load, float score, int supernodes, Instant now)
     {
         if (_known.Count >= MaxKnown && !_known.ContainsKey(load.Contact.Id))
-            _known.Remove(_known.MinBy(known => (known.Value.At, known.Key)).Key);
+            _known.Remove(_known.MinBy(known => (known.Value.UpdatedAt, known.Key)).Key);
 
-        _known[load.Contact.Id] = new Known(load.Contact, load.PrimaryLeaves, load.StandbyLeaves, score, supernodes, now);
+        _known[load.Contact.Id] = new Entry(load.Contact, load.PrimaryLeaves, load.StandbyLeaves, score, supernodes, now);
         _former.RemoveAll(former => former.Id == load.Contact.Id);
     }
 
     /// <summary>
     /// Records a load that another peer has reported. The supernode's score and its estimate of the number of supernodes are kept.
     /// </summary>
-    public void HeardOf(SupernodeLoad load, Instant now)
+    public void UpdateLoad(SupernodeLoad load, Instant now)
     {
         _known.TryGetValue(load.Contact.Id, out var known);
-        Heard(load, known?.Score ?? 0, known?.Supernodes ?? 0, now);
+        Update(load, known?.Score ?? 0, known?.Supernodes ?? 0, now);
     }
 
     /// <summary>Counts a leaf that was referred to a supernode and will soon attach to it.</summary>
-    public void Referred(in PeerId id)
+    public void CountReferral(in PeerId id)
     {
         if (_known.TryGetValue(id, out var known))
             _known[id] = known with { PrimaryLeaves = Math.Min(known.PrimaryLeaves + 1, SupernodeFrameCodec.MaxLeaves) };
@@ -93,7 +93,7 @@ internal sealed class SupernodeDirectory
     {
         foreach (var (id, known) in _known)
         {
-            if (known.At < FreshSince)
+            if (known.UpdatedAt < FreshSince)
                 Remove(id);
         }
     }
@@ -113,9 +113,9 @@ internal sealed class SupernodeDirectory
     /// </summary>
     /// <param name="random">The peer's source of randomness.</param>
     /// <param name="isAllowed">Selects the supernodes to draw from.</param>
-    public Known? Draw(RandomSource random, Func<Known, bool> isAllowed)
+    public Entry? Draw(RandomSource random, Func<Entry, bool> isAllowed)
     {
-        Known[] allowed = [.. _known.Values.Where(isAllowed)];
+        Entry[] allowed = [.. _known.Values.Where(isAllowed)];
         if (_distrusted.Count > 0 && allowed.Where(IsTrusted).ToArray() is { Length: > 0 } trusted)
             allowed = trusted;
 
@@ -123,18 +123,18 @@ internal sealed class SupernodeDirectory
     }
 
     /// <summary>Chooses a few supernodes to refer a leaf to, the least loaded first. Each is picked as in <see cref="Draw"/>.</summary>
-    public IReadOnlyList<SupernodeLoad> Name(PeerId asker, Instant since, RandomSource random)
+    public IReadOnlyList<SupernodeLoad> ChooseReferrals(PeerId requester, Instant since, RandomSource random)
     {
-        var named = new List<Known>(MaxNamed);
-        while (named.Count < MaxNamed && Draw(random, known => known.At >= since && known.Contact.Id != asker && !named.Contains(known)) is { } next)
+        var named = new List<Entry>(MaxReferrals);
+        while (named.Count < MaxReferrals && Draw(random, known => known.UpdatedAt >= since && known.Contact.Id != requester && !named.Contains(known)) is { } next)
             named.Add(next);
 
         return [.. named.OrderBy(known => known.PrimaryLeaves).Select(known => new SupernodeLoad(known.Contact, known.PrimaryLeaves, known.StandbyLeaves))];
     }
 
-    private bool IsTrusted(Known known) => !_distrusted.TryGetValue(known.Contact.Id, out var since) || since < FreshSince;
+    private bool IsTrusted(Entry known) => !_distrusted.TryGetValue(known.Contact.Id, out var since) || since < FreshSince;
 
-    private static Known LessLoaded(Known one, Known other) =>
+    private static Entry LessLoaded(Entry one, Entry other) =>
         one.PrimaryLeaves + one.StandbyLeaves <= other.PrimaryLeaves + other.StandbyLeaves ? one : other;
 
     /// <summary>The last known state of a supernode.</summary>
@@ -143,6 +143,6 @@ internal sealed class SupernodeDirectory
     /// <param name="StandbyLeaves">The number of leaves that get only message ids from it.</param>
     /// <param name="Score">Its score, or 0 if unknown.</param>
     /// <param name="Supernodes">Its estimate of the number of supernodes, or 0 if unknown.</param>
-    /// <param name="At">The time of the last update.</param>
-    public sealed record Known(Contact Contact, int PrimaryLeaves, int StandbyLeaves, float Score, int Supernodes, Instant At);
+    /// <param name="UpdatedAt">The time of the last update.</param>
+    public sealed record Entry(Contact Contact, int PrimaryLeaves, int StandbyLeaves, float Score, int Supernodes, Instant UpdatedAt);
 }

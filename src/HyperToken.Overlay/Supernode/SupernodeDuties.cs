@@ -17,7 +17,7 @@ internal sealed class SupernodeDuties(
     private const int GossipFanOut = 5;
 
     /// <summary>The maximum number of ordinary neighbours that a referral lists as supernodes.</summary>
-    private const int MaxNeighboursNamed = 3;
+    private const int MaxNeighbourReferrals = 3;
 
     /// <summary>The maximum number of draws to find a contact with an open link.</summary>
     private const int MaxDraws = 4;
@@ -26,13 +26,13 @@ internal sealed class SupernodeDuties(
     private const double NearlyFull = 0.8;
 
     /// <summary>A smaller relative shortage is ignored, because it lies within the error of the estimates.</summary>
-    private const double Tolerated = 0.05;
+    private const double ToleratedShortage = 0.05;
 
     /// <summary>
     /// The largest share of supernodes that invite a new one in one evaluation. It takes time until a new supernode is known
     /// and has leaves, and meanwhile all others see the same shortage.
     /// </summary>
-    private const double FastestGrowth = 0.15;
+    private const double MaxGrowthShare = 0.15;
 
     private readonly StepDownRule _stepDown = new(settings);
     private Instant _enteredAt;
@@ -95,10 +95,10 @@ internal sealed class SupernodeDuties(
     public void Register(Contact from, RegisterFrame register, bool hasRoles, Turn turn)
     {
         var (outcome, isNew) = Leaves.Register(from, register, turn.Now);
-        own.HasNews |= isNew;
-        var others = OthersFor(from, hasRoles);
+        own.HasChanged |= isNew;
+        var others = ReferralsFor(from, hasRoles);
         if (outcome == RegisterOutcome.Full && others.Count > 0)
-            directory.Referred(others[0].Contact.Id);
+            directory.CountReferral(others[0].Contact.Id);
 
         turn.Send(from, new RegisteredFrame(outcome, Leaves.Primary, Leaves.Standby, (int)Census().Peers, others, null));
     }
@@ -106,7 +106,7 @@ internal sealed class SupernodeDuties(
     /// <summary>Expires unresponsive leaves, and announces this supernode to other supernodes.</summary>
     public void Heartbeat(Turn turn)
     {
-        own.HasNews |= Leaves.Expire(turn.Now);
+        own.HasChanged |= Leaves.Expire(turn.Now);
         Gossip(turn.Output);
         if (settings is { ConfiguredBandwidth: null, IsPermanent: false })
             turn.Signal(SendQueuesWanted.Instance);
@@ -126,13 +126,13 @@ internal sealed class SupernodeDuties(
     {
         var census = Census();
         var shortage = census.Shortage(settings);
-        if (IsToInvite(census, shortage))
+        if (ShouldInvite(census, shortage))
             Invite(isUrgent: shortage > census.Supernodes || census.Leaves > NearlyFull * settings.MaxLeaves, turn.Output);
 
         if (settings.IsPermanent)
             return false;
 
-        var isSurplus = _stepDown.IsToStepDown(census, -shortage, own.Score, turn.Now, random);
+        var isSurplus = _stepDown.ShouldStepDown(census, -shortage, own.Score, turn.Now, random);
         var isTooSlow = _stepDown.IsTooSlow(own, directory.Fresh.Select(known => known.Score), turn.Now);
         return (isSurplus || isTooSlow) && directory.Count > 0;
     }
@@ -140,7 +140,7 @@ internal sealed class SupernodeDuties(
     /// <summary>Becomes a leaf, and refers this peer's leaves to other supernodes.</summary>
     public void StepDown(IPeerOutput output)
     {
-        var others = directory.Name(own.Self.Id, directory.FreshSince, random);
+        var others = directory.ChooseReferrals(own.Self.Id, directory.FreshSince, random);
         foreach (var leaf in Leaves.All)
             output.Send(leaf.Contact, new RegisteredFrame(RegisterOutcome.NotSupernode, 0, 0, 0, others, null));
 
@@ -166,17 +166,17 @@ internal sealed class SupernodeDuties(
         var fresh = directory.Fresh.Select(known => known.Contact.Id).ToHashSet();
         foreach (var contact in neighbours.Linked)
         {
-            var isOfMesh = contact.Mode == ContactMode.Server && !Leaves.Contains(contact.Id);
-            if (isOfMesh && !neighbours.Table.Contains(contact.Id) && !fresh.Contains(contact.Id))
+            var isInMesh = contact.Mode == ContactMode.Server && !Leaves.Contains(contact.Id);
+            if (isInMesh && !neighbours.Table.Contains(contact.Id) && !fresh.Contains(contact.Id))
                 turn.Signal(new LinkUnwanted(contact));
         }
     }
 
-    private bool IsToInvite(SupernodeCensus census, double shortage)
+    private bool ShouldInvite(SupernodeCensus census, double shortage)
     {
         var share = shortage / census.Supernodes;
         if (census.Supernodes >= settings.MinSupernodes)
-            share = share > Tolerated ? Math.Min(share, FastestGrowth) : 0;
+            share = share > ToleratedShortage ? Math.Min(share, MaxGrowthShare) : 0;
 
         return random.Next(1 << 20) < share * (1 << 20);
     }
@@ -192,10 +192,10 @@ internal sealed class SupernodeDuties(
     /// peer accepts a leaf that cannot be dialled. The list then contains neighbours. They are always the same neighbours, because each has
     /// to start its supernode role for the leaf.
     /// </summary>
-    private IReadOnlyList<SupernodeLoad> OthersFor(Contact leaf, bool hasRoles)
+    private IReadOnlyList<SupernodeLoad> ReferralsFor(Contact leaf, bool hasRoles)
     {
-        var known = directory.Name(leaf.Id, directory.FreshSince, random);
-        var wanted = Math.Min(settings.SupernodesPerLeaf - 1, MaxNeighboursNamed);
+        var known = directory.ChooseReferrals(leaf.Id, directory.FreshSince, random);
+        var wanted = Math.Min(settings.SupernodesPerLeaf - 1, MaxNeighbourReferrals);
         if (hasRoles || leaf.IsDialable || known.Count >= wanted)
             return known;
 
@@ -239,12 +239,12 @@ internal sealed class SupernodeDuties(
         Contact Draw()
         {
             var table = neighbours.Table;
-            var place = random.Next(table.Count);
+            var index = random.Next(table.Count);
             var bucket = table.LowestBucket;
-            while (place >= table.Bucket(bucket).Length)
-                place -= table.Bucket(bucket++).Length;
+            while (index >= table.Bucket(bucket).Length)
+                index -= table.Bucket(bucket++).Length;
 
-            return table.Bucket(bucket)[place].Contact;
+            return table.Bucket(bucket)[index].Contact;
         }
     }
 }

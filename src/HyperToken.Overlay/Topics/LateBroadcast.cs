@@ -38,7 +38,7 @@ internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
     /// Returns the payload that stands for the dropped objects. Their count comes first, because earlier versions find a topic's objects by
     /// the first field, and would report this payload as unreadable.
     /// </summary>
-    public byte[] InsteadOfObjects(string topic) =>
+    public byte[] ToDroppedNotice(string topic) =>
         AddTo([.. Write(new() { Dropped = Dropped }), .. Write(new() { Topic = topic, IsSelective = true })]);
 
     private static byte[] Write(TopicPayload fields) => fields.ToByteArray();

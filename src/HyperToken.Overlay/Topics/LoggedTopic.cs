@@ -12,7 +12,7 @@ internal static class LoggedTopic
     public static string? PatternOf(string topic) => topic is ['\n', .. var pattern] && HasWildcard(pattern) ? pattern : null;
 
     /// <summary>Returns the topic or the pattern as the user wrote it.</summary>
-    public static string Show(string topic) => PatternOf(topic) ?? topic;
+    public static string ToDisplayName(string topic) => PatternOf(topic) ?? topic;
 
     public static bool HasWildcard(string name) => TopicPattern.IsValid(name) && name.Split('.').Any(word => word is "*" or ">");
 }

@@ -20,12 +20,12 @@ internal readonly record struct ObjectStamp(ulong Id, Instant At)
     /// Reads a broadcast's stamp without copying it. Earlier versions write none, so the broadcast's id and arrival time are the fallback.
     /// </summary>
     public static ObjectStamp Of(EnvelopeBody broadcast, Instant arrivedAt) =>
-        broadcast.Type == TopicMessage.MessageType && In(broadcast.Payload) is { Id: not 0 } stamp
+        broadcast.Type == TopicMessage.MessageType && FromPayload(broadcast.Payload) is { Id: not 0 } stamp
             ? stamp
             : new(broadcast.Id.High, arrivedAt);
 
     /// <summary>Returns the stamp in a payload, or the default.</summary>
-    public static ObjectStamp In(ReadOnlyMemory<byte> payload)
+    public static ObjectStamp FromPayload(ReadOnlyMemory<byte> payload)
     {
         var (id, micros) = (0UL, 0UL);
         while (ProtobufReader.TryReadField(ref payload, out var field, out var number, out _))

@@ -25,13 +25,13 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     private const string TooManyTopics = "This node has published too many selective topics to count the expired objects of each. " +
         "A named subscription or group that is unknown here may miss some without a gap.";
 
-    private readonly Queue<Kept> _kept = [];
+    private readonly Queue<RetainedMessage> _retained = [];
     private readonly Dictionary<string, (ulong Count, Instant LastAt)> _dropped = [];
     private readonly Queue<string> _countedTopics = [];
     private long _bytes;
     private long _logsVersion;
 
-    public Instant NextDeadline => _kept.TryPeek(out var oldest) ? oldest.At + context.Repair.Window : Instant.Never;
+    public Instant NextDeadline => _retained.TryPeek(out var oldest) ? oldest.At + context.Repair.Window : Instant.Never;
 
     /// <summary>Returns the number of other nodes that the message was sent to, and whether the host has to broadcast it too.</summary>
     public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway)
@@ -44,7 +44,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
 
         needsBroadcast |= isBroadcastAnyway;
         context.Counters.Broadcast += needsBroadcast ? 1 : 0;
-        _kept.Enqueue(new Kept(topic, item, context.Now) { SentTo = nodes, IsBroadcast = needsBroadcast });
+        _retained.Enqueue(new RetainedMessage(topic, item, context.Now) { SentTo = nodes, IsBroadcast = needsBroadcast });
         _bytes += item.Length;
         Expire();
         return (nodes.Length, needsBroadcast);
@@ -60,17 +60,17 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         var ofOneTopic = added.Where(each => each.Registration.Kind is RegistrationKind.Topic)
             .DistinctBy(each => each.Registration.Name).ToDictionary(each => each.Registration.Name, each => each.Since);
         var others = added.FindAll(each => each.Registration.Kind is RegistrationKind.Pattern or RegistrationKind.OlderPeer);
-        foreach (var kept in _kept.SkipWhile(each => each.At < earliest))
+        foreach (var retained in _retained.SkipWhile(each => each.At < earliest))
         {
-            if (ofOneTopic.TryGetValue(kept.Topic, out var since) && since <= kept.At)
-                Send(kept, node);
+            if (ofOneTopic.TryGetValue(retained.Topic, out var since) && since <= retained.At)
+                Send(retained, node);
 
-            foreach (var (registration, _) in others.Where(each => each.Since <= kept.At && each.Registration.Covers(kept.Topic)))
+            foreach (var (registration, _) in others.Where(each => each.Since <= retained.At && each.Registration.Covers(retained.Topic)))
             {
                 if (registration.NeedsBroadcast)
-                    Broadcast(kept);
+                    Broadcast(retained);
                 else
-                    Send(kept, node);
+                    Send(retained, node);
             }
         }
     }
@@ -90,56 +90,56 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         foreach (var (topic, (count, lastAt)) in _dropped.Where(each => each.Value.Count > 0 && registry.IsLogged(each.Key)).ToArray())
         {
             _dropped[topic] = default;
-            output.Broadcast(new LateBroadcast(context.Now - lastAt, count).InsteadOfObjects(topic));
+            output.Broadcast(new LateBroadcast(context.Now - lastAt, count).ToDroppedNotice(topic));
         }
 
-        foreach (var kept in _kept.Where(each => !each.IsBroadcast && registry.IsLogged(each.Topic)))
-            Broadcast(kept);
+        foreach (var retained in _retained.Where(each => !each.IsBroadcast && registry.IsLogged(each.Topic)))
+            Broadcast(retained);
     }
 
     private void Expire()
     {
-        while (_kept.Count > context.Repair.MaxMessages || _bytes > context.Repair.MaxBytes || NextDeadline <= context.Now)
+        while (_retained.Count > context.Repair.MaxMessages || _bytes > context.Repair.MaxBytes || NextDeadline <= context.Now)
         {
-            var oldest = _kept.Dequeue();
+            var oldest = _retained.Dequeue();
             _bytes -= oldest.Item.Length;
             if (!oldest.IsBroadcast)
                 CountDropped(oldest);
         }
     }
 
-    private void CountDropped(Kept kept)
+    private void CountDropped(RetainedMessage retained)
     {
-        if (!_dropped.TryGetValue(kept.Topic, out var known))
-            _countedTopics.Enqueue(kept.Topic);
+        if (!_dropped.TryGetValue(retained.Topic, out var known))
+            _countedTopics.Enqueue(retained.Topic);
         if (_countedTopics.Count > MaxCountedTopics && _dropped.Remove(_countedTopics.Dequeue(), out var forgotten) && forgotten.Count > 0)
             context.Drop(1, nameof(MaxCountedTopics), TooManyTopics);
 
-        _dropped[kept.Topic] = (known.Count + 1, kept.At);
+        _dropped[retained.Topic] = (known.Count + 1, retained.At);
     }
 
-    private void Send(Kept kept, TopicNode to)
+    private void Send(RetainedMessage retained, TopicNode to)
     {
-        if (kept.SentTo.Contains(to))
+        if (retained.SentTo.Contains(to))
             return;
 
-        kept.SentTo = [.. kept.SentTo, to];
-        sessions.Offer(to, kept.Item);
+        retained.SentTo = [.. retained.SentTo, to];
+        sessions.Offer(to, retained.Item);
     }
 
-    private void Broadcast(Kept kept)
+    private void Broadcast(RetainedMessage retained)
     {
-        ReadOnlyMemory<byte> item = kept.Item;
-        if (kept.IsBroadcast || !ProtobufReader.TryReadField(ref item, out _, out _, out var payload))
+        ReadOnlyMemory<byte> item = retained.Item;
+        if (retained.IsBroadcast || !ProtobufReader.TryReadField(ref item, out _, out _, out var payload))
             return;
 
-        kept.IsBroadcast = true;
+        retained.IsBroadcast = true;
         context.Counters.Broadcast++;
-        var hasRoom = payload.Length + LateBytes <= context.Peer.Broadcast.MaxPayloadBytes;
-        output.Broadcast(hasRoom ? new LateBroadcast(context.Now - kept.At, Dropped: 0).AddTo(payload.Span) : payload);
+        var fits = payload.Length + LateBytes <= context.Peer.Broadcast.MaxPayloadBytes;
+        output.Broadcast(fits ? new LateBroadcast(context.Now - retained.At, Dropped: 0).AddTo(payload.Span) : payload);
     }
 
-    private sealed record Kept(string Topic, byte[] Item, Instant At)
+    private sealed record RetainedMessage(string Topic, byte[] Item, Instant At)
     {
         public required TopicNode[] SentTo { get; set; }
 

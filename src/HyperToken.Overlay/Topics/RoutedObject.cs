@@ -26,5 +26,5 @@ internal sealed record RoutePart(bool IsThisNode)
     public HashSet<Registration> Served { get; } = [];
 
     /// <summary>Why the object can never leave this node; null if it can.</summary>
-    public string? Obstacle { get; init; }
+    public string? LocalOnlyReason { get; init; }
 }

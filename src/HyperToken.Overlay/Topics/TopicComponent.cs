@@ -25,7 +25,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private readonly TopicDeparture _departure;
 
     /// <summary>The subscriptions that start once the peer has returned its retained messages.</summary>
-    private readonly List<AddSubscriber> _recalling = [];
+    private readonly List<AddSubscriber> _awaitingReplay = [];
     private (long Sent, long Taken) _broadcasts;
     private Instant _advanceAt = Instant.Never;
 
@@ -50,7 +50,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     public bool KnowsListeners => _router.KnowsListeners;
 
     /// <summary>Whether the sessions and the peer can take another object.</summary>
-    public bool HasRoom => _router.HasRoom && _broadcasts.Sent - _broadcasts.Taken < MaxOpenBroadcasts;
+    public bool HasCapacity => _router.HasCapacity && _broadcasts.Sent - _broadcasts.Taken < MaxOpenBroadcasts;
 
     /// <inheritdoc cref="SessionTable.HasOverflowed"/>
     public bool HasOverflowed => _router.HasOverflowed;
@@ -59,7 +59,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     public bool HasLeft => _departure.HasLeft;
 
     /// <summary>Whether the host has accepted objects that it has not routed yet. The node does not leave until they are routed.</summary>
-    public bool ObjectsWait { private get; set; }
+    public bool HasPendingObjects { private get; set; }
 
     public void Handle(NodeSignal signal, Instant now)
     {
@@ -67,8 +67,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         switch (signal)
         {
             // Broadcast objects are the most frequent inputs, and need no turn of the router.
-            case BroadcastsHeard heard:
-                Hear(heard);
+            case BroadcastsReceived received:
+                OnBroadcasts(received);
                 return;
             case OwnObjectBroadcast own:
                 _output.DeliverOwn(own.Object, _subscribers.Of(own.Topic, isAtOnce: null));
@@ -80,7 +80,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
                 _broadcasts.Taken = taken.Count;
                 break;
             case BroadcastsRecalled recalled:
-                AddRecalling(recalled);
+                ReplayAndSubscribe(recalled);
                 break;
             case SubscriberSignal fromLog:
                 OnGroupSignal(fromLog);
@@ -97,21 +97,21 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     /// <summary>
     /// Sends an object only to the nodes that listen. Unless it is only for this node, call it while <see cref="KnowsListeners"/>
-    /// and <see cref="HasRoom"/> hold.
+    /// and <see cref="HasCapacity"/> hold.
     /// </summary>
     /// <returns>The number of nodes that get it, this one included, and its broadcast if the host has to pass one to the peer.</returns>
     public (int Nodes, BroadcastObject? Broadcast) Route(RoutedObject routed, Instant now)
     {
         (_context.Now, _advanceAt) = (now, Instant.Zero);
-        if (routed.Part?.Obstacle is { } obstacle && _router.IsWantedElsewhere(routed.Route, routed.Name))
-            _context.Drop(1, nameof(RoutePart.Obstacle), obstacle);
+        if (routed.Part?.LocalOnlyReason is { } reason && _router.IsWantedElsewhere(routed.Route, routed.Name))
+            _context.Drop(1, nameof(RoutePart.LocalOnlyReason), reason);
 
         return routed switch
         {
-            { Part: { IsThisNode: false, Obstacle: not null } } => (0, null),
-            { Route: not (TopicRoute.Topic or TopicRoute.TopicIfHeard) } => (Send(routed), null),
+            { Part: { IsThisNode: false, LocalOnlyReason: not null } } => (0, null),
+            { Route: not (TopicRoute.Topic or TopicRoute.TopicIfSubscribed) } => (Send(routed), null),
             { Part.IsThisNode: true } => (PublishHere(routed) ? 1 : 0, null),
-            { Route: TopicRoute.TopicIfHeard, Part: null } when !_router.IsHeard(routed.Name) => (0, null),
+            { Route: TopicRoute.TopicIfSubscribed, Part: null } when !_router.HasSubscribers(routed.Name) => (0, null),
             _ => Publish(routed),
         };
     }
@@ -123,7 +123,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _neighbours.Advance();
         _router.Advance();
         _requests.Advance();
-        _departure.Advance(ObjectsWait);
+        _departure.Advance(HasPendingObjects);
         _advanceAt = Instant.Min(_context.TakeDeadline(), _router.NextDeadline);
     }
 
@@ -135,11 +135,11 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     void IRouterOutput.Deliver(TopicMessage message) => Deliver(message, _subscribers.Of(message.Topic, isAtOnce: null));
 
-    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Deliver(message, _subscribers.Under(to, isForAll));
+    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Deliver(message, _subscribers.OfRegistration(to, isForAll));
 
     void IRouterOutput.Deliver(TopicMessage message, OpenTask task)
     {
-        task.Subscriber = _subscribers.Under(task.Member, isForAll: true)[0];
+        task.Subscriber = _subscribers.OfRegistration(task.Member, isForAll: true)[0];
         _output.Deliver(message, task);
     }
 
@@ -157,14 +157,14 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private (int Nodes, BroadcastObject? Broadcast) Publish(RoutedObject routed)
     {
         var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
-        var isHeardHere = routed.Object != HostRef.None && routed.Part is null && PublishHere(routed);
-        return (others + (isHeardHere || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
+        var isDeliveredLocally = routed.Object != HostRef.None && routed.Part is null && PublishHere(routed);
+        return (others + (isDeliveredLocally || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
     }
 
     private bool PublishHere(RoutedObject routed) => DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
 
     private int Send(RoutedObject routed) =>
-        _router.Send(routed, (to, isForAll) => DeliverOwn(routed, _subscribers.Under(to, isForAll)));
+        _router.Send(routed, (to, isForAll) => DeliverOwn(routed, _subscribers.OfRegistration(to, isForAll)));
 
     private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<HostRef> receivers)
     {
@@ -175,9 +175,9 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private BroadcastObject BroadcastOf(ReadOnlyMemory<byte> payload) =>
         new(payload, ++_broadcasts.Sent % (MaxOpenBroadcasts / 4) == 0 ? new BroadcastsTaken(_broadcasts.Sent) : null);
 
-    private void Hear(BroadcastsHeard heard)
+    private void OnBroadcasts(BroadcastsReceived received)
     {
-        foreach (var broadcast in heard.Messages)
+        foreach (var broadcast in received.Messages)
         {
             var message = TopicMessage.TryRead(broadcast);
             if (message is { IsSelective: true })
@@ -187,7 +187,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
                 (_advanceAt, message) = (Instant.Zero, null);
             }
 
-            _receiver.Hear(broadcast, message);
+            _receiver.Receive(broadcast, message);
         }
     }
 
@@ -206,25 +206,25 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
             case SettleTask settled:
                 _router.Members.Settle(settled.Task, settled.Outcome);
                 break;
-            case SetRoom room:
-                _router.Members.OnRoom(room.Member, room.Room);
+            case SetCapacity capacity:
+                _router.Members.OnCapacityChanged(capacity.Member, capacity.Capacity);
                 break;
             case AddSubscriber { WithRecent: true } add:
-                CancelRecall(add.To, add.Subscriber);
-                _recalling.Add(add);
+                CancelReplay(add.To, add.Subscriber);
+                _awaitingReplay.Add(add);
                 _context.Signal(new RecallBroadcasts());
                 break;
             case AddSubscriber add:
                 Add(add);
                 break;
             case RemoveSubscriber remove:
-                CancelRecall(remove.From, remove.Subscriber);
+                CancelReplay(remove.From, remove.Subscriber);
                 Remove(remove);
                 break;
             case RemoveStopped stopped:
                 _subscribers.RemoveStopped(stopped.Subscriber);
-                foreach (var recalling in _recalling.FindAll(each => each.Subscriber == stopped.Subscriber))
-                    CancelRecall(recalling.To, recalling.Subscriber);
+                foreach (var pending in _awaitingReplay.FindAll(each => each.Subscriber == stopped.Subscriber))
+                    CancelReplay(pending.To, pending.Subscriber);
 
                 break;
             case StartRouter:
@@ -272,23 +272,23 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _requests.OnMemberRemoved(request, member);
     }
 
-    private void AddRecalling(BroadcastsRecalled recalled)
+    private void ReplayAndSubscribe(BroadcastsRecalled recalled)
     {
-        var recent = _recalling.Count == 0 ? [] : recalled.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
-        foreach (var request in _recalling)
+        var recent = _awaitingReplay.Count == 0 ? [] : recalled.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
+        foreach (var request in _awaitingReplay)
         {
             _receiver.Replay(recent, request);
             Add(request);
         }
 
-        _recalling.Clear();
+        _awaitingReplay.Clear();
     }
 
-    private void CancelRecall(Registration to, HostRef subscriber)
+    private void CancelReplay(Registration to, HostRef subscriber)
     {
-        foreach (var request in _recalling.FindAll(each => each.To == to && each.Subscriber == subscriber))
+        foreach (var request in _awaitingReplay.FindAll(each => each.To == to && each.Subscriber == subscriber))
         {
-            _recalling.Remove(request);
+            _awaitingReplay.Remove(request);
             _context.Answer(request.Caller);
         }
     }

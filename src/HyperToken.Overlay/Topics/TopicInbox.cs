@@ -11,13 +11,13 @@ namespace HyperToken.Overlay.Topics;
 public sealed class TopicInbox
 {
     private const int MaxHeldBack = 100_000;
-    private const int UsualMaxHeldBytes = 64 << 20;
+    private const int DefaultMaxHeldBytes = 64 << 20;
     private const int MaxPublishers = 10_000;
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1);
     private readonly RelayCounters _counters = new();
     private readonly OriginOrder<TopicMessage?> _order;
-    private readonly Action<TopicMessage?> _open;
-    private readonly int _maxHeldBytes = UsualMaxHeldBytes;
+    private readonly Action<TopicMessage?> _release;
+    private readonly int _maxHeldBytes = DefaultMaxHeldBytes;
     private Action<TopicMessage> _deliver = static _ => { };
     private long _heldBytes;
 
@@ -36,10 +36,10 @@ public sealed class TopicInbox
         _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, _counters, SettleTime) { NewUntil = newUntil };
 
         // A closure would be allocated for every message.
-        _open = Open;
+        _release = Release;
     }
 
-    internal MemoryShare Memory { init => _maxHeldBytes = value.Of(UsualMaxHeldBytes); }
+    internal MemoryShare Memory { init => _maxHeldBytes = value.Of(DefaultMaxHeldBytes); }
 
     /// <summary>The time from which the inbox receives every broadcast, and so all messages of a publisher that starts later.</summary>
     internal Instant StartedAt { get; init; } = Instant.Never;
@@ -72,21 +72,21 @@ public sealed class TopicInbox
 
         // A peer's clock starts with its process, so the time of a broadcast is its publisher's uptime.
         if (broadcast.CreatedMicros < now.Micros - StartedAt.Micros)
-            _order.ExpectFromStart(broadcast.Origin, broadcast.Incarnation, now, _open);
+            _order.ExpectFromStart(broadcast.Origin, broadcast.Incarnation, now, _release);
 
         var tooEarly = _order.TooEarly;
         _heldBytes += message?.Content.Length ?? 0;
-        _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, message, now, _open);
+        _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, message, now, _release);
         _heldBytes -= _order.TooEarly > tooEarly ? message?.Content.Length ?? 0 : 0;
         while (_heldBytes > _maxHeldBytes && _order.Held > 0)
-            _order.GiveUpOldest(_open);
+            _order.SkipOldestGap(_release);
     }
 
     /// <summary>Skips messages that have been missing for too long.</summary>
     public void Advance(Instant now, Action<TopicMessage> deliver)
     {
         _deliver = deliver;
-        _order.Advance(now, _open);
+        _order.Advance(now, _release);
     }
 
     /// <summary>Returns messages that have arrived before, in the order of their publishers.</summary>
@@ -107,7 +107,7 @@ public sealed class TopicInbox
     }
 
     /// <summary>Null is a placeholder for a broadcast that carries no topic message.</summary>
-    private void Open(TopicMessage? message)
+    private void Release(TopicMessage? message)
     {
         if (message is null)
             return;

@@ -14,17 +14,17 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>
     /// How long a member of a cluster waits for its first session, before it concludes that no other member uses sessions.
     /// </summary>
-    private static readonly TimeSpan AloneAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstSessionTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>A node that has not joined its cluster within this time publishes alone, as it does with broadcasts.</summary>
-    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(15);
 
     private readonly TopicContext _context;
     private readonly IRouterOutput _output;
     private readonly SessionTable _sessions;
     private readonly RegistryExchange _exchange;
     private readonly Outbox _outbox;
-    private readonly ReceiverChoice _receivers;
+    private readonly ReceiverSelector _receivers;
     private readonly HashSet<PeerId> _olderPeers = [];
     private readonly HashSet<Registration> _loggedPatterns = [];
     private Instant _startedAt = Instant.Never;
@@ -39,7 +39,7 @@ internal sealed class TopicRouter : ISessionHandler
         Registry = new Registry(context);
         _exchange = new RegistryExchange(context, _sessions, Registry);
         _outbox = new Outbox(context, output, _sessions, Registry);
-        _receivers = new ReceiverChoice(context, _sessions, Registry);
+        _receivers = new ReceiverSelector(context, _sessions, Registry);
         Groups = new GroupTable(context, output, _sessions, Registry, _exchange);
         Members = new GroupMembers(context, output, _sessions, Registry);
     }
@@ -58,13 +58,13 @@ internal sealed class TopicRouter : ISessionHandler
     public bool IsReady { get; private set; }
 
     /// <summary>Whether objects may be routed: the router is ready, or has waited long enough for its cluster.</summary>
-    public bool KnowsListeners => IsReady || _context.Now >= _startedAt + JoinLimit;
+    public bool KnowsListeners => IsReady || _context.Now >= _startedAt + JoinTimeout;
 
     /// <inheritdoc cref="SessionTable.Ended"/>
     public long SessionsEnded => _sessions.Ended;
 
-    /// <inheritdoc cref="SessionTable.HasRoom"/>
-    public bool HasRoom => _sessions.HasRoom;
+    /// <inheritdoc cref="SessionTable.HasCapacity"/>
+    public bool HasCapacity => _sessions.HasCapacity;
 
     /// <inheritdoc cref="SessionTable.HasOverflowed"/>
     public bool HasOverflowed => _sessions.HasOverflowed;
@@ -77,7 +77,7 @@ internal sealed class TopicRouter : ISessionHandler
 
     public Instant NextDeadline => !IsStarted || _hasLeft ? Instant.Never
         : _exchange.HasChanges || _sessions.HasUnflushed ? Instant.Zero
-        : Instant.Min(_sessions.NextDeadline, _outbox.NextDeadline + AloneAfter);
+        : Instant.Min(_sessions.NextDeadline, _outbox.NextDeadline + FirstSessionTimeout);
 
     /// <summary>Starts the router. The host then reports the peer's neighbours.</summary>
     public void Start() => _startedAt = Instant.Min(_startedAt, _context.Now);
@@ -160,16 +160,16 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>
     /// Whether any node subscribes to a topic. Queues do not count, because they receive only messages addressed to them.
     /// </summary>
-    public bool IsHeard(string topic) => Registry.SubscribersOf(topic).Any(each => each.Registration.Kind != RegistrationKind.Queue);
+    public bool HasSubscribers(string topic) => Registry.SubscribersOf(topic).Any(each => each.Registration.Kind != RegistrationKind.Queue);
 
-    /// <inheritdoc cref="ReceiverChoice.Send"/>
-    public int Send(RoutedObject routed, ReceiverChoice.DeliverHere deliverHere) => _receivers.Send(routed, deliverHere);
+    /// <inheritdoc cref="ReceiverSelector.Send"/>
+    public int Send(RoutedObject routed, ReceiverSelector.DeliverHere deliverHere) => _receivers.Send(routed, deliverHere);
 
-    /// <inheritdoc cref="ReceiverChoice.IsWantedElsewhere"/>
+    /// <inheritdoc cref="ReceiverSelector.IsWantedElsewhere"/>
     public bool IsWantedElsewhere(TopicRoute route, string name) => _receivers.IsWantedElsewhere(route, name);
 
     /// <summary>Requests the acknowledgements that would otherwise be delayed.</summary>
-    public void Hurry()
+    public void RequestAcknowledgements()
     {
         _sessions.Flush();
         foreach (var node in Nodes.Where(each => !each.Session!.IsIdle))
@@ -180,7 +180,7 @@ internal sealed class TopicRouter : ISessionHandler
     public void Leave()
     {
         foreach (var node in Nodes.Where(each => !_hasLeft))
-            node.Session!.SayGoodbye();
+            node.Session!.SendClose();
 
         _hasLeft = true;
     }
@@ -196,9 +196,9 @@ internal sealed class TopicRouter : ISessionHandler
         Members.Advance();
         if (!IsReady)
             IsReady = _joinedAt != Instant.Never && _exchange.IsSynced(1)
-                && (!_expectsOthers || Nodes.Any() || _context.HasCome(_joinedAt + AloneAfter));
+                && (!_expectsOthers || Nodes.Any() || _context.IsDueElseWake(_joinedAt + FirstSessionTimeout));
         if (!KnowsListeners)
-            _context.WakeAt(_startedAt + JoinLimit);
+            _context.WakeAt(_startedAt + JoinTimeout);
 
         do
         {
@@ -230,8 +230,8 @@ internal sealed class TopicRouter : ISessionHandler
 
     void ISessionHandler.OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered)
     {
-        if (node.Life == 0)
-            _context.Warn(nameof(node.Life), $"Peer {node.Name} has never answered, so it gets no selective topics. " +
+        if (node.Incarnation == 0)
+            _context.Warn(nameof(node.Incarnation), $"Peer {node.Name} has never answered, so it gets no selective topics. " +
                 "If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
 
         Registry.Remove(node);
@@ -285,7 +285,7 @@ internal sealed class TopicRouter : ISessionHandler
                 Groups.OnResult(from, result);
                 break;
             case { Room: { } room }:
-                Groups.OnRoom(from, room);
+                Groups.OnCapacityChanged(from, room);
                 break;
             case { Renewal: { } renewal }:
                 Members.OnRenewal(from, renewal);

@@ -8,7 +8,7 @@ using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>The broadcasts of any type that the peer received in one turn.</summary>
-internal sealed record BroadcastsHeard(List<EnvelopeBody> Messages) : NodeSignal;
+internal sealed record BroadcastsReceived(List<EnvelopeBody> Messages) : NodeSignal;
 
 /// <summary>An object of this node is on its way, so the node's own subscribers get it now.</summary>
 internal sealed record OwnObjectBroadcast(string Topic, HostRef Object) : NodeSignal;
@@ -28,7 +28,7 @@ internal sealed record BroadcastsTaken(long Count) : NodeSignal;
 internal sealed record RecallBroadcasts : NodeSignal;
 
 /// <summary>
-/// The broadcasts that the peer keeps, in the order of their arrival. It comes in order with <see cref="BroadcastsHeard"/>.
+/// The broadcasts that the peer keeps, in the order of their arrival. It comes in order with <see cref="BroadcastsReceived"/>.
 /// </summary>
 internal sealed record BroadcastsRecalled(IReadOnlyList<Envelope> Envelopes) : NodeSignal;
 
@@ -46,7 +46,7 @@ internal sealed record AddSubscriber(Registration To, HostRef Subscriber) : Topi
     public bool WithRecent { get; init; }
 
     /// <summary>For a member: how far in the past its group begins, if the group has no cursor.</summary>
-    public TimeSpan Ago { get; init; }
+    public TimeSpan Lookback { get; init; }
 
     /// <summary>For a member: whether it supplies the keys by which its group is ordered.</summary>
     public bool IsOrdered { get; init; }
@@ -65,7 +65,7 @@ internal sealed record RemoveStopped(HostRef Subscriber) : TopicRequest;
 internal sealed record SettleTask(OpenTask Task, Outcome Outcome) : TopicRequest;
 
 /// <summary>Reports how many messages a group member can hold at once.</summary>
-internal sealed record SetRoom(Registration Member, int Room) : TopicRequest;
+internal sealed record SetCapacity(Registration Member, int Capacity) : TopicRequest;
 
 /// <summary>Starts the router, because an object is waiting to be routed.</summary>
 internal sealed record StartRouter : TopicRequest;

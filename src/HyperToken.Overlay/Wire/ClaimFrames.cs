@@ -151,7 +151,7 @@ internal static class ClaimFrameCodec
     }
 
     private static Claim? TryRead(Messages.Claim message) =>
-        message.Key.Length == PeerId.Size && message.Until <= (ulong)Claim.LastSecond
+        message.Key.Length == PeerId.Size && message.Until <= (ulong)Claim.MaxUnixSeconds
             ? Claim.FromWire(
                 new PeerId(message.Key.Span), (long)message.Until, message.Value.Memory, message.PublicKey.Memory, message.Signature.Memory)
             : null;

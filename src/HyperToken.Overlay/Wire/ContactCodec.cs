@@ -76,14 +76,14 @@ internal static class ContactCodec
         if (!record.PublicKey.IsEmpty || !record.Signature.IsEmpty)
             contact = Contact.FromWire(contact, record.PublicKey.Memory, record.Signature.Memory);
 
-        contact = contact.In(new RegionId(record.Region));
+        contact = contact.With(new RegionId(record.Region));
         return true;
     }
 
     /// <summary>Converts a whole list. Returns null if it is longer than allowed or any record is invalid.</summary>
-    public static Contact[]? TryReadAll(IReadOnlyList<ContactRecord> records, int most)
+    public static Contact[]? TryReadAll(IReadOnlyList<ContactRecord> records, int maxCount)
     {
-        if (records.Count > most)
+        if (records.Count > maxCount)
             return null;
 
         var contacts = new Contact[records.Count];

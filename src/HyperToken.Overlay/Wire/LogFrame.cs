@@ -38,7 +38,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue, Absorbed.Count: <= MaxAbsorbed }
         && cursor.Streams.DistinctBy(each => each.Stream).Count() == cursor.Streams.Count
         && cursor.Streams.All(
-            each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
+            each => IsValidPosition(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
                 && AreRanges(each.Done) && AreRanges(each.Unreadable)
                 && each.Failures.All(failure => failure is { Attempts: >= 0 and < int.MaxValue / 2, At: >= 0 }))
         && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
@@ -49,13 +49,13 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { Heads: { } list } => list is { Heads.Count: <= MaxItems, Files.Count: <= MaxFiles, Running.Length: 0 or StreamId.Size }
             && list.Heads.All(IsValid),
         { HandOver: { } offer } => offer is { Heads.Count: <= MaxHandOverItems, Ranges.Count: <= MaxHandOverItems }
-            && offer.Heads.All(IsValid) && offer.Ranges.All(range => IsPlace(range.Stream, range.First | range.Last)),
-        { Read: { } read } => IsPlace(read.Stream, read.First | read.Last),
+            && offer.Heads.All(IsValid) && offer.Ranges.All(range => IsValidPosition(range.Stream, range.First | range.Last)),
+        { Read: { } read } => IsValidPosition(read.Stream, read.First | read.Last),
         { Page: { } page } => page.LeftOut <= long.MaxValue && (page.Rest == 0 || page.Entries is [{ Content.IsEmpty: false }]),
         { FindCursor: { } name } => IsValid(name),
         { KeepCursor: { } cursor } => IsValid(cursor),
         { Kept.Cursor: { } cursor } => IsValid(cursor),
-        { CheckDisk: { } check } => check.Numbers.Count is > 0 and <= MaxItems && IsPlace(check.Stream, check.Numbers.Max()),
+        { CheckDisk: { } check } => check.Numbers.Count is > 0 and <= MaxItems && IsValidPosition(check.Stream, check.Numbers.Max()),
         { Subscriptions: { } list } => list.Subscriptions.All(each => IsValid(each.Name)
             && each is
             {
@@ -66,12 +66,12 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         _ => true,
     };
 
-    private static bool IsValid(Head head) => IsPlace(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size;
+    private static bool IsValid(Head head) => IsValidPosition(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size;
 
     private static bool IsValid(CursorName? name) => name is { Node.Length: <= MaxNameLength, Topic.Length: <= MaxNameLength, Name.Length: <= MaxNameLength };
 
     private static bool AreRanges(IReadOnlyList<ulong> bounds) => bounds.Count % 2 == 0
         && bounds.All(number => number is > 0 and <= long.MaxValue) && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);
 
-    private static bool IsPlace(ByteString stream, ulong number) => stream.Length == StreamId.Size && number <= long.MaxValue;
+    private static bool IsValidPosition(ByteString stream, ulong number) => stream.Length == StreamId.Size && number <= long.MaxValue;
 }

@@ -161,14 +161,14 @@ internal static class RepairFrameCodec
             return null;
 
         var streams = new StreamRanges[records.Count];
-        var room = MaxRanges;
+        var remainingRanges = MaxRanges;
         for (var i = 0; i < streams.Length; i++)
         {
             var record = records[i];
-            if (record.Stream.Length != StreamId.Size || TryRead(record.Ranges, room) is not { } ranges)
+            if (record.Stream.Length != StreamId.Size || TryRead(record.Ranges, remainingRanges) is not { } ranges)
                 return null;
 
-            room -= ranges.Length;
+            remainingRanges -= ranges.Length;
             streams[i] = new StreamRanges(StreamId.Read(record.Stream.Span), record.AgeMillis, ranges) { NewestAgeMillis = record.NewestAgeMillis };
         }
 
@@ -176,9 +176,9 @@ internal static class RepairFrameCodec
     }
 
     /// <summary>Reads ranges. They must be ascending, non-empty and separated by gaps, and end below 2^64 - 1.</summary>
-    private static SequenceRange[]? TryRead(IReadOnlyList<ulong> numbers, int room)
+    private static SequenceRange[]? TryRead(IReadOnlyList<ulong> numbers, int remainingRanges)
     {
-        if (numbers.Count == 0 || numbers.Count % 2 != 0 || numbers.Count / 2 > room)
+        if (numbers.Count == 0 || numbers.Count % 2 != 0 || numbers.Count / 2 > remainingRanges)
             return null;
 
         var ranges = new SequenceRange[numbers.Count / 2];

@@ -98,7 +98,7 @@ internal static class TreeFrameCodec
     private const int LengthAt = PointAt + PeerId.Size;
 
     /// <summary>Stands for an unknown number of peers reached.</summary>
-    private const uint ReachedOpen = uint.MaxValue;
+    private const uint ReachedUnknown = uint.MaxValue;
 
     public const int DoneBytes = ReachedAt + FrameLayout.ReachedBytes;
     public const int AckBytes = DoneBytes + LoadBytes;
@@ -108,7 +108,7 @@ internal static class TreeFrameCodec
 
     public static byte[] Encode(AckFrame ack)
     {
-        var bytes = EncodeReached(FrameKind.Ack, AckBytes, ack.Height, ack.Id, ack.Reached ?? ReachedOpen);
+        var bytes = EncodeReached(FrameKind.Ack, AckBytes, ack.Height, ack.Id, ack.Reached ?? ReachedUnknown);
         BinaryPrimitives.WriteUInt16BigEndian(bytes.AsSpan(DoneBytes), ack.Load);
         return bytes;
     }
@@ -152,7 +152,7 @@ internal static class TreeFrameCodec
         var reached = hasReached ? BinaryPrimitives.ReadUInt32BigEndian(bytes[ReachedAt..]) : 0;
         frame = kind switch
         {
-            FrameKind.Ack => new AckFrame(id, height, BinaryPrimitives.ReadUInt16BigEndian(bytes[DoneBytes..]), reached == ReachedOpen ? null : reached),
+            FrameKind.Ack => new AckFrame(id, height, BinaryPrimitives.ReadUInt16BigEndian(bytes[DoneBytes..]), reached == ReachedUnknown ? null : reached),
             FrameKind.Offer => new OfferFrame(id, height),
             FrameKind.Have => new HaveFrame(id, height),
             _ => new DoneFrame(id, height, reached),

@@ -42,7 +42,7 @@ internal abstract record ComponentContext(INodeOutput Output)
     public Instant Now { get; set; }
 
     /// <summary>Whether a time has been reached. If not, this schedules a wake-up for that time, so nothing has to poll.</summary>
-    public bool HasCome(Instant time)
+    public bool IsDueElseWake(Instant time)
     {
         if (Now < time)
             WakeAt(time);

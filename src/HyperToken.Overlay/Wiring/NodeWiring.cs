@@ -14,19 +14,19 @@ internal static class NodeWiring
     {
         // The peer reports what it receives, and handles everything that needs its links.
         NeighbourLinked or NeighbourUnlinked or MembersChanged => NodePart.Log | NodePart.Topics,
-        BroadcastsKept or LogFrameArrived or PeerCrashed or MemberVacant or DirectoryFound or HandOverLog => NodePart.Log,
-        BroadcastsHeard or OwnObjectBroadcast or PacketArrived or NeighbourGone or JoiningChanged => NodePart.Topics,
+        BroadcastsKept or LogFrameArrived or PeerCrashed or MemberHasNoPeer or DirectoryFound or HandOverLog => NodePart.Log,
+        BroadcastsReceived or OwnObjectBroadcast or PacketArrived or NeighbourGone or JoiningChanged => NodePart.Topics,
         BroadcastsTaken or BroadcastsRecalled => NodePart.Topics,
         SendLogFrame or SendPacket or Connect or ConnectToMember or FindDirectory or BroadcastObject or RecallBroadcasts => NodePart.Peer,
         LogInputRead or DiskWaitEnded or LogHandedOver or LogReported or TopicsReported or LogRequest => NodePart.Peer,
 
         // A group is a named subscription whose subscriber is the group's dispatcher.
-        StartSubscription or StopSubscriptions or SubscriberStopped or DeliverySettled or GapHeard or SteeringRequest => NodePart.Log,
+        StartSubscription or StopSubscriptions or SubscriberStopped or DeliverySettled or GapDelivered or SteeringRequest => NodePart.Log,
         SubscriberSignal { Key.IsGroup: true } => NodePart.Topics,
         SubscriberSignal => NodePart.Application,
 
         TopicRequest => NodePart.Topics,
-        Answer or Warning or CursorSought => NodePart.Application,
+        Answer or Warning or CursorResolved => NodePart.Application,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any part of a node."),
     };
 }

@@ -9,15 +9,15 @@ internal sealed class PeerDeparture
     /// <summary>
     /// The time that a hand-over gets even if the earlier steps have used up the limit, as they do when a node has just crashed.
     /// </summary>
-    public static readonly TimeSpan LeastHandOverTime = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan MinHandOverTime = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan LeastAcknowledgementTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MinAcknowledgementTime = TimeSpan.FromMilliseconds(500);
 
     private Step _step;
 
     private enum Step
     {
-        Staying,
+        Running,
         Sending,
         HandingOver,
         AwaitingAcknowledgements,
@@ -33,7 +33,7 @@ internal sealed class PeerDeparture
     /// <param name="limit">The time for the whole departure.</param>
     /// <param name="used">The time that the topics have taken.</param>
     public static TimeSpan TimeLeft(TimeSpan limit, TimeSpan used) =>
-        TimeSpan.FromTicks(Math.Max((limit - used).Ticks, Math.Min(limit.Ticks, LeastAcknowledgementTime.Ticks)));
+        TimeSpan.FromTicks(Math.Max((limit - used).Ticks, Math.Min(limit.Ticks, MinAcknowledgementTime.Ticks)));
 
     public void Begin(Instant deadline) => (_step, NextDeadline) = (Step.Sending, deadline);
 
@@ -47,7 +47,7 @@ internal sealed class PeerDeparture
             return false;
 
         _step = hasLog ? Step.HandingOver : Step.AwaitingAcknowledgements;
-        NextDeadline = hasLog ? Instant.Max(NextDeadline, now + LeastHandOverTime) : NextDeadline;
+        NextDeadline = hasLog ? Instant.Max(NextDeadline, now + MinHandOverTime) : NextDeadline;
         return hasLog;
     }
 
@@ -59,7 +59,7 @@ internal sealed class PeerDeparture
         if (now < NextDeadline && !(_step == Step.AwaitingAcknowledgements && isAllAcknowledged))
             return false;
 
-        (_step, NextDeadline) = (Step.Staying, Instant.Never);
+        (_step, NextDeadline) = (Step.Running, Instant.Never);
         return true;
     }
 }

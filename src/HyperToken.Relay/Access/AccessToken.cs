@@ -24,18 +24,18 @@ internal sealed class AccessToken
 
     /// <summary>Whether a request has the token in its headers or query string. Browsers cannot set headers for a WebSocket.</summary>
     /// <remarks>People paste base64 tokens into URLs unescaped, where a plus sign is decoded as a space.</remarks>
-    public bool IsBroughtBy(HttpRequest request) =>
-        IsInHeaderOf(request) || (request.Query["token"] is [{ } token] && (IsSame(token) || IsSame(token.Replace(' ', '+'))));
+    public bool IsPresentedBy(HttpRequest request) =>
+        IsInHeaderOf(request) || (request.Query["token"] is [{ } token] && (Matches(token) || Matches(token.Replace(' ', '+'))));
 
     /// <summary>Whether a request has the token in its headers.</summary>
-    public bool IsInHeaderOf(HttpRequest request) => InHeaderOf(request) is { } token && IsSame(token);
+    public bool IsInHeaderOf(HttpRequest request) => InHeaderOf(request) is { } token && Matches(token);
 
     private static string? InHeaderOf(HttpRequest request) =>
         request.Headers.Authorization.ToString() is var text && text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
             ? text[Scheme.Length..].Trim()
             : null;
 
-    private bool IsSame(string token) => Hash(token) is var brought && _hashes.Any(hash => CryptographicOperations.FixedTimeEquals(brought, hash));
+    private bool Matches(string token) => Hash(token) is var presented && _hashes.Any(hash => CryptographicOperations.FixedTimeEquals(presented, hash));
 
     private static byte[] Hash(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 }

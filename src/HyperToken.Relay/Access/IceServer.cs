@@ -7,18 +7,18 @@ internal static class IceServer
     public static string? Parse(string text)
     {
         var (scheme, rest) = text.Split(':', 2) is [var first, var second] ? (first, second) : ("", "");
-        var (place, query) = rest.Split('?', 2) is [var before, var after] ? (before, after) : (rest, null);
+        var (authority, query) = rest.Split('?', 2) is [var before, var after] ? (before, after) : (rest, null);
         var isAllowed = scheme switch
         {
             "stun" or "stuns" => query is null,
             "turn" or "turns" => query is null or "transport=udp" or "transport=tcp",
             _ => false,
         };
-        return isAllowed && IsPlace(place) ? text : null;
+        return isAllowed && IsHostAndPort(authority) ? text : null;
     }
 
     /// <summary>Whether the text is a host, perhaps with a port.</summary>
-    private static bool IsPlace(string text) =>
+    private static bool IsHostAndPort(string text) =>
         Uri.TryCreate($"ws://{text}", UriKind.Absolute, out var uri) && uri is { Host.Length: > 0, PathAndQuery: "/", UserInfo: "", Fragment: "", Port: > 0 }
         && !text.EndsWith('/') && !text.Any(char.IsWhiteSpace);
 }

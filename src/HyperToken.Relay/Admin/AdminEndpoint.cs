@@ -46,10 +46,10 @@ public sealed class AdminEndpoint : IDisposable
         _settings = settings;
 
         // Earlier releases had no "log", "topics" or "subscriptions" query, so an application's query of such a name takes precedence.
-        var isLater = queries.ToLookup(query => query is LogQuery or TopicsQuery or SubscriptionsQuery);
-        _queries = isLater[false].ToDictionary(query => query.Name);
-        foreach (var later in isLater[true])
-            _queries.TryAdd(later.Name, later);
+        var byIsReplaceable = queries.ToLookup(query => query is LogQuery or TopicsQuery or SubscriptionsQuery);
+        _queries = byIsReplaceable[false].ToDictionary(query => query.Name);
+        foreach (var replaceable in byIsReplaceable[true])
+            _queries.TryAdd(replaceable.Name, replaceable);
 
         _peer = peer;
         _metrics = new MetricsCollector(settings.ShowsRuntime ? [PeerMetrics.MeterName, RuntimeMeter] : [PeerMetrics.MeterName]);
@@ -57,7 +57,7 @@ public sealed class AdminEndpoint : IDisposable
         _limits = new AdminLimits(settings);
     }
 
-    private IEnumerable<IInspectionQuery> Questions => _queries.Values.Where(query => query is not IAdminCommand);
+    private IEnumerable<IInspectionQuery> ReadOnlyQueries => _queries.Values.Where(query => query is not IAdminCommand);
 
     /// <summary>Stops measuring. Remove the endpoint from its server first.</summary>
     public void Dispose()
@@ -81,20 +81,20 @@ public sealed class AdminEndpoint : IDisposable
     /// <summary>Sends the network page. It needs no token, because it holds no data: it prompts for the token for its queries.</summary>
     private async Task ShowAsync(HttpContext http)
     {
-        if (_gate.RefusePlace(http) is { } refusal)
-            await SendAsync(http, AdminAnswer.Of(refusal)).ConfigureAwait(false);
+        if (_gate.CheckOrigin(http) is { } refusal)
+            await SendAsync(http, AdminResponse.Of(refusal)).ConfigureAwait(false);
         else
-            await SendAsync(http, AdminAnswer.Of("text/html; charset=utf-8", Page.Value) with { Headers = PageHeaders }).ConfigureAwait(false);
+            await SendAsync(http, AdminResponse.Of("text/html; charset=utf-8", Page.Value) with { Headers = PageHeaders }).ConfigureAwait(false);
     }
 
     /// <summary>Answers requests to any other path.</summary>
     internal Task RefuseAsync(HttpContext http) =>
         AnswerAsync(http, _ => throw new AdminException(StatusCodes.Status404NotFound, "there is nothing here; /admin lists what can be asked"));
 
-    private async Task AnswerAsync(HttpContext http, Func<HttpContext, Task<AdminAnswer>> answer) =>
+    private async Task AnswerAsync(HttpContext http, Func<HttpContext, Task<AdminResponse>> answer) =>
         await SendAsync(http, await AskAsync(http, answer).ConfigureAwait(false)).ConfigureAwait(false);
 
-    private static async Task SendAsync(HttpContext http, AdminAnswer given)
+    private static async Task SendAsync(HttpContext http, AdminResponse given)
     {
         var response = http.Response;
         response.StatusCode = given.Status;
@@ -108,55 +108,55 @@ public sealed class AdminEndpoint : IDisposable
         await response.Body.WriteAsync(given.Content, http.RequestAborted).ConfigureAwait(false);
     }
 
-    private async Task<AdminAnswer> AskAsync(HttpContext http, Func<HttpContext, Task<AdminAnswer>> answer)
+    private async Task<AdminResponse> AskAsync(HttpContext http, Func<HttpContext, Task<AdminResponse>> answer)
     {
         try
         {
-            if (_gate.Refuse(http) is { } refusal)
-                return AdminAnswer.Of(refusal);
+            if (_gate.Authorize(http) is { } refusal)
+                return AdminResponse.Of(refusal);
 
             var method = IsChange(http) ? HttpMethods.Post : HttpMethods.Get;
             if (!HttpMethods.Equals(http.Request.Method, method))
                 throw new AdminException(StatusCodes.Status405MethodNotAllowed, $"only {method} is answered");
 
-            using var place = _limits.Enter();
-            if (!place.IsAcquired)
+            using var lease = _limits.Enter();
+            if (!lease.IsAcquired)
                 throw new AdminException(StatusCodes.Status503ServiceUnavailable, $"{_settings.MaxRequests} requests are being answered already");
 
             return await answer(http).WaitAsync(_settings.AnswerTimeout, http.RequestAborted).ConfigureAwait(false);
         }
         catch (AdminException refused)
         {
-            return AdminAnswer.Of(new AdminRefusal(refused.Status, refused.Message));
+            return AdminResponse.Of(new AdminRefusal(refused.Status, refused.Message));
         }
         catch (InspectionException wrong)
         {
-            return AdminAnswer.Of(new AdminRefusal(StatusCodes.Status400BadRequest, wrong.Message));
+            return AdminResponse.Of(new AdminRefusal(StatusCodes.Status400BadRequest, wrong.Message));
         }
         catch (PeerUnavailableException stopped)
         {
-            return AdminAnswer.Of(new AdminRefusal(StatusCodes.Status503ServiceUnavailable, stopped.Message));
+            return AdminResponse.Of(new AdminRefusal(StatusCodes.Status503ServiceUnavailable, stopped.Message));
         }
         catch (Exception late) when (late is TimeoutException or AskTimeoutException)
         {
-            return AdminAnswer.Of(new AdminRefusal(StatusCodes.Status504GatewayTimeout, "the peer did not answer in time"));
+            return AdminResponse.Of(new AdminRefusal(StatusCodes.Status504GatewayTimeout, "the peer did not answer in time"));
         }
         catch (Exception failed) when (failed is not OperationCanceledException)
         {
-            return AdminAnswer.Of(new AdminRefusal(StatusCodes.Status500InternalServerError, $"the answer failed: {failed.Message}"));
+            return AdminResponse.Of(new AdminRefusal(StatusCodes.Status500InternalServerError, $"the answer failed: {failed.Message}"));
         }
     }
 
-    private Task<AdminAnswer> ListAsync(HttpContext http) => Task.FromResult(AdminAnswer.Of(new QueryList(
-        [.. Questions.Select(query => new QueryLine(query.Name, query.Argument, query.Does))])));
+    private Task<AdminResponse> ListAsync(HttpContext http) => Task.FromResult(AdminResponse.Of(new QueryList(
+        [.. ReadOnlyQueries.Select(query => new QueryLine(query.Name, query.Argument, query.Does))])));
 
-    private async Task<AdminAnswer> QueryAsync(HttpContext http)
+    private async Task<AdminResponse> QueryAsync(HttpContext http)
     {
         var name = NameIn(http);
         if (!_queries.TryGetValue(name, out var query))
         {
             throw new AdminException(
-                StatusCodes.Status404NotFound, $"'{name}' is not a query; available: {string.Join(", ", Questions.Select(UsageOf))}");
+                StatusCodes.Status404NotFound, $"'{name}' is not a query; available: {string.Join(", ", ReadOnlyQueries.Select(UsageOf))}");
         }
 
         if (!_limits.Allows(query))
@@ -165,7 +165,7 @@ public sealed class AdminEndpoint : IDisposable
         var answer = query is SubscriptionsQuery subscriptions && SubscriptionVerb.Find(ArgumentIn(http)) is { } verb
             ? subscriptions.RunAsync(SubscriptionCommand.Of(verb, key => http.Request.Query[key].ToString()), http.RequestAborted)
             : query.AnswerAsync(ArgumentIn(http), http.RequestAborted);
-        return AdminAnswer.Of(await answer.ConfigureAwait(false));
+        return AdminResponse.Of(await answer.ConfigureAwait(false));
     }
 
     private bool IsChange(HttpContext http) => _queries.GetValueOrDefault(NameIn(http)) switch
@@ -174,14 +174,14 @@ public sealed class AdminEndpoint : IDisposable
         var query => query is IAdminCommand,
     };
 
-    private async Task<AdminAnswer> MeasureAsync(HttpContext http)
+    private async Task<AdminResponse> MeasureAsync(HttpContext http)
     {
         if (_peer is not null)
             await _peer.RefreshAsync().ConfigureAwait(false);
 
         var text = new StringBuilder();
         PrometheusText.Write(text, _metrics.Collect());
-        return AdminAnswer.Of(PrometheusText.ContentType, Encoding.UTF8.GetBytes(text.ToString()));
+        return AdminResponse.Of(PrometheusText.ContentType, Encoding.UTF8.GetBytes(text.ToString()));
     }
 
     private static byte[] ReadPage()

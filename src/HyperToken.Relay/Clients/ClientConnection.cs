@@ -18,10 +18,10 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     private const int MaxUnhandledMessages = 64;
     private const int MaxUnhandledBytes = 1 << 20;
 
-    private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Shorter, because a phase of CoordinatedShutdown lasts 5 seconds, and the relay checks its connections once a second.</summary>
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ShutdownCloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly RelayMemory _memory;
     private readonly ClientSettings _settings;
@@ -30,10 +30,10 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     private readonly Outbox _outbox;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ClientWriter? _writer;
-    private bool _isListed;
+    private bool _isFlushScheduled;
     private bool _isWriting;
     private Instant _writingSince;
-    private Instant _closeBy;
+    private Instant _closeDeadline;
 
     /// <param name="memory">The relay's shared state.</param>
     /// <param name="stream">The stream to write to.</param>
@@ -44,7 +44,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         _stream = stream;
         _abort = abort;
         _outbox = new Outbox(_settings.QueueBytes, memory.Counters);
-        Pulse = new ClientPulse(_settings.KeepAlive, memory.Clock.Now);
+        KeepAlive = new ClientKeepAlive(_settings.KeepAlive, memory.Clock.Now);
         Traffic = new ClientTraffic(memory.Clock.Now);
     }
 
@@ -76,19 +76,19 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     public ReadCredit Credit { get; } = new(MaxUnhandledMessages, MaxUnhandledBytes);
 
     /// <summary>Detects a dead connection.</summary>
-    public ClientPulse Pulse { get; }
+    public ClientKeepAlive KeepAlive { get; }
 
     /// <summary>Why the connection is about to end; null while it is not.</summary>
     public CloseReason? Closing { get; private set; }
 
     /// <summary>Whether reading from the client has ended.</summary>
-    public bool IsReadToEnd { get; private set; }
+    public bool HasReadEnded { get; private set; }
 
     /// <summary>Whether a message that must arrive did not fit into the queue.</summary>
-    public bool IsOverfull { get; private set; }
+    public bool HasOverflowed { get; private set; }
 
     /// <summary>Whether the queue is more than half full while a write is pending.</summary>
-    public bool IsFull => _isWriting && _outbox.Bytes > _settings.QueueBytes / 2;
+    public bool IsCongested => _isWriting && _outbox.Bytes > _settings.QueueBytes / 2;
 
     /// <summary>Completes when reading has ended and everything has been sent.</summary>
     public Task Ended => _ended.Task;
@@ -122,18 +122,18 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
             return;
 
         // The queue may be full only because the actor is busy, and not because the client is slow. So write first.
-        if (!_isWriting && !_outbox.HasRoomFor(content.Length))
+        if (!_isWriting && !_outbox.HasCapacityFor(content.Length))
             _writer!.Write(this);
 
         if (!_outbox.TryAdd(content, opcode, urgency))
-            IsOverfull = true;
+            HasOverflowed = true;
 
-        if (IsFull)
-            _writer!.Full.Add(this);
+        if (IsCongested)
+            _writer!.Congested.Add(this);
 
-        if (!_isListed)
+        if (!_isFlushScheduled)
         {
-            _isListed = true;
+            _isFlushScheduled = true;
             _writer!.Add(this);
         }
     }
@@ -149,7 +149,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
 
         Send(content, Opcode.Close, Urgency.Certain);
         Closing = reason;
-        _closeBy = now + (reason == CloseReason.Stopping ? StopLimit : CloseLimit);
+        _closeDeadline = now + (reason == CloseReason.Stopping ? ShutdownCloseTimeout : CloseTimeout);
     }
 
     /// <summary>Ends the connection at once, and notes why.</summary>
@@ -167,28 +167,28 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     }
 
     /// <summary>Records that reading from the client has ended.</summary>
-    public void ReadToEnd()
+    public void OnReadEnded()
     {
-        IsReadToEnd = true;
+        HasReadEnded = true;
         EndIfDone();
     }
 
     /// <summary>Checks once a second whether the client is still there and keeps up.</summary>
     /// <returns>Whether the client is too slow.</returns>
-    public bool Examine(Instant now)
+    public bool CheckHealth(Instant now)
     {
         if (Closing is not null)
         {
-            if (now >= _closeBy)
+            if (now >= _closeDeadline)
                 Abort();
 
             return false;
         }
 
         Traffic.Sample(now);
-        if (Pulse.MustAsk(now))
+        if (KeepAlive.ShouldPing(now))
             Send(default, Opcode.Ping, Urgency.Certain);
-        else if (Pulse.IsGone(now))
+        else if (KeepAlive.HasTimedOut(now))
             Abort(CloseReason.Silent);
 
         return _isWriting && now - _writingSince >= _settings.StallLimit;
@@ -226,13 +226,13 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     }
 
     /// <summary>Whether the queue is congested but the client is still reading, so that capacity will free up soon.</summary>
-    public bool WillHaveRoom(Instant now) => IsFull && Closing is null && now - _writingSince < _settings.ReadsWithin;
+    public bool IsDraining(Instant now) => IsCongested && Closing is null && now - _writingSince < _settings.BackPressureTimeout;
 
     /// <summary>Records that the writer has removed this connection from its flush list.</summary>
-    public void Unlist() => _isListed = false;
+    public void OnFlushed() => _isFlushScheduled = false;
 
     /// <summary>Records that the pending write has completed. If the connection is lost, drops the queue.</summary>
-    public void Written(bool isLost)
+    public void OnWriteCompleted(bool isLost)
     {
         _isWriting = false;
         if (!isLost)
@@ -273,7 +273,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
 
     private void EndIfDone()
     {
-        if (IsReadToEnd && !_isWriting && _outbox.IsEmpty)
+        if (HasReadEnded && !_isWriting && _outbox.IsEmpty)
             _ended.TrySetResult();
     }
 }

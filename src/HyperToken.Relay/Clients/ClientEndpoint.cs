@@ -25,25 +25,25 @@ internal sealed class ClientEndpoint
     private const int MinSessionLength = 16;
 
     private const int MaxSessionLength = 128;
-    private static readonly TimeSpan LastSends = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FinalSendTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
     private readonly RelayMemory _memory;
     private readonly IActorRef _relay;
     private readonly ConnectionCount _connections = new();
-    private volatile Door _door;
+    private volatile AdmissionChecks _admission;
 
     public ClientEndpoint(RelayMemory memory, IActorRef relay)
     {
         _memory = memory;
         _relay = relay;
-        _door = DoorOf(memory.Settings, OverlayListenerSettings.Of(memory.Peer));
+        _admission = CreateAdmissionChecks(memory.Settings, OverlayListenerSettings.Of(memory.Peer));
     }
 
     /// <summary>How many clients are connected.</summary>
     public int Clients => _connections.Count;
 
     /// <summary>Applies new tokens, origins and proxies to future clients.</summary>
-    public void Reload(ClientSettings settings, OverlayListenerSettings listener) => _door = DoorOf(settings, listener);
+    public void Reload(ClientSettings settings, OverlayListenerSettings listener) => _admission = CreateAdmissionChecks(settings, listener);
 
     /// <summary>Handles a request. The task completes when the request's WebSocket has closed.</summary>
     /// <param name="context">The request.</param>
@@ -51,12 +51,12 @@ internal sealed class ClientEndpoint
     /// Whether the web server writes to the socket before a write returns. If so, the relay can write to the socket itself after the handshake, which
     /// saves a third of the time.
     /// </param>
-    public async Task AnswerAsync(HttpContext context, bool isInline)
+    public async Task HandleAsync(HttpContext context, bool isInline)
     {
         // The web server keeps listening while the peer leaves. A load balancer tries another relay only if the handshake fails.
         if (_memory.Stopped.IsCancellationRequested)
         {
-            await PlainAnswer.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.").ConfigureAwait(false);
+            await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.").ConfigureAwait(false);
             return;
         }
 
@@ -75,8 +75,8 @@ internal sealed class ClientEndpoint
             return;
         }
 
-        var door = _door;
-        if (door.Token?.IsBroughtBy(context.Request) == false || !await TryAuthenticateAsync(context).ConfigureAwait(false))
+        var admission = _admission;
+        if (admission.Token?.IsPresentedBy(context.Request) == false || !await TryAuthenticateAsync(context).ConfigureAwait(false))
         {
             // A page cannot see why its WebSocket has failed, and asks again with a plain request.
             context.Response.Headers.AccessControlAllowOrigin = "*";
@@ -84,14 +84,14 @@ internal sealed class ClientEndpoint
             return;
         }
 
-        var address = door.Callers.Of(context);
+        var address = admission.Callers.Of(context);
         switch (_connections.Enter(address, _memory.Settings.MaxClients, _memory.Settings.MaxClientsPerAddress))
         {
             case ConnectionCount.Verdict.Full:
                 _memory.Peer.Extension.Limits.Warn("hypertoken.relay.max-clients", "further clients are refused with 503");
                 await RefuseAsync(context, RefusalReason.Full, StatusCodes.Status503ServiceUnavailable, "Too many connections.").ConfigureAwait(false);
                 return;
-            case ConnectionCount.Verdict.TooManyFromThere:
+            case ConnectionCount.Verdict.TooManyFromAddress:
                 _memory.Peer.Extension.Limits.Warn("hypertoken.relay.max-clients-per-address", $"further clients from {address} are refused with 429");
                 await RefuseAsync(context, RefusalReason.Address, StatusCodes.Status429TooManyRequests, "Too many connections from this address.").ConfigureAwait(false);
                 return;
@@ -100,8 +100,8 @@ internal sealed class ClientEndpoint
         var abort = new RequestAbort(context);
         try
         {
-            UpgradeTap.Install(context.Features, stream => Tap(context, stream, isInline, abort, address));
-            await door.Handshake.Invoke(context).ConfigureAwait(false);
+            UpgradeInterceptor.Install(context.Features, stream => WrapStream(context, stream, isInline, abort, address));
+            await admission.Handshake.Invoke(context).ConfigureAwait(false);
             if (context.Response.StatusCode == StatusCodes.Status403Forbidden)
             {
                 _memory.Counters.Count(RefusalReason.Origin);
@@ -126,14 +126,14 @@ internal sealed class ClientEndpoint
         return true;
     }
 
-    private Door DoorOf(ClientSettings settings, OverlayListenerSettings listener)
+    private AdmissionChecks CreateAdmissionChecks(ClientSettings settings, OverlayListenerSettings listener)
     {
         // The relay pings its clients itself, with one timer for all of them.
         var options = new WebSocketOptions { KeepAliveInterval = Timeout.InfiniteTimeSpan };
         foreach (var origin in settings.AllowedOrigins)
             options.AllowedOrigins.Add(WebOrigin.Parse(origin) ?? origin);
 
-        return new Door(
+        return new AdmissionChecks(
             AccessToken.Of(settings.ClientToken, settings.OtherTokens),
             new CallerAddress(listener.TrustedProxies),
             new WebSocketMiddleware(ConnectAsync, Options.Create(options), NullLoggerFactory.Instance));
@@ -143,13 +143,13 @@ internal sealed class ClientEndpoint
     {
         if (!context.WebSockets.IsWebSocketRequest)
         {
-            await PlainAnswer.UpgradeAsync(context).ConfigureAwait(false);
+            await PlainTextResponse.UpgradeRequiredAsync(context).ConfigureAwait(false);
             return;
         }
 
         if (SessionOf(context.Request) is { Length: < MinSessionLength or > MaxSessionLength })
         {
-            await PlainAnswer.WriteAsync(context, StatusCodes.Status400BadRequest, $"A session has {MinSessionLength} to {MaxSessionLength} characters.").ConfigureAwait(false);
+            await PlainTextResponse.WriteAsync(context, StatusCodes.Status400BadRequest, $"A session has {MinSessionLength} to {MaxSessionLength} characters.").ConfigureAwait(false);
             return;
         }
 
@@ -157,7 +157,7 @@ internal sealed class ClientEndpoint
         if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate)
             rate.MinDataRate = null;
 
-        var guard = _memory.Settings.Authorize is { } authorize ? new RoomGuard(_memory, context, authorize) : null;
+        var authorizer = _memory.Settings.Authorize is { } authorize ? new RoomAuthorizer(_memory, context, authorize) : null;
         var start = context.Request.Query["hypertoken-start"].FirstOrDefault();
         var traits = new ClientTraits
         {
@@ -169,8 +169,8 @@ internal sealed class ClientEndpoint
                 "receive" => ForwardingOffer.Receive,
                 _ => ForwardingOffer.None,
             },
-            User = guard?.User ?? "",
-            Lobby = guard is null ? null : await guard.AskAboutLobbyAsync().ConfigureAwait(false),
+            User = authorizer?.User ?? "",
+            Lobby = authorizer is null ? null : await authorizer.AuthorizeLobbyAsync().ConfigureAwait(false),
         };
 
         // Browsers drop a connection if they have offered subprotocols and the server names none of them.
@@ -180,18 +180,18 @@ internal sealed class ClientEndpoint
         connection.Session = SessionOf(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
         _relay.Tell(new RelayActor.Connected(connection), ActorRefs.NoSender);
-        var end = await ReadAsync(socket, connection, guard, HostStop.Of(context)).ConfigureAwait(false);
+        var end = await ReadAsync(socket, connection, authorizer, HostStop.Of(context)).ConfigureAwait(false);
         _relay.Tell(new RelayActor.Disconnected(connection, end, CloseContent.Of(socket)), ActorRefs.NoSender);
 
         // Give the client time to read the last frames. A relay that has stopped sends nothing more.
         if (end == ReadEnd.Lost
-            || await Task.WhenAny(connection.Ended, Task.Delay(LastSends, _memory.Stopped)).ConfigureAwait(false) != connection.Ended)
+            || await Task.WhenAny(connection.Ended, Task.Delay(FinalSendTimeout, _memory.Stopped)).ConfigureAwait(false) != connection.Ended)
             connection.Abort();
-        else if (end == ReadEnd.Misspoken)
-            await context.Features.GetRequiredFeature<ClientStream>().DrainAsync(LastWords).ConfigureAwait(false);
+        else if (end == ReadEnd.ProtocolError)
+            await context.Features.GetRequiredFeature<ClientStream>().DrainAsync(DrainTimeout).ConfigureAwait(false);
 
         // After an error, disposing the socket resets the connection, and the client could lose its close frame.
-        if (end != ReadEnd.Misspoken)
+        if (end != ReadEnd.ProtocolError)
             socket.Dispose();
     }
 
@@ -206,30 +206,30 @@ internal sealed class ClientEndpoint
     /// Reads until the client disconnects. The connection is aborted if the relay has stopped, and closed gracefully if the web server
     /// stops.
     /// </summary>
-    private async Task<ReadEnd> ReadAsync(WebSocket socket, ClientConnection connection, RoomGuard? guard, CancellationToken hostStop)
+    private async Task<ReadEnd> ReadAsync(WebSocket socket, ClientConnection connection, RoomAuthorizer? authorizer, CancellationToken hostStop)
     {
-        await using var cut = _memory.Stopped.Register(connection.Abort).ConfigureAwait(false);
+        await using var abortOnStop = _memory.Stopped.Register(connection.Abort).ConfigureAwait(false);
         await using var close = hostStop
             .Register(() => _relay.Tell(new RelayActor.Refused(connection, CloseReason.Stopping), ActorRefs.NoSender)).ConfigureAwait(false);
-        return await new ClientReader(_memory, _relay, connection, guard).RunAsync(socket).ConfigureAwait(false);
+        return await new ClientReader(_memory, _relay, connection, authorizer).RunAsync(socket).ConfigureAwait(false);
     }
 
-    private ClientStream Tap(HttpContext context, Stream stream, bool isInline, RequestAbort abort, IPAddress address)
+    private ClientStream WrapStream(HttpContext context, Stream stream, bool isInline, RequestAbort abort, IPAddress address)
     {
         var socket = isInline && !context.Request.IsHttps ? context.Features.Get<IConnectionSocketFeature>()?.Socket : null;
         var connection = new ClientConnection(_memory, socket is null ? stream : new NetworkStream(socket), abort.Abort) { Address = address };
         context.Features.Set(connection);
-        var tapped = new ClientStream(stream, connection, _relay);
-        context.Features.Set(tapped);
-        return tapped;
+        var wrapper = new ClientStream(stream, connection, _relay);
+        context.Features.Set(wrapper);
+        return wrapper;
     }
 
-    private Task RefuseAsync(HttpContext context, RefusalReason reason, int status, string why)
+    private Task RefuseAsync(HttpContext context, RefusalReason reason, int status, string message)
     {
         _memory.Counters.Count(reason);
-        return PlainAnswer.WriteAsync(context, status, why);
+        return PlainTextResponse.WriteAsync(context, status, message);
     }
 
     /// <summary>The checks that a new client has to pass.</summary>
-    private sealed record Door(AccessToken? Token, CallerAddress Callers, WebSocketMiddleware Handshake);
+    private sealed record AdmissionChecks(AccessToken? Token, CallerAddress Callers, WebSocketMiddleware Handshake);
 }

@@ -18,16 +18,16 @@ internal sealed class ClientReader
     private readonly RelayMemory _memory;
     private readonly IActorRef _relay;
     private readonly ClientConnection _connection;
-    private readonly RoomGuard? _guard;
+    private readonly RoomAuthorizer? _authorizer;
     private readonly int _maxBytes;
     private readonly MessageLimit? _limit;
     private readonly MessageRate? _rate;
     private byte[] _buffer = new byte[BufferBytes];
     private CloseReason? _refusal;
 
-    public ClientReader(RelayMemory memory, IActorRef relay, ClientConnection connection, RoomGuard? guard)
+    public ClientReader(RelayMemory memory, IActorRef relay, ClientConnection connection, RoomAuthorizer? authorizer)
     {
-        _guard = guard;
+        _authorizer = authorizer;
         _memory = memory;
         _relay = relay;
         _connection = connection;
@@ -47,7 +47,7 @@ internal sealed class ClientReader
                     return await RefuseAsync(socket, reason).ConfigureAwait(false);
 
                 if (_rate is null || _rate.Admit(_memory.Clock.Now))
-                    await HandOnAsync(Take(length)).ConfigureAwait(false);
+                    await DispatchAsync(Take(length)).ConfigureAwait(false);
                 else if (_limit!.IsDropping)
                     _memory.Counters.CountRateLimited();
                 else
@@ -56,9 +56,9 @@ internal sealed class ClientReader
 
             return ReadEnd.Closed;
         }
-        catch (WebSocketException wrong) when (wrong.WebSocketErrorCode == WebSocketError.Faulted && wrong.InnerException is null or DecoderFallbackException)
+        catch (WebSocketException exception) when (exception.WebSocketErrorCode == WebSocketError.Faulted && exception.InnerException is null or DecoderFallbackException)
         {
-            return ReadEnd.Misspoken;
+            return ReadEnd.ProtocolError;
         }
         catch (Exception lost) when (lost is WebSocketException or IOException or OperationCanceledException or ObjectDisposedException)
         {
@@ -113,12 +113,12 @@ internal sealed class ClientReader
         return message;
     }
 
-    private async ValueTask HandOnAsync(ReadOnlyMemory<byte> bytes)
+    private async ValueTask DispatchAsync(ReadOnlyMemory<byte> bytes)
     {
         await _connection.Credit.AcquireAsync(bytes.Length).ConfigureAwait(false);
         var error = ClientMessage.TryRead(bytes, _maxBytes, hasModule: _connection.ModuleVersion > 0, out var message);
-        if (_guard is not null && message is not null)
-            message = await _guard.CheckAsync(message).ConfigureAwait(false);
+        if (_authorizer is not null && message is not null)
+            message = await _authorizer.CheckAsync(message).ConfigureAwait(false);
 
         _relay.Tell(new RelayActor.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
     }

@@ -13,8 +13,8 @@ namespace HyperToken.Relay.Clients;
 /// </summary>
 public sealed class ClientRelay : IAsyncDisposable
 {
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
-    private static readonly ConditionalWeakTable<HyperTokenPeer, SemaphoreSlim> Starts = [];
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
+    private static readonly ConditionalWeakTable<HyperTokenPeer, SemaphoreSlim> StartLocks = [];
     private readonly IActorRef _actor;
 
     /// <summary>Whether the relay was started implicitly for server code in rooms, and has not been opened for clients yet.</summary>
@@ -48,11 +48,11 @@ public sealed class ClientRelay : IAsyncDisposable
     public static async Task<ClientRelay> StartAsync(HyperTokenPeer peer, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        return await StartInTurnAsync(peer, settings ?? new ClientSettings()).ConfigureAwait(false);
+        return await StartUnderLockAsync(peer, settings ?? new ClientSettings()).ConfigureAwait(false);
     }
 
     /// <summary>Returns the peer's relay. If it has none, it starts one with the settings of the actor system.</summary>
-    internal static Task<ClientRelay> FindOrStartAsync(HyperTokenPeer peer) => StartInTurnAsync(peer, settings: null);
+    internal static Task<ClientRelay> FindOrStartAsync(HyperTokenPeer peer) => StartUnderLockAsync(peer, settings: null);
 
     /// <summary>Lists the busiest clients.</summary>
     internal Task<ClientsView> ListClientsAsync() => Memory.Peer.AskAsync<ClientsView>(_actor, new RelayActor.ListClients());
@@ -78,16 +78,16 @@ public sealed class ClientRelay : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _actor.Tell(RelayActor.Stop.Instance, ActorRefs.NoSender);
-        await Task.Delay(StopLimit, Memory.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(StopTimeout, Memory.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
     /// A relay is identified by its peer, so server code and clients must share one relay. Starts are therefore serialized per peer.
     /// </summary>
-    private static async Task<ClientRelay> StartInTurnAsync(HyperTokenPeer peer, ClientSettings? settings)
+    private static async Task<ClientRelay> StartUnderLockAsync(HyperTokenPeer peer, ClientSettings? settings)
     {
-        var turn = Starts.GetValue(peer, _ => new SemaphoreSlim(1));
-        await turn.WaitAsync().ConfigureAwait(false);
+        var startLock = StartLocks.GetValue(peer, _ => new SemaphoreSlim(1));
+        await startLock.WaitAsync().ConfigureAwait(false);
         try
         {
             var system = peer.Extension.System;
@@ -104,7 +104,7 @@ public sealed class ClientRelay : IAsyncDisposable
         }
         finally
         {
-            turn.Release();
+            startLock.Release();
         }
     }
 

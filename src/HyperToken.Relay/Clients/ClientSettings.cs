@@ -64,7 +64,7 @@ public sealed record ClientSettings
     public TimeSpan StallLimit { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a congested client that has stopped reading holds up the other clients.</summary>
-    internal TimeSpan ReadsWithin { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan BackPressureTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a client may be silent before the relay pings it, and how long it may take to answer.</summary>
     public TimeSpan KeepAlive { get; init; } = TimeSpan.FromSeconds(20);
@@ -83,12 +83,12 @@ public sealed record ClientSettings
     internal static ClientSettings Create(Config config, long memory)
     {
         ArgumentNullException.ThrowIfNull(config);
-        UnknownSettings.Refuse(config, DefaultConfig, Root);
+        UnknownSettings.ThrowIfAny(config, DefaultConfig, Root);
         var reader = new SettingsReader(config.WithFallback(DefaultConfig), Root);
         var tokens = reader.Secrets("client-token", AdminSettings.MinTokenLength);
         return new ClientSettings
         {
-            Warnings = new([.. new BareTimes(DefaultConfig).In(config)]),
+            Warnings = new([.. new UnitlessDurations(DefaultConfig).FindIn(config)]),
             Relay = ReadRelay(reader, new MemoryBudgets(config, DefaultConfig, memory)),
             MaxClients = reader.Int("max-clients", 1, 1_000_000),
             MaxClientsPerAddress = reader.Int("max-clients-per-address", 1, 1_000_000),

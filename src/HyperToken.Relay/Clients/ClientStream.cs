@@ -39,7 +39,7 @@ internal sealed class ClientStream : Stream
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        _connection.Pulse.Beat();
+        _connection.KeepAlive.RecordActivity();
         return _stream.ReadAsync(buffer, cancellationToken);
     }
 
@@ -47,10 +47,10 @@ internal sealed class ClientStream : Stream
     /// Discards input after the close frame has been sent. Otherwise the operating system would reset the connection, and the client could
     /// lose that frame.
     /// </summary>
-    /// <param name="limit">The time-out.</param>
-    public async Task DrainAsync(TimeSpan limit)
+    /// <param name="timeout">The time-out.</param>
+    public async Task DrainAsync(TimeSpan timeout)
     {
-        using var stop = new CancellationTokenSource(limit);
+        using var stop = new CancellationTokenSource(timeout);
         var buffer = new byte[512];
         try
         {
@@ -71,9 +71,9 @@ internal sealed class ClientStream : Stream
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         const byte opcode = 0x0f;
-        var answer = new RelayActor.Answered(_connection, (Opcode)(buffer.Span[0] & opcode), buffer[HeadBytes..].ToArray());
-        await _connection.Credit.AcquireAsync(answer.Content.Length).ConfigureAwait(false);
-        _relay.Tell(answer, ActorRefs.NoSender);
+        var frame = new RelayActor.ControlFrame(_connection, (Opcode)(buffer.Span[0] & opcode), buffer[HeadBytes..].ToArray());
+        await _connection.Credit.AcquireAsync(frame.Content.Length).ConfigureAwait(false);
+        _relay.Tell(frame, ActorRefs.NoSender);
     }
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -17,16 +17,16 @@ internal sealed class ClientWriter
     public ClientWriter(IActorRef relay) => _relay = relay;
 
     /// <summary>The connections that were congested at their last send.</summary>
-    public HashSet<ClientConnection> Full { get; } = [];
+    public HashSet<ClientConnection> Congested { get; } = [];
 
     /// <summary>Whether to apply back-pressure, so that congested clients that are still reading do not lose messages.</summary>
     public bool IsBehind(Instant now)
     {
-        if (Full.Count == 0)
+        if (Congested.Count == 0)
             return false;
 
-        Full.RemoveWhere(connection => !connection.WillHaveRoom(now));
-        return Full.Count > 0;
+        Congested.RemoveWhere(connection => !connection.IsDraining(now));
+        return Congested.Count > 0;
     }
 
     /// <summary>Schedules a connection for the next flush.</summary>
@@ -47,16 +47,16 @@ internal sealed class ClientWriter
     }
 
     /// <summary>Writes to all connections that were added.</summary>
-    /// <param name="overfull">Closes a connection whose queue has overflowed. It may schedule further connections.</param>
-    public void Flush(Action<ClientConnection> overfull)
+    /// <param name="onOverflow">Closes a connection whose queue has overflowed. It may schedule further connections.</param>
+    public void Flush(Action<ClientConnection> onOverflow)
     {
         for (var i = 0; i < _waiting.Count; i++)
         {
             var connection = _waiting[i];
-            if (connection.IsOverfull)
-                overfull(connection);
+            if (connection.HasOverflowed)
+                onOverflow(connection);
 
-            connection.Unlist();
+            connection.OnFlushed();
             Write(connection);
         }
 

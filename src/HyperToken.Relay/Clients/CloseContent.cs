@@ -33,7 +33,7 @@ internal static class CloseContent
     /// <param name="hasModule">
     /// Whether the client uses <c>hypertoken.js</c>. Firefox closes with 1001 before such a page can close with 1000.
     /// </param>
-    public static bool IsGoodbye(ReadOnlySpan<byte> content, bool hasModule) =>
+    public static bool IsFinal(ReadOnlySpan<byte> content, bool hasModule) =>
         content.IsEmpty || (WebSocketCloseStatus)BinaryPrimitives.ReadUInt16BigEndian(content) switch
         {
             WebSocketCloseStatus.NormalClosure => true,
@@ -41,11 +41,11 @@ internal static class CloseContent
             _ => false,
         };
 
-    private static byte[] Write(WebSocketCloseStatus status, string words)
+    private static byte[] Write(WebSocketCloseStatus status, string description)
     {
-        var content = new byte[sizeof(ushort) + Encoding.UTF8.GetByteCount(words)];
+        var content = new byte[sizeof(ushort) + Encoding.UTF8.GetByteCount(description)];
         BinaryPrimitives.WriteUInt16BigEndian(content, (ushort)status);
-        Encoding.UTF8.GetBytes(words, content.AsSpan(sizeof(ushort)));
+        Encoding.UTF8.GetBytes(description, content.AsSpan(sizeof(ushort)));
         return content;
     }
 }

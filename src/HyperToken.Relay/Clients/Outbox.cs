@@ -15,7 +15,7 @@ internal sealed class Outbox
     private const int LongBytes = 4 << 10;
 
     /// <summary>A queue that held more than this gives back its memory when it is empty.</summary>
-    private const int KeptFrames = 16;
+    private const int TrimThreshold = 16;
 
     // With two queues, the oldest broadcast is found at once. The numbers of the frames keep the order between the queues.
     private readonly Queue<Frame> _broadcasts = new();
@@ -40,13 +40,13 @@ internal sealed class Outbox
     public long Dropped { get; private set; }
 
     /// <summary>Whether a frame of this length fits without dropping another.</summary>
-    public bool HasRoomFor(int length) => _bytes + Math.Min(length + FrameCost, _maxBytes / 2) <= _maxBytes;
+    public bool HasCapacityFor(int length) => _bytes + Math.Min(length + FrameCost, _maxBytes / 2) <= _maxBytes;
 
     /// <summary>Adds a frame. If the queue is full, drops the oldest broadcasts, or the new broadcast if no older one is queued.</summary>
     /// <returns>False if the frame must not be dropped but does not fit, because the client is too slow.</returns>
     public bool TryAdd(ReadOnlyMemory<byte> content, Opcode opcode, Urgency urgency)
     {
-        while (!HasRoomFor(content.Length))
+        while (!HasCapacityFor(content.Length))
         {
             if (urgency == Urgency.Certain && _broadcasts.Count == 0)
                 return false;
@@ -82,26 +82,26 @@ internal sealed class Outbox
     /// <returns>The number of bytes.</returns>
     public int Take(Span<byte> buffer)
     {
-        var room = buffer;
+        var free = buffer;
         while (true)
         {
             var part = _rest.Span;
-            if (part.Length > room.Length)
-                part = part[..room.Length];
+            if (part.Length > free.Length)
+                part = part[..free.Length];
 
-            part.CopyTo(room);
-            room = room[part.Length..];
+            part.CopyTo(free);
+            free = free[part.Length..];
             _rest = _rest[part.Length..];
-            if (room.Length < WebSocketHead.MaxBytes || !TryNext(out var frame))
+            if (free.Length < WebSocketHead.MaxBytes || !TryNext(out var frame))
             {
                 Shrink(_certain);
                 Shrink(_broadcasts);
-                return buffer.Length - room.Length;
+                return buffer.Length - free.Length;
             }
 
             _bytes -= frame.Cost;
             _rest = frame.Content;
-            room = room[WriteHead(room, frame)..];
+            free = free[WriteHeader(free, frame)..];
         }
     }
 
@@ -115,11 +115,11 @@ internal sealed class Outbox
 
     private static void Shrink(Queue<Frame> queue)
     {
-        if (queue.Count == 0 && queue.Capacity > KeptFrames)
+        if (queue.Count == 0 && queue.Capacity > TrimThreshold)
             queue.TrimExcess();
     }
 
-    private static int WriteHead(Span<byte> head, in Frame frame) =>
+    private static int WriteHeader(Span<byte> head, in Frame frame) =>
         frame.Opcode == Opcode.Framed ? 0 : WebSocketHead.Write(head, (byte)frame.Opcode, frame.Content.Length);
 
     private bool TryNext(out Frame frame)

@@ -7,7 +7,7 @@ internal enum ReadEnd
     Closed = 0,
 
     /// <summary>The client violated the WebSocket protocol. The framework has sent it a close frame.</summary>
-    Misspoken,
+    ProtocolError,
 
     /// <summary>The connection has broken.</summary>
     Lost,

@@ -15,25 +15,25 @@ namespace HyperToken.Relay.Clients;
 /// </summary>
 internal sealed class RelayActor : UntypedActor, IWithTimers
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly RelayMemory _memory;
     private readonly RelayComponent _relay;
     private readonly RelayOutput _output;
     private readonly ClientWriter _writer;
     private readonly HashSet<ClientConnection> _connections = [];
-    private readonly Queue<Received> _heldUp = [];
+    private readonly Queue<Received> _awaitingCredit = [];
 
-    private readonly ClientTurnover _turnover;
+    private readonly ConnectionBatcher _batcher;
     private readonly LocalClients _local;
     private readonly RoomFolder? _folder;
 
     // Client events that back-pressure has deferred, in order. Their senders get no further read credit meanwhile, so the back-pressure
     // reaches their sockets.
-    private readonly Queue<IClientEvent> _waiting = [];
-    private readonly Action<ClientConnection> _overfull;
+    private readonly Queue<IClientEvent> _deferred = [];
+    private readonly Action<ClientConnection> _onOverflow;
     private DeadlineTimer _timer = null!;
-    private Instant _lookAt = Instant.Zero;
+    private Instant _maintenanceAt = Instant.Zero;
     private Instant _now;
     private bool _isStopping;
     private bool _isRestarting;
@@ -41,7 +41,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     public RelayActor(RelayMemory memory)
     {
         _memory = memory;
-        _relay = new RelayComponent(memory.Peer.Id, CoreSettings, RelayMemory.DrawSecret)
+        _relay = new RelayComponent(memory.Peer.Id, CoreSettings, RelayMemory.GenerateSecret)
         {
             TimeOrigin = memory.Clock.Origin,
         };
@@ -49,10 +49,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             "Page {Parent} no longer forwards to {Child}: {Cause} {Detail}", link.Parent.Client.Id, link.Child.Client.Id, cause, detail);
         _output = new RelayOutput(memory.Peer, Self);
         _writer = new ClientWriter(Self);
-        _turnover = new ClientTurnover(_relay, _writer);
+        _batcher = new ConnectionBatcher(_relay, _writer);
         _local = new LocalClients(_relay, _output);
-        _folder = memory.Settings.RoomFolder is { } folder ? new RoomFolder(folder, _relay.Rooms, _relay.Copies, _log) : null;
-        _overfull = connection => Close(connection, CloseReason.TooSlow);
+        _folder = memory.Settings.RoomFolder is { } folder ? new RoomFolder(folder, _relay.Rooms, _relay.Snapshots, _log) : null;
+        _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -70,10 +70,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _timer = new DeadlineTimer(Timers, _memory.Clock);
-        _timer.Arm(_lookAt);
+        _timer.Arm(_maintenanceAt);
         _folder?.Load(_memory.Clock.Now);
         _relay.IsAlone = !_memory.Peer.HasLinks;
-        _relay.Start(_memory.Clock.Now, hasNetwork: !_relay.IsAlone || _memory.Peer.Obstacle is not null);
+        _relay.Start(_memory.Clock.Now, hasNetwork: !_relay.IsAlone || _memory.Peer.NotReadyReason is not null);
         Context.Watch(_memory.Peer.Actor);
         _log.Info("The relay of peer {Peer} takes clients", _memory.Peer.Id.ShortId);
     }
@@ -113,23 +113,23 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case Received { Message.Type: ForwardingReport.Type, From.Client.Forwarding: not ForwardingOffer.None } report:
                 OnClientMessage(report);
                 break;
-            case IClientEvent happened when _waiting.Count > 0 || (IsSaid(happened) && _writer.IsBehind(_now)):
-                _waiting.Enqueue(happened);
+            case IClientEvent clientEvent when _deferred.Count > 0 || (IsMessage(clientEvent) && _writer.IsBehind(_now)):
+                _deferred.Enqueue(clientEvent);
                 break;
-            case IClientEvent happened:
-                Handle(happened);
+            case IClientEvent clientEvent:
+                Handle(clientEvent);
                 break;
             case Flush:
-                _turnover.FlushIfDue(_now);
-                _writer.Flush(_overfull);
+                _batcher.FlushIfDue(_now);
+                _writer.Flush(_onOverflow);
                 break;
             case Written written:
-                written.Connection.Written(written.IsLost);
+                written.Connection.OnWriteCompleted(written.IsLost);
                 _writer.Write(written.Connection);
                 break;
-            case MessageReceived heard:
-                _turnover.Flush(_now);
-                _relay.Hear(heard.Body, _now, _output);
+            case MessageReceived incoming:
+                _batcher.Flush(_now);
+                _relay.Hear(incoming.Body, _now, _output);
                 break;
             case OwnBroadcast own:
                 _relay.HearOwn(_memory.Peer.Id, own.Type, own.Payload);
@@ -137,8 +137,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case Connected connected:
                 Connect(connected.Connection);
                 break;
-            case Answered answered:
-                Answer(answered);
+            case ControlFrame response:
+                OnControlFrame(response);
                 break;
             case RelayOutput.Sent sent:
                 _relay.Sent(sent.To, sent.IsDelivered, _now, _output);
@@ -146,10 +146,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case RelayOutput.Found found:
                 _relay.Found(found.Target, found.Closest, _now, _output);
                 break;
-            case RelayOutput.KeepersAnswered answered:
-                _relay.ClaimsAnswered(answered.Number, answered.Result);
+            case RelayOutput.KeepersAnswered response:
+                _relay.ClaimsAnswered(response.Number, response.Result);
                 break;
-            case RelayOutput.KeepersNotAsked failed:
+            case RelayOutput.ClaimRequestFailed failed:
                 _relay.ClaimsFailed(failed.Number, failed.Reason);
                 break;
             case ClaimsContradicted contradicted:
@@ -157,10 +157,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
             case Tick:
                 _timer.Fired();
-                _turnover.FlushIfDue(_now);
+                _batcher.FlushIfDue(_now);
                 _relay.IsAlone = !_memory.Peer.HasLinks;
                 _relay.Advance(_now, _output);
-                LookAround();
+                RunMaintenance();
                 break;
             case ListClients:
                 Sender.Tell(ClientsView.Of(_connections, _relay.Rooms.All, _now));
@@ -172,13 +172,13 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 CloseAll();
                 break;
             case RelayOutput.CaughtUp:
-                GoOn();
+                ResumeSenders();
                 break;
             case Status.Failure failure:
                 _log.Debug("The message of a client was not published: {Cause}", failure.Cause.Message);
                 _memory.Counters.Unpublished++;
                 break;
-            case RelayOutput.Unsent:
+            case RelayOutput.PeerSendFailed:
                 _memory.Counters.Unpublished++;
                 break;
             case IPeerEvent:
@@ -189,20 +189,20 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
         }
 
-        while (_waiting.Count > 0 && (_isStopping || !_writer.IsBehind(_now)))
-            Handle(_waiting.Dequeue());
+        while (_deferred.Count > 0 && (_isStopping || !_writer.IsBehind(_now)))
+            Handle(_deferred.Dequeue());
 
         if (_isStopping && _connections.Count == 0)
             Leave();
         else
-            _timer.Arm(Instant.Min(Instant.Min(_relay.NextDeadline, _turnover.NextDeadline), _lookAt));
+            _timer.Arm(Instant.Min(Instant.Min(_relay.NextDeadline, _batcher.NextDeadline), _maintenanceAt));
     }
 
-    private static bool IsSaid(IClientEvent happened) => happened is Received or LocalConnection.Said;
+    private static bool IsMessage(IClientEvent clientEvent) => clientEvent is Received or LocalConnection.Submitted;
 
-    private void Handle(IClientEvent happened)
+    private void Handle(IClientEvent clientEvent)
     {
-        switch (happened)
+        switch (clientEvent)
         {
             case Received received:
                 OnClientMessage(received);
@@ -214,21 +214,21 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 Disconnect(disconnected);
                 break;
             default:
-                _local.Handle(happened, _now);
+                _local.Handle(clientEvent, _now);
                 break;
         }
     }
 
     private void OnClientMessage(Received received)
     {
-        _turnover.Flush(_now);
+        _batcher.Flush(_now);
 
         // Resume blocked clients first, even if CaughtUp is still in the mailbox.
-        GoOn();
+        ResumeSenders();
         var connection = received.From;
         connection.Traffic.OnReceived(received.Bytes);
         if (_output.IsBehind)
-            _heldUp.Enqueue(received);
+            _awaitingCredit.Enqueue(received);
         else
             connection.Credit.Release(received.Bytes);
 
@@ -246,17 +246,17 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Releases the read credit of blocked clients once the peer has worked off its publishing backlog.</summary>
-    private void GoOn()
+    private void ResumeSenders()
     {
-        while (!_output.IsBehind && _heldUp.TryDequeue(out var received))
+        while (!_output.IsBehind && _awaitingCredit.TryDequeue(out var received))
             received.From.Credit.Release(received.Bytes);
 
-        _local.GoOn();
+        _local.ResumeSenders();
     }
 
-    private void Answer(Answered answered)
+    private void OnControlFrame(ControlFrame response)
     {
-        var (connection, opcode, content) = answered;
+        var (connection, opcode, content) = response;
         connection.Credit.Release(content.Length);
         if (opcode == Opcode.Close)
             connection.Close(CloseReason.Misspoken, content, _now);
@@ -272,7 +272,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         if (_isStopping)
             Close(connection, CloseReason.Stopping);
         else
-            _turnover.Came(connection, _now);
+            _batcher.OnConnected(connection, _now);
     }
 
     private void CloseAll()
@@ -281,14 +281,14 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _log.Info("The relay of peer {Peer} stops and closes the connections of its {Count} clients", _memory.Peer.Id.ShortId, _connections.Count);
 
         _isStopping = true;
-        _turnover.Forget(_connections, _now);
+        _batcher.DisconnectNow(_connections, _now);
         foreach (var connection in _connections)
             Close(connection, CloseReason.Stopping);
     }
 
     private void Close(ClientConnection connection, CloseReason reason)
     {
-        _turnover.Forget([connection], _now);
+        _batcher.DisconnectNow([connection], _now);
         connection.Close(reason, CloseContent.Of(reason), _now);
     }
 
@@ -298,33 +298,33 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         var connection = disconnected.Connection;
         _connections.Remove(connection);
         if (connection.Client is not null && disconnected.End == ReadEnd.Closed
-            && CloseContent.IsGoodbye(disconnected.LastWord.Span, connection.ModuleVersion > 0))
-            _turnover.Left(connection, _now);
+            && CloseContent.IsFinal(disconnected.ClosePayload.Span, connection.ModuleVersion > 0))
+            _batcher.OnClosed(connection, _now);
         else if (connection.Client is not null)
-            _turnover.Lost(connection, _now);
+            _batcher.OnLost(connection, _now);
         if (disconnected.End == ReadEnd.Closed)
-            connection.Close(CloseReason.Client, disconnected.LastWord, _now);
+            connection.Close(CloseReason.Client, disconnected.ClosePayload, _now);
         else if (disconnected.End == ReadEnd.Lost)
             connection.Abort(CloseReason.Lost);
 
         var reason = connection.Closing ?? CloseReason.Lost;
         _log.Debug("The connection of a client has ended: {Reason}", reason);
         _memory.Counters.Count(reason);
-        connection.ReadToEnd();
+        connection.OnReadEnded();
     }
 
-    private void LookAround()
+    private void RunMaintenance()
     {
-        if (_now < _lookAt)
+        if (_now < _maintenanceAt)
             return;
 
-        _lookAt = _now + LookEvery;
+        _maintenanceAt = _now + MaintenanceInterval;
         _folder?.SaveSoon(_now);
         _relay.TimeOrigin = _memory.Clock.Origin;
         _memory.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy()) { Paths = _relay.Paths };
         foreach (var connection in _connections)
         {
-            if (connection.Examine(_now))
+            if (connection.CheckHealth(_now))
                 Close(connection, CloseReason.TooSlow);
         }
     }
@@ -351,13 +351,13 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     internal sealed record Received(ClientConnection From, int Bytes, MessageFormat Format, ClientMessage? Message, string? Error) : IClientEvent;
 
     /// <summary>Send a control frame to a client.</summary>
-    internal sealed record Answered(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;
+    internal sealed record ControlFrame(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;
 
     /// <summary>Close the connection of a client: it broke a rule, or the web server is about to stop.</summary>
     internal sealed record Refused(ClientConnection Connection, CloseReason Reason) : IClientEvent;
 
     /// <summary>Reading from a client has ended. If the client sent a close frame, the relay echoes it.</summary>
-    internal sealed record Disconnected(ClientConnection Connection, ReadEnd End, ReadOnlyMemory<byte> LastWord) : IClientEvent;
+    internal sealed record Disconnected(ClientConnection Connection, ReadEnd End, ReadOnlyMemory<byte> ClosePayload) : IClientEvent;
 
     /// <summary>A pending write has completed. The connection is writable again, unless it is lost.</summary>
     internal sealed record Written(ClientConnection Connection, bool IsLost) : IInternalMessage;

@@ -76,5 +76,5 @@ internal sealed record RelayInstrument(InstrumentKind Kind, string Name, string 
 
     private static IEnumerable<Reading> Each<TReason>(string tag, Func<TReason, long> count)
         where TReason : struct, Enum =>
-        Enum.GetValues<TReason>().Select(reason => new Reading(count(reason), tag, Words.Of(reason)));
+        Enum.GetValues<TReason>().Select(reason => new Reading(count(reason), tag, ViewFormat.Of(reason)));
 }

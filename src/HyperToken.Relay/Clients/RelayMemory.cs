@@ -34,7 +34,7 @@ internal sealed class RelayMemory
     public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>Returns 64 bits from a cryptographic random source.</summary>
-    public static ulong DrawSecret() => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+    public static ulong GenerateSecret() => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
     /// <summary>Notes that the relay has stopped for good.</summary>
     public void Stop() => _stopped.Cancel();

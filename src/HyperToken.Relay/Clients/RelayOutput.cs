@@ -12,22 +12,22 @@ namespace HyperToken.Relay.Clients;
 internal sealed class RelayOutput : IRelayOutput
 {
     /// <summary>The number of pending publications at which back-pressure on clients begins.</summary>
-    private const int MaxUnanswered = 512;
+    private const int MaxPending = 512;
 
     private readonly HyperTokenPeer _peer;
     private readonly IActorRef _relay;
-    private int _unanswered;
+    private int _pending;
 
     public RelayOutput(HyperTokenPeer peer, IActorRef relay) => (_peer, _relay) = (peer, relay);
 
     /// <summary>Whether the peer is behind, so that clients should send nothing more for now.</summary>
-    public bool IsBehind => Volatile.Read(ref _unanswered) >= MaxUnanswered;
+    public bool IsBehind => Volatile.Read(ref _pending) >= MaxPending;
 
     /// <summary>Publishes a message. The relay's actor is notified only of a failure.</summary>
     public void Publish(string type, ReadOnlyMemory<byte> payload, string? clientId)
     {
-        Interlocked.Increment(ref _unanswered);
-        _peer.Publish(new RelayPublication(type, payload, this) { ClientId = clientId, IsPatient = true });
+        Interlocked.Increment(ref _pending);
+        _peer.Publish(new RelayPublication(type, payload, this) { ClientId = clientId, WaitsIndefinitely = true });
     }
 
     public void Send(PeerId to, ReadOnlyMemory<byte> payload) => _ = SendAsync(to, payload);
@@ -43,9 +43,9 @@ internal sealed class RelayOutput : IRelayOutput
     }
 
     /// <summary>Counts a completed publication, on any thread. Wakes the relay's actor only when the back-pressure ends.</summary>
-    private void Answered()
+    private void OnPublishCompleted()
     {
-        if (Interlocked.Decrement(ref _unanswered) == MaxUnanswered - 1)
+        if (Interlocked.Decrement(ref _pending) == MaxPending - 1)
             _relay.Tell(CaughtUp.Instance, ActorRefs.NoSender);
     }
 
@@ -58,7 +58,7 @@ internal sealed class RelayOutput : IRelayOutput
     private async Task SendForAsync(string clientId, PeerId to, string type, ReadOnlyMemory<byte> payload)
     {
         if (!await TrySendAsync(to, type, payload, clientId).ConfigureAwait(false))
-            _relay.Tell(Unsent.Instance, ActorRefs.NoSender);
+            _relay.Tell(PeerSendFailed.Instance, ActorRefs.NoSender);
     }
 
     private async Task<bool> TrySendAsync(PeerId to, string type, ReadOnlyMemory<byte> payload, string? clientId)
@@ -95,26 +95,26 @@ internal sealed class RelayOutput : IRelayOutput
             var result = await (claim is null ? _peer.FindClaimAsync(key) : _peer.ClaimAsync(claim)).ConfigureAwait(false);
             _relay.Tell(new KeepersAnswered(number, result), ActorRefs.NoSender);
         }
-        catch (ArgumentException wrong)
+        catch (ArgumentException invalid)
         {
-            var reason = wrong.Message.Replace($" (Parameter '{wrong.ParamName}')", "", StringComparison.Ordinal);
-            _relay.Tell(new KeepersNotAsked(number, reason), ActorRefs.NoSender);
+            var reason = invalid.Message.Replace($" (Parameter '{invalid.ParamName}')", "", StringComparison.Ordinal);
+            _relay.Tell(new ClaimRequestFailed(number, reason), ActorRefs.NoSender);
         }
         catch (Exception failure) when (failure is PeerUnavailableException or AskTimeoutException)
         {
-            _relay.Tell(new KeepersNotAsked(number, "The relay's peer does not answer."), ActorRefs.NoSender);
+            _relay.Tell(new ClaimRequestFailed(number, "The relay's peer does not answer."), ActorRefs.NoSender);
         }
     }
 
     /// <summary>A message of the relay or of a client.</summary>
     private sealed class RelayPublication(string type, ReadOnlyMemory<byte> payload, RelayOutput output) : Publication(type, payload)
     {
-        public override void Succeed(EnvelopeBody message, int sentTo) => output.Answered();
+        public override void Succeed(EnvelopeBody message, int sentTo) => output.OnPublishCompleted();
 
         public override void Fail(Exception cause)
         {
             output._relay.Tell(new Status.Failure(cause), ActorRefs.NoSender);
-            output.Answered();
+            output.OnPublishCompleted();
         }
     }
 
@@ -132,11 +132,11 @@ internal sealed class RelayOutput : IRelayOutput
     internal sealed record Sent(PeerId To, bool IsDelivered) : IInternalMessage;
 
     /// <summary>A client's message for a peer got lost.</summary>
-    internal sealed class Unsent : IInternalMessage
+    internal sealed class PeerSendFailed : IInternalMessage
     {
-        public static readonly Unsent Instance = new();
+        public static readonly PeerSendFailed Instance = new();
 
-        private Unsent()
+        private PeerSendFailed()
         {
         }
     }
@@ -145,7 +145,7 @@ internal sealed class RelayOutput : IRelayOutput
     internal sealed record KeepersAnswered(ulong Number, ClaimResult Result) : IInternalMessage;
 
     /// <summary>The keepers of a key were not asked, or the peer crashed before they had answered.</summary>
-    internal sealed record KeepersNotAsked(ulong Number, string Reason) : IInternalMessage;
+    internal sealed record ClaimRequestFailed(ulong Number, string Reason) : IInternalMessage;
 
     /// <summary>A lookup has ended.</summary>
     internal sealed record Found(PeerId Target, IReadOnlyList<Contact> Closest) : IInternalMessage;

@@ -19,9 +19,9 @@ public static class RelayRoute
     {
         ArgumentNullException.ThrowIfNull(relay);
         ArgumentNullException.ThrowIfNull(routes);
-        RequestDrain.Arrange(routes.ServiceProvider, relay.Memory.Peer.Extension.System);
+        RequestDrain.Register(routes.ServiceProvider, relay.Memory.Peer.Extension.System);
         MapFiles(routes, pattern);
-        return routes.Map(pattern, context => relay.Endpoint.AnswerAsync(context, isInline: false));
+        return routes.Map(pattern, context => relay.Endpoint.HandleAsync(context, isInline: false));
     }
 
     /// <summary>
@@ -34,7 +34,7 @@ public static class RelayRoute
 
         foreach (var file in BrowserFile.All)
         {
-            routes.MapMethods(pattern.TrimEnd('/') + file.Path, [HttpMethods.Get, HttpMethods.Head], file.AnswerAsync)
+            routes.MapMethods(pattern.TrimEnd('/') + file.Path, [HttpMethods.Get, HttpMethods.Head], file.ServeAsync)
                 .Add(endpoint => ((RouteEndpointBuilder)endpoint).Order = int.MaxValue);
         }
     }

@@ -15,13 +15,13 @@ namespace HyperToken.Relay.Clients;
 public sealed class RelayServer : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private readonly OverlayAcceptor _overlay = new(settings: null);
     private readonly StatusPages _status = new("relay");
     private readonly TaskCompletionSource<ClientRelay> _relay = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CertificateFiles? _certificate;
     private EdgeServer _server = null!;
-    private Task _introduced = Task.CompletedTask;
+    private Task _relaysDiscovered = Task.CompletedTask;
 
     private RelayServer(CertificateFiles? certificate) => _certificate = certificate;
 
@@ -40,7 +40,7 @@ public sealed class RelayServer : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         var server = new RelayServer(certificate is null ? null : new CertificateFiles(certificate));
-        server._server = await EdgeServer.StartAsync(endpoint, server.AnswerAsync, server._overlay.AcceptTlsAsync, server.CountTurnedAway, server._certificate).ConfigureAwait(false);
+        server._server = await EdgeServer.StartAsync(endpoint, server.HandleAsync, server._overlay.AcceptTlsAsync, server.CountRejected, server._certificate).ConfigureAwait(false);
         return server;
     }
 
@@ -52,7 +52,7 @@ public sealed class RelayServer : IAsyncDisposable
     /// <param name="address">An address of this server, such as <c>wss://10.0.0.5:3000/overlay</c>.</param>
     /// <exception cref="UriFormatException">The address is not a valid URI.</exception>
     public string CertifiedAddress(string address) =>
-        _certificate?.Certificate is { } certificate && !CertificateCheck.Holds(certificate, new Uri(address))
+        _certificate?.Certificate is { } certificate && !CertificateCheck.CoversHost(certificate, new Uri(address))
         && CertificateCheck.OwnHost(certificate, Environment.MachineName) is { } host
             ? new UriBuilder(address) { Host = host }.Uri.AbsoluteUri
             : address;
@@ -68,10 +68,10 @@ public sealed class RelayServer : IAsyncDisposable
         peer.Certificate = _certificate is null ? null : _certificate.Dates;
         _overlay.Begin(peer);
         settings ??= new ClientSettings();
-        var told = settings.Relay with { Address = RelayAddress.Of(settings.Relay, peer.Contact) };
-        var relay = await ClientRelay.StartAsync(peer, settings with { Relay = told }).ConfigureAwait(false);
-        if (peer.Obstacle == SeedKeeper.NotTriedYet)
-            _introduced = HearOtherRelaysAsync(peer, relay, told.HeartbeatInterval);
+        var advertised = settings.Relay with { Address = RelayAddress.Of(settings.Relay, peer.Contact) };
+        var relay = await ClientRelay.StartAsync(peer, settings with { Relay = advertised }).ConfigureAwait(false);
+        if (peer.NotReadyReason == SeedKeeper.NotTriedYet)
+            _relaysDiscovered = DiscoverRelaysAsync(peer, relay, advertised.HeartbeatInterval);
 
         _relay.SetResult(relay);
         return relay;
@@ -98,41 +98,41 @@ public sealed class RelayServer : IAsyncDisposable
     /// Completes when the peer has joined and discovered the other relays, or after three heartbeats. Some clients learn of other relays
     /// only from their welcome. If they were admitted earlier, they could not fail over when this relay stops.
     /// </summary>
-    private static async Task HearOtherRelaysAsync(HyperTokenPeer peer, ClientRelay relay, TimeSpan heartbeat)
+    private static async Task DiscoverRelaysAsync(HyperTokenPeer peer, ClientRelay relay, TimeSpan heartbeat)
     {
         using var limit = new CancellationTokenSource(3 * heartbeat < StartTimeout ? 3 * heartbeat : StartTimeout);
-        await WhileAsync(() => peer.Obstacle == SeedKeeper.NotTriedYet).ConfigureAwait(false);
+        await WhileAsync(() => peer.NotReadyReason == SeedKeeper.NotTriedYet).ConfigureAwait(false);
         await Task.Delay(1.25 * heartbeat, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await WhileAsync(() => relay.Report.Relays == 0 && peer.HasLinks).ConfigureAwait(false);
 
-        async Task WhileAsync(Func<bool> holds)
+        async Task WhileAsync(Func<bool> condition)
         {
-            while (holds() && !limit.IsCancellationRequested)
-                await Task.Delay(LookEvery).ConfigureAwait(false);
+            while (condition() && !limit.IsCancellationRequested)
+                await Task.Delay(PollInterval).ConfigureAwait(false);
         }
     }
 
-    private void CountTurnedAway()
+    private void CountRejected()
     {
         Relay?.Memory.Counters.Count(RefusalReason.Files);
         FileLimit.Warn(_overlay.Peer);
     }
 
-    private Task AnswerAsync(HttpContext context)
+    private Task HandleAsync(HttpContext context)
     {
         // A page asks with a plain request why its WebSocket was refused.
         if (!context.WebSockets.IsWebSocketRequest && ClientEndpoint.ModuleVersionOf(context.Request) == 0)
         {
-            return StatusPages.IsAskedFor(context) ? WriteStatusAsync(context, Relay)
-                : BrowserFile.Find(context.Request, context.Request.Path) is { } file ? file.AnswerAsync(context)
-                : PlainAnswer.UpgradeAsync(context);
+            return StatusPages.Matches(context) ? WriteStatusAsync(context, Relay)
+                : BrowserFile.Find(context.Request, context.Request.Path) is { } file ? file.ServeAsync(context)
+                : PlainTextResponse.UpgradeRequiredAsync(context);
         }
 
-        return OverlayEndpoint.IsAskedFor(context) ? _overlay.AnswerAsync(context) : ConnectAsync(context);
+        return OverlayEndpoint.Matches(context) ? _overlay.HandleAsync(context) : ConnectAsync(context);
     }
 
     private Task WriteStatusAsync(HttpContext context, ClientRelay? relay) =>
-        _status.AnswerAsync(context, relay?.Memory.Peer, relay?.Stopped ?? CancellationToken.None, () => Health(relay!));
+        _status.HandleAsync(context, relay?.Memory.Peer, relay?.Stopped ?? CancellationToken.None, () => Health(relay!));
 
     private object Health(ClientRelay relay)
     {
@@ -156,10 +156,10 @@ public sealed class RelayServer : IAsyncDisposable
         if (Relay is null)
             await Task.WhenAny(_relay.Task, Task.Delay(StartTimeout, context.RequestAborted)).ConfigureAwait(false);
 
-        await _introduced.ConfigureAwait(false);
+        await _relaysDiscovered.ConfigureAwait(false);
         if (Relay is { } relay)
-            await relay.Endpoint.AnswerAsync(context, isInline: true).ConfigureAwait(false);
+            await relay.Endpoint.HandleAsync(context, isInline: true).ConfigureAwait(false);
         else
-            await PlainAnswer.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay is starting.").ConfigureAwait(false);
+            await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay is starting.").ConfigureAwait(false);
     }
 }

@@ -48,5 +48,5 @@ public sealed record RelayView(string Id, int Clients, int Relays, int RemoteCli
 public sealed record PathsView(int Direct, int Turn, int Relay, double? RoundTripMs)
 {
     internal static PathsView Of(PathReport paths) =>
-        new(paths.Direct, paths.Turn, paths.Relay, paths.RoundTrip is { } roundTrip ? Words.Milliseconds(roundTrip) : null);
+        new(paths.Direct, paths.Turn, paths.Relay, paths.RoundTrip is { } roundTrip ? ViewFormat.Milliseconds(roundTrip) : null);
 }

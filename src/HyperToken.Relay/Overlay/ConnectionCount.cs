@@ -13,13 +13,13 @@ internal sealed class ConnectionCount
     public enum Verdict
     {
         /// <summary>The connection may stay and is counted. Call <see cref="Leave"/> when it ends.</summary>
-        Welcome,
+        Accepted,
 
         /// <summary>There are too many connections.</summary>
         Full,
 
         /// <summary>There are too many connections from the same address.</summary>
-        TooManyFromThere,
+        TooManyFromAddress,
     }
 
     /// <summary>How many connections are open.</summary>
@@ -33,20 +33,20 @@ internal sealed class ConnectionCount
     }
 
     /// <summary>Counts a new connection, if the limits allow it.</summary>
-    public Verdict Enter(IPAddress address, int most, int mostPerAddress)
+    public Verdict Enter(IPAddress address, int max, int maxPerAddress)
     {
         lock (_lock)
         {
-            if (_count >= most)
+            if (_count >= max)
                 return Verdict.Full;
 
-            var fromThere = _addresses.GetValueOrDefault(address);
-            if (fromThere >= mostPerAddress)
-                return Verdict.TooManyFromThere;
+            var fromAddress = _addresses.GetValueOrDefault(address);
+            if (fromAddress >= maxPerAddress)
+                return Verdict.TooManyFromAddress;
 
-            _addresses[address] = fromThere + 1;
+            _addresses[address] = fromAddress + 1;
             _count++;
-            return Verdict.Welcome;
+            return Verdict.Accepted;
         }
     }
 

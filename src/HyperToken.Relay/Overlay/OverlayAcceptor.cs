@@ -24,10 +24,10 @@ internal sealed class OverlayAcceptor
 
     public Task AcceptTlsAsync(ConnectionContext connection) => _endpoint?.AcceptTlsAsync(connection) ?? Task.CompletedTask;
 
-    public Task AnswerAsync(HttpContext context)
+    public Task HandleAsync(HttpContext context)
     {
         if (_endpoint is { } endpoint)
-            return endpoint.AnswerAsync(context);
+            return endpoint.HandleAsync(context);
 
         context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
         return Task.CompletedTask;

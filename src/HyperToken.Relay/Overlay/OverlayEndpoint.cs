@@ -13,7 +13,7 @@ namespace HyperToken.Relay.Overlay;
 internal sealed class OverlayEndpoint
 {
     /// <summary>How long the other side may take to close a connection when the web server stops.</summary>
-    private static readonly TimeSpan LastFrames = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HyperTokenPeer _peer;
     private readonly ConnectionCount _connections = new();
@@ -34,55 +34,55 @@ internal sealed class OverlayEndpoint
     /// <summary>
     /// Whether a request is for this endpoint: by <see cref="OverlayListener.Path"/>, or by subprotocol if a proxy has rewritten the path.
     /// </summary>
-    public static bool IsAskedFor(HttpContext context) => context.Request.Path == OverlayListener.Path || IsPeer(context);
+    public static bool Matches(HttpContext context) => context.Request.Path == OverlayListener.Path || IsPeer(context);
 
     /// <summary>Whether a request offers the peers' subprotocol. Peers of earlier versions do not offer it.</summary>
     public static bool IsPeer(HttpContext context) =>
         context.WebSockets.IsWebSocketRequest && context.WebSockets.WebSocketRequestedProtocols.Contains(WebSocketDialler.Protocol);
 
     /// <summary>Handles a request. The task completes when the request's WebSocket has closed.</summary>
-    public async Task AnswerAsync(HttpContext context)
+    public async Task HandleAsync(HttpContext context)
     {
         if (!context.WebSockets.IsWebSocketRequest)
         {
-            await PlainAnswer.UpgradeAsync(context, "This is where HyperToken peers connect, by WebSocket.").ConfigureAwait(false);
+            await PlainTextResponse.UpgradeRequiredAsync(context, "This is where HyperToken peers connect, by WebSocket.").ConfigureAwait(false);
             return;
         }
 
-        if (await AdmitAsync(new CallerAddress(Settings.TrustedProxies).Of(context), () => GreetAsync(context), link => EndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
-            await PlainAnswer.WriteAsync(context, status, reason).ConfigureAwait(false);
+        if (await AdmitAsync(new CallerAddress(Settings.TrustedProxies).Of(context), () => HandshakeAsync(context), link => EndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
+            await PlainTextResponse.WriteAsync(context, status, reason).ConfigureAwait(false);
     }
 
     /// <summary>Accepts a connection that begins with a peer's TLS. A peer that is refused tries a WebSocket next, and learns the reason there.</summary>
     public Task AcceptTlsAsync(ConnectionContext connection) => _peer.Settings.Link.Encryption == EncryptionPolicy.Off
         ? Task.CompletedTask
-        : AdmitAsync(CallerAddress.Of(((IPEndPoint)connection.RemoteEndPoint!).Address), () => GreetAsync(connection), static link => link.Socket.Ended);
+        : AdmitAsync(CallerAddress.Of(((IPEndPoint)connection.RemoteEndPoint!).Address), () => HandshakeAsync(connection), static link => link.Socket.Ended);
 
     /// <summary>Runs a connection within the limits. Returns the status and the reason if it is refused.</summary>
-    private async Task<(int Status, string Reason)?> AdmitAsync(IPAddress address, Func<Task<Greeted?>> greet, Func<Greeted, Task> hold)
+    private async Task<(int Status, string Reason)?> AdmitAsync(IPAddress address, Func<Task<AcceptedLink?>> handshake, Func<AcceptedLink, Task> waitForEnd)
     {
         switch (_connections.Enter(address, Settings.MaxConnections, Settings.MaxConnectionsPerAddress))
         {
             case ConnectionCount.Verdict.Full:
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-connections", "further peers are refused with 503");
                 return (StatusCodes.Status503ServiceUnavailable, "Too many connections.");
-            case ConnectionCount.Verdict.TooManyFromThere:
+            case ConnectionCount.Verdict.TooManyFromAddress:
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-connections-per-address", $"further peers from {address} are refused with 429");
                 return (StatusCodes.Status429TooManyRequests, "Too many connections from this address.");
         }
 
         try
         {
-            if (_handshakes.Enter(IPAddress.None, Settings.MaxHandshakes, Settings.MaxHandshakes) != ConnectionCount.Verdict.Welcome)
+            if (_handshakes.Enter(IPAddress.None, Settings.MaxHandshakes, Settings.MaxHandshakes) != ConnectionCount.Verdict.Accepted)
             {
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-handshakes", "further peers are refused with 503");
                 return (StatusCodes.Status503ServiceUnavailable, "Too many handshakes in progress.");
             }
 
-            Greeted? greeted;
+            AcceptedLink? accepted;
             try
             {
-                greeted = await greet().ConfigureAwait(false);
+                accepted = await handshake().ConfigureAwait(false);
             }
             finally
             {
@@ -90,8 +90,8 @@ internal sealed class OverlayEndpoint
             }
 
             // The server closes the connection when this method returns.
-            if (greeted is not null)
-                await hold(greeted).ConfigureAwait(false);
+            if (accepted is not null)
+                await waitForEnd(accepted).ConfigureAwait(false);
 
             return null;
         }
@@ -102,7 +102,7 @@ internal sealed class OverlayEndpoint
     }
 
     /// <summary>Waits until the connection has ended, and ends it when a stopping web server has answered its last requests.</summary>
-    private async Task EndAsync(Greeted link, HttpContext context)
+    private async Task EndAsync(AcceptedLink link, HttpContext context)
     {
         var ended = link.Socket.Ended;
         await ended.WaitAsync(HostStop.Of(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -112,38 +112,38 @@ internal sealed class OverlayEndpoint
             return;
 
         _peer.HangUp(link.Channel);
-        if (await Task.WhenAny(ended, Task.Delay(LastFrames)).ConfigureAwait(false) != ended)
+        if (await Task.WhenAny(ended, Task.Delay(CloseTimeout)).ConfigureAwait(false) != ended)
             context.Abort();
 
         await ended.ConfigureAwait(false);
     }
 
-    private async Task<Greeted?> GreetAsync(HttpContext context)
+    private async Task<AcceptedLink?> HandshakeAsync(HttpContext context)
     {
         var link = _peer.Settings.Link;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped, context.RequestAborted, HostStop.Of(context));
-        limit.CancelAfter(link.HandshakeTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped, context.RequestAborted, HostStop.Of(context));
+        timeout.CancelAfter(link.HandshakeTimeout);
         var socket = await context.WebSockets.AcceptWebSocketAsync(
             new WebSocketAcceptContext { SubProtocol = IsPeer(context) ? WebSocketDialler.Protocol : null, KeepAliveInterval = link.KeepAlive, KeepAliveTimeout = link.KeepAlive }).ConfigureAwait(false);
         var connection = context.Connection;
         var channel = new WebSocketChannel(socket, $"{connection.RemoteIpAddress}:{connection.RemotePort}", link.PipeBytes, context.Request.IsHttps);
-        return new Greeted(channel, (await _peer.AcceptAsync(channel, limit.Token).ConfigureAwait(false))?.Channel ?? channel);
+        return new AcceptedLink(channel, (await _peer.AcceptAsync(channel, timeout.Token).ConfigureAwait(false))?.Channel ?? channel);
     }
 
-    private async Task<Greeted?> GreetAsync(ConnectionContext connection)
+    private async Task<AcceptedLink?> HandshakeAsync(ConnectionContext connection)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
-        limit.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
+        timeout.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
         var stream = new PipeStream(connection.Transport.Input, connection.Transport.Output, close: null);
-        if (await _peer.AcceptTlsAsync(stream, $"{connection.RemoteEndPoint}", limit.Token).ConfigureAwait(false) is not { } channel)
+        if (await _peer.AcceptTlsAsync(stream, $"{connection.RemoteEndPoint}", timeout.Token).ConfigureAwait(false) is not { } channel)
             return null;
 
-        await _peer.AcceptAsync(channel, limit.Token).ConfigureAwait(false);
-        return new Greeted(channel, channel);
+        await _peer.AcceptAsync(channel, timeout.Token).ConfigureAwait(false);
+        return new AcceptedLink(channel, channel);
     }
 
     /// <summary>A connection after its handshake, whether that has succeeded or not.</summary>
     /// <param name="Socket">The channel on the server's connection.</param>
     /// <param name="Channel">The link's channel, which may be TLS on top of <paramref name="Socket"/>.</param>
-    private sealed record Greeted(SocketChannel Socket, IByteChannel Channel);
+    private sealed record AcceptedLink(SocketChannel Socket, IByteChannel Channel);
 }

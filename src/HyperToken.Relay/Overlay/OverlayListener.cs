@@ -15,7 +15,7 @@ public sealed class OverlayListener : IAsyncDisposable
     private readonly EdgeServer _server;
     private readonly OverlayAcceptor _acceptor;
 
-    private OverlayListener(EdgeServer server, OverlayAcceptor served) => (_server, _acceptor) = (server, served);
+    private OverlayListener(EdgeServer server, OverlayAcceptor acceptor) => (_server, _acceptor) = (server, acceptor);
 
     /// <summary>The address and port on which the server listens, including a port that the system has chosen.</summary>
     public IPEndPoint Endpoint => _server.Endpoint;
@@ -27,16 +27,16 @@ public sealed class OverlayListener : IAsyncDisposable
     public static async Task<OverlayListener> StartAsync(IPEndPoint endpoint, OverlayListenerSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
-        var served = new OverlayAcceptor(settings);
+        var acceptor = new OverlayAcceptor(settings);
         var status = new StatusPages("peer");
-        return new OverlayListener(await EdgeServer.StartAsync(endpoint, AnswerAsync, served.AcceptTlsAsync, () => FileLimit.Warn(served.Peer)).ConfigureAwait(false), served);
+        return new OverlayListener(await EdgeServer.StartAsync(endpoint, HandleAsync, acceptor.AcceptTlsAsync, () => FileLimit.Warn(acceptor.Peer)).ConfigureAwait(false), acceptor);
 
-        Task AnswerAsync(HttpContext context)
+        Task HandleAsync(HttpContext context)
         {
-            if (OverlayEndpoint.IsAskedFor(context))
-                return served.AnswerAsync(context);
-            if (StatusPages.IsAskedFor(context))
-                return status.AnswerAsync(context, served.Peer, served.Peer?.Stopped ?? CancellationToken.None, () => new { status = "healthy", uptime = status.Uptime });
+            if (OverlayEndpoint.Matches(context))
+                return acceptor.HandleAsync(context);
+            if (StatusPages.Matches(context))
+                return status.HandleAsync(context, acceptor.Peer, acceptor.Peer?.Stopped ?? CancellationToken.None, () => new { status = "healthy", uptime = status.Uptime });
 
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return Task.CompletedTask;

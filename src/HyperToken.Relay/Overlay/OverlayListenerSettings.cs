@@ -30,7 +30,7 @@ public sealed record OverlayListenerSettings
     public static OverlayListenerSettings Create(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        UnknownSettings.Refuse(config, ClientSettings.DefaultConfig, Root);
+        UnknownSettings.ThrowIfAny(config, ClientSettings.DefaultConfig, Root);
         var reader = new SettingsReader(config.WithFallback(ClientSettings.DefaultConfig), Root);
         return new OverlayListenerSettings
         {

@@ -19,8 +19,8 @@ public static class OverlayRoute
     {
         ArgumentNullException.ThrowIfNull(peer);
         ArgumentNullException.ThrowIfNull(routes);
-        RequestDrain.Arrange(routes.ServiceProvider, peer.Extension.System);
+        RequestDrain.Register(routes.ServiceProvider, peer.Extension.System);
         var endpoint = new OverlayEndpoint(peer, settings);
-        return routes.Map(OverlayListener.Path, endpoint.AnswerAsync);
+        return routes.Map(OverlayListener.Path, endpoint.HandleAsync);
     }
 }

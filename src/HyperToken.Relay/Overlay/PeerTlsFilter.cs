@@ -9,8 +9,8 @@ namespace HyperToken.Relay.Overlay;
 /// <summary>Separates peers' TLS connections from HTTP and HTTPS on a shared port, by inspecting their first bytes.</summary>
 /// <param name="peers">Handles the connections of peers.</param>
 /// <param name="web">Handles all other connections, with their first bytes unread.</param>
-/// <param name="patience">How long a connection may take to send its first bytes.</param>
-internal sealed class PeerTlsFilter(ConnectionDelegate peers, ConnectionDelegate web, TimeSpan patience)
+/// <param name="firstBytesTimeout">How long a connection may take to send its first bytes.</param>
+internal sealed class PeerTlsFilter(ConnectionDelegate peers, ConnectionDelegate web, TimeSpan firstBytesTimeout)
 {
     private const byte HandshakeRecord = 22;
     private const int RecordHeaderBytes = 5;
@@ -44,15 +44,15 @@ internal sealed class PeerTlsFilter(ConnectionDelegate peers, ConnectionDelegate
     /// <summary>Returns null if the connection ends first, or stays silent.</summary>
     private async Task<bool?> IsPeerAsync(ConnectionContext connection)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None);
-        limit.CancelAfter(patience);
+        timeout.CancelAfter(firstBytesTimeout);
         var input = connection.Transport.Input;
         try
         {
             while (true)
             {
-                var read = await input.ReadAsync(limit.Token).ConfigureAwait(false);
+                var read = await input.ReadAsync(timeout.Token).ConfigureAwait(false);
                 var isPeer = IsPeer(read.Buffer);
                 input.AdvanceTo(read.Buffer.Start, examined: isPeer is null ? read.Buffer.End : read.Buffer.Start);
                 if (isPeer is not null || read.IsCompleted)

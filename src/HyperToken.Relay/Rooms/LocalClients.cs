@@ -8,33 +8,33 @@ namespace HyperToken.Relay.Rooms;
 internal sealed class LocalClients(RelayComponent relay, RelayOutput output)
 {
     private readonly Dictionary<LocalConnection, RelayClient> _clients = [];
-    private readonly Queue<TaskCompletionSource> _heldUp = [];
+    private readonly Queue<TaskCompletionSource> _blocked = [];
 
-    public void Handle(RelayActor.IClientEvent happened, Instant now)
+    public void Handle(RelayActor.IClientEvent clientEvent, Instant now)
     {
-        switch (happened)
+        switch (clientEvent)
         {
             case LocalConnection.Opened opened:
                 _clients.Add(opened.Connection, relay.Connect(opened.Connection, now));
                 break;
-            case LocalConnection.Said said:
-                if (_clients.TryGetValue(said.Connection, out var sender))
-                    relay.Receive(sender, said.Message, now, output);
+            case LocalConnection.Submitted submitted:
+                if (_clients.TryGetValue(submitted.Connection, out var sender))
+                    relay.Receive(sender, submitted.Message, now, output);
 
-                _heldUp.Enqueue(said.Handled);
-                GoOn();
+                _blocked.Enqueue(submitted.Handled);
+                ResumeSenders();
                 break;
             case LocalConnection.Closed closed when _clients.Remove(closed.Connection, out var client):
-                client.Departure = closed.IsGoodbye ? Departure.Goodbye : Departure.Cut;
+                client.Departure = closed.IsGraceful ? Departure.Graceful : Departure.ConnectionLost;
                 relay.Disconnect(client, now);
                 break;
         }
     }
 
     /// <summary>Resumes blocked senders once the peer has worked off its publishing backlog.</summary>
-    public void GoOn()
+    public void ResumeSenders()
     {
-        while (!output.IsBehind && _heldUp.TryDequeue(out var handled))
+        while (!output.IsBehind && _blocked.TryDequeue(out var handled))
             handled.SetResult();
     }
 

@@ -51,21 +51,21 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
     /// <summary>
     /// Submits a message to the relay. The task completes when the relay has handled it and can accept more, or when the connection ends.
     /// </summary>
-    public Task SayAsync(ReadOnlyMemory<byte> json)
+    public Task SubmitAsync(ReadOnlyMemory<byte> json)
     {
         if (ClientMessage.TryRead(json, json.Length, hasModule: true, out var message) is { } error)
             throw new ArgumentException(error, nameof(json));
 
         var handled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _relay.Actor.Tell(new Said(this, message!, handled), ActorRefs.NoSender);
+        _relay.Actor.Tell(new Submitted(this, message!, handled), ActorRefs.NoSender);
         return Task.WhenAny(handled.Task, _ended.Task);
     }
 
     /// <summary>Closes the connection. Unless the close is graceful, the relay expects the member to reconnect.</summary>
-    public void Close(bool isGoodbye)
+    public void Close(bool isGraceful)
     {
         if (!_ended.Task.IsCompleted)
-            _relay.Actor.Tell(new Closed(this, isGoodbye), ActorRefs.NoSender);
+            _relay.Actor.Tell(new Closed(this, isGraceful), ActorRefs.NoSender);
 
         _stop.Dispose();
         End();
@@ -80,7 +80,7 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
 
     internal sealed record Opened(LocalConnection Connection) : RelayActor.IClientEvent;
 
-    internal sealed record Said(LocalConnection Connection, ClientMessage Message, TaskCompletionSource Handled) : RelayActor.IClientEvent;
+    internal sealed record Submitted(LocalConnection Connection, ClientMessage Message, TaskCompletionSource Handled) : RelayActor.IClientEvent;
 
-    internal sealed record Closed(LocalConnection Connection, bool IsGoodbye) : RelayActor.IClientEvent;
+    internal sealed record Closed(LocalConnection Connection, bool IsGraceful) : RelayActor.IClientEvent;
 }

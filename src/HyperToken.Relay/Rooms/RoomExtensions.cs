@@ -28,12 +28,12 @@ public static class RoomExtensions
         var code = (options.IsExact ? RoomCode.OfExact(room) : RoomCode.Of(room)) ?? throw new ArgumentException(
             $"The code of a room can have {EnvelopeFields.MaxRoomCodeLength} characters. With IsExact it can have more.", nameof(room));
         var me = JsonSerializer.Serialize(options.Me, options.Json);
-        if (me.Length > MemberMessage.MaxMe || options.User?.Length > RoomMember.MaxUser)
+        if (me.Length > MemberMessage.MaxProfileLength || options.User?.Length > RoomMember.MaxUserLength)
             throw new ArgumentException(
-                $"Me can have {MemberMessage.MaxMe} characters of JSON, and User {RoomMember.MaxUser}.", nameof(options));
+                $"Me can have {MemberMessage.MaxProfileLength} characters of JSON, and User {RoomMember.MaxUserLength}.", nameof(options));
 
-        var wish = new RoomWish(code) { Me = me, WantsList = options.HasMemberList, KeepState = Room.Finite(options.KeepState) };
-        var joined = new ServerRoom(peer, wish, options);
+        var joinOptions = new RoomJoinOptions(code) { Me = me, WantsList = options.HasMemberList, KeepState = Room.Finite(options.KeepState) };
+        var joined = new ServerRoom(peer, joinOptions, options);
         await joined.Session.EnterAsync().ConfigureAwait(false);
         return joined;
     }

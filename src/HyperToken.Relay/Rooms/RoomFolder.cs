@@ -12,7 +12,7 @@ namespace HyperToken.Relay.Rooms;
 /// Stores retained room state, in one file per room. Files are replaced atomically, so a crash leaves either the old or the new version. A
 /// file holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
 /// </summary>
-internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored, ILoggingAdapter log)
+internal sealed class RoomFolder(string path, RoomList rooms, RoomSnapshots snapshots, ILoggingAdapter log)
 {
     private const string Extension = ".room";
 
@@ -39,12 +39,12 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
         {
             foreach (var file in Directory.GetFiles(path, $"*{Extension}"))
                 Load(file, now);
-            foreach (var draft in Directory.GetFiles(path, $"*{Extension}.*{WholeFile.DraftExtension}"))
+            foreach (var draft in Directory.GetFiles(path, $"*{Extension}.*{AtomicFile.TemporaryExtension}"))
                 File.Delete(draft);
         }
-        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", path, wrong.Message);
+            log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", path, exception.Message);
         }
 
         rooms.Unsaved = [];
@@ -62,7 +62,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
             return;
 
         var copies = unsaved.Select(code =>
-            (code, rooms.Find(code) is { IsLasting: true } room ? RoomCopies.Of(room, int.MaxValue, now).Single() : null)).ToArray();
+            (code, rooms.Find(code) is { IsRetained: true } room ? RoomSnapshots.Of(room, int.MaxValue, now).Single() : null)).ToArray();
         unsaved.Clear();
         _saving = Task.Run(() => Save(copies));
     }
@@ -92,7 +92,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
     private static void Write(string file, RoomWrites copy)
     {
         var bytes = copy.ToByteArray();
-        WholeFile.Write(file, [.. Magic, .. SHA256.HashData(bytes), .. bytes], isPrivate: true);
+        AtomicFile.Write(file, [.. Magic, .. SHA256.HashData(bytes), .. bytes], isPrivate: true);
     }
 
     private void Load(string file, Instant now)
@@ -106,7 +106,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
                 throw new InvalidDataException($"It is a copy. To use it, stop the relay and name it {NameOf(copy.Room)}.");
 
             copy.LeftMs = copy.KeepMs;
-            stored.Merge(copy, now);
+            snapshots.Merge(copy, now);
             var taken = rooms.Find(copy.Room)?.State.Entries.Count ?? 0;
             if (taken < copy.Entries.Count)
             {
@@ -115,9 +115,9 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
                     taken, copy.Entries.Count, file);
             }
         }
-        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            log.Warning("The state in {File} is not used: {Cause}", file, wrong.Message);
+            log.Warning("The state in {File} is not used: {Cause}", file, exception.Message);
         }
     }
 
@@ -135,10 +135,10 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
                 else if (File.Exists(file))
                     File.Delete(file);
             }
-            catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException)
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
                 if (!_isFailing && failed.Count == 0)
-                    log.Warning("The state of rooms cannot be stored in {Folder}; the relay keeps trying: {Cause}", path, wrong.Message);
+                    log.Warning("The state of rooms cannot be stored in {Folder}; the relay keeps trying: {Cause}", path, exception.Message);
 
                 failed.Add(code);
             }

@@ -18,7 +18,7 @@ internal sealed class RoomSession : IRoomClientOutput
 {
     private const int MaxWaitingEvents = 1024;
 
-    private static readonly JsonDocumentOptions Deep = new() { MaxDepth = MemberMessage.MaxValueDepth };
+    private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = MemberMessage.MaxValueDepth };
 
     private readonly Lock _lock = new();
     private readonly PeerClock _clock = new();
@@ -31,21 +31,21 @@ internal sealed class RoomSession : IRoomClientOutput
     private readonly RoomClient _client;
     private readonly ILoggingAdapter _log;
     private LocalConnection? _connection;
-    private Task _lastSaid = Task.CompletedTask;
-    private TaskCompletionSource? _inside;
+    private Task _lastSubmitted = Task.CompletedTask;
+    private TaskCompletionSource? _reentered;
     private TaskCompletionSource? _caughtUp;
     private int _waitingEvents;
 
-    public RoomSession(ServerRoom room, HyperTokenPeer peer, RoomWish wish, RoomOptions options)
+    public RoomSession(ServerRoom room, HyperTokenPeer peer, RoomJoinOptions joinOptions, RoomOptions options)
     {
         (_room, _peer, _options) = (room, peer, options);
-        _client = new RoomClient(wish, this, RelayMemory.DrawSecret);
+        _client = new RoomClient(joinOptions, this, RelayMemory.GenerateSecret);
         _log = Logging.GetLogger(peer.Extension.System, typeof(ServerRoom));
     }
 
     public Task Completion => _ended.Task;
 
-    public static JsonElement Parse(string json) => JsonElement.Parse(json, Deep);
+    public static JsonElement Parse(string json) => JsonElement.Parse(json, DocumentOptions);
 
     public static RoomPeer PeerOf(KnownPeer peer) => new(peer.Id, peer.User, Parse(peer.Me));
 
@@ -63,32 +63,32 @@ internal sealed class RoomSession : IRoomClientOutput
     }
 
     /// <summary>Runs a send operation on the client, in call order. While disconnected, the task waits for the reconnection.</summary>
-    public async Task SayAsync(Action<RoomClient, PeerClock> say)
+    public async Task SubmitAsync(Action<RoomClient, PeerClock> operation)
     {
-        Task said;
+        Task submitted;
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_ended.Task.IsCompletedSuccessfully, _room);
             if (!_ended.Task.IsCompleted)
-                say(_client, _clock);
+                operation(_client, _clock);
 
             // Do not wait for a reconnection while the handler is behind: reconnecting waits for the handler, so that could deadlock.
-            said = _client.IsInside || _caughtUp is not null ? _lastSaid : (_inside ??= NewSignal()).Task;
+            submitted = _client.IsInRoom || _caughtUp is not null ? _lastSubmitted : (_reentered ??= NewSignal()).Task;
         }
 
-        await Task.WhenAny(said, _ended.Task).ConfigureAwait(false);
+        await Task.WhenAny(submitted, _ended.Task).ConfigureAwait(false);
         if (_ended.Task.IsFaulted)
             await _ended.Task.ConfigureAwait(false);
     }
 
     public void Leave() => End(failure: null);
 
-    void IRoomClientOutput.Send(ReadOnlyMemory<byte> message) => _lastSaid = _connection!.SayAsync(message);
+    void IRoomClientOutput.Send(ReadOnlyMemory<byte> message) => _lastSubmitted = _connection!.SubmitAsync(message);
 
     void IRoomClientOutput.Entered()
     {
         _entered.TrySetResult();
-        Release(ref _inside);
+        Release(ref _reentered);
     }
 
     void IRoomClientOutput.Refused(string reason) => End(new InvalidOperationException($"The relay refuses the room: {reason}."));
@@ -96,22 +96,22 @@ internal sealed class RoomSession : IRoomClientOutput
     void IRoomClientOutput.Failed(string reason)
     {
         _log.Warning("The relay has refused a request of server code in a room: {Reason}", reason);
-        Tell(() => new RoomEvent.Failed(_room, reason));
+        Raise(() => new RoomEvent.Failed(_room, reason));
     }
 
-    void IRoomClientOutput.Heard(string from, string? user, string type, JsonElement payload, bool isBroadcast) =>
-        Tell(() => new RoomEvent.Message(_room, from, user, type, payload.Clone(), isBroadcast));
+    void IRoomClientOutput.Received(string from, string? user, string type, JsonElement payload, bool isBroadcast) =>
+        Raise(() => new RoomEvent.Message(_room, from, user, type, payload.Clone(), isBroadcast));
 
     void IRoomClientOutput.Missed(string from, ulong count) =>
-        Tell(() => new RoomEvent.Missed(_room, from, long.CreateSaturating(count)));
+        Raise(() => new RoomEvent.Missed(_room, from, long.CreateSaturating(count)));
 
-    void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now) => Tell(() =>
+    void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now) => Raise(() =>
         now is null ? new RoomEvent.Left(_room, PeerOf(before!))
         : before is null ? new RoomEvent.Joined(_room, PeerOf(now))
         : new RoomEvent.Changed(_room, PeerOf(now)));
 
     void IRoomClientOutput.StateChanged(string key, string value, string? from, string? user) =>
-        Tell(() => new RoomEvent.StateChanged(_room, key, value.Length == 0 ? null : Parse(value), from, user));
+        Raise(() => new RoomEvent.StateChanged(_room, key, value.Length == 0 ? null : Parse(value), from, user));
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -121,7 +121,7 @@ internal sealed class RoomSession : IRoomClientOutput
         signal = null;
     }
 
-    private void Tell(Func<RoomEvent> create)
+    private void Raise(Func<RoomEvent> create)
     {
         if ((_options.Handler is not null || _options.Receiver is not null) && _events.Writer.TryWrite(create()))
             _waitingEvents++;
@@ -139,7 +139,7 @@ internal sealed class RoomSession : IRoomClientOutput
                 lock (_lock)
                     _client.Disconnect();
 
-                connection.Close(isGoodbye: false);
+                connection.Close(isGraceful: false);
             }
         }
         catch (Exception failure)
@@ -166,26 +166,26 @@ internal sealed class RoomSession : IRoomClientOutput
             if (_waitingEvents < MaxWaitingEvents)
                 return Task.CompletedTask;
 
-            Release(ref _inside);
+            Release(ref _reentered);
             return (_caughtUp = NewSignal()).Task;
         }
     }
 
     private async Task HandleEventsAsync()
     {
-        await foreach (var happened in _events.Reader.ReadAllAsync().ConfigureAwait(false))
+        await foreach (var roomEvent in _events.Reader.ReadAllAsync().ConfigureAwait(false))
         {
             if (_ended.Task.IsCompleted)
                 return;
 
             try
             {
-                _options.Receiver?.Tell(happened, ActorRefs.NoSender);
-                await (_options.Handler?.Invoke(happened) ?? Task.CompletedTask).ConfigureAwait(false);
+                _options.Receiver?.Tell(roomEvent, ActorRefs.NoSender);
+                await (_options.Handler?.Invoke(roomEvent) ?? Task.CompletedTask).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
-                _log.Error(failure, "The handler of a room has failed at an event {Event}", happened.GetType().Name);
+                _log.Error(failure, "The handler of a room has failed at an event {Event}", roomEvent.GetType().Name);
             }
 
             lock (_lock)
@@ -205,7 +205,7 @@ internal sealed class RoomSession : IRoomClientOutput
             if (_ended.Task.Exception is not null && _entered.Task.IsCompleted && failure is not PeerUnavailableException)
                 _log.Error(failure, "Server code has lost its room");
 
-            _connection?.Close(isGoodbye: true);
+            _connection?.Close(isGraceful: true);
             _events.Writer.Complete();
             Release(ref _caughtUp);
         }

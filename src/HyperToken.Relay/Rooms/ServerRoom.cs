@@ -15,10 +15,10 @@ public sealed class ServerRoom : IAsyncDisposable
     private readonly RoomSession _session;
     private readonly JsonSerializerOptions _json;
 
-    internal ServerRoom(HyperTokenPeer peer, RoomWish wish, RoomOptions options)
+    internal ServerRoom(HyperTokenPeer peer, RoomJoinOptions joinOptions, RoomOptions options)
     {
-        (Code, _json) = (wish.Code, options.Json);
-        _session = new RoomSession(this, peer, wish, options);
+        (Code, _json) = (joinOptions.Code, options.Json);
+        _session = new RoomSession(this, peer, joinOptions, options);
     }
 
     /// <summary>The room's code, which pages see as <c>room</c>.</summary>
@@ -71,7 +71,7 @@ public sealed class ServerRoom : IAsyncDisposable
             throw new ArgumentException($"'{type}' has a meaning for relays.", nameof(type));
 
         var json = Serialize(payload);
-        return _session.SayAsync((client, clock) => client.Broadcast(type, json, clock.Now));
+        return _session.SubmitAsync((client, clock) => client.Broadcast(type, json, clock.Now));
     }
 
     /// <summary>
@@ -83,7 +83,7 @@ public sealed class ServerRoom : IAsyncDisposable
         ArgumentException.ThrowIfNullOrEmpty(id);
         ArgumentNullException.ThrowIfNull(type);
         var json = Serialize(payload);
-        return _session.SayAsync((client, _) => client.SendTo(id, type, json));
+        return _session.SubmitAsync((client, _) => client.SendTo(id, type, json));
     }
 
     /// <summary>Leaves the room. It does not wait for a running handler.</summary>
@@ -100,7 +100,7 @@ public sealed class ServerRoom : IAsyncDisposable
     private Task WriteAsync(string key, string value)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return _session.SayAsync((client, clock) =>
+        return _session.SubmitAsync((client, clock) =>
         {
             if (!client.TryWrite(key, value, clock.Now.ToDate(clock.Origin)))
                 throw new ArgumentException($"The state of a room can have {RoomState.MaxCharacters} characters of JSON.", nameof(value));

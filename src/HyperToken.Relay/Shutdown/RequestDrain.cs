@@ -16,12 +16,12 @@ internal static class RequestDrain
     /// <summary>Registers the shutdown task once the application has started.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="system">The actor system; null to resolve it from the services.</param>
-    public static void Arrange(IServiceProvider services, ActorSystem? system)
+    public static void Register(IServiceProvider services, ActorSystem? system)
     {
         if (services.GetService<IHostApplicationLifetime>() is not { } host)
             return;
 
-        RunningRequests.Count(services, host);
+        RunningRequests.StartCounting(services, host);
         host.ApplicationStarted.Register(() =>
         {
             system ??= services.GetService<ActorSystem>();
@@ -43,10 +43,10 @@ internal static class RequestDrain
     private static async Task DrainAsync(IServiceProvider services, IHostApplicationLifetime host)
     {
         var server = services.GetRequiredService<IServer>();
-        using var late = new CancellationTokenSource(services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout);
+        using var timeout = new CancellationTokenSource(services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout);
         host.StopApplication();
 
         // The host stops the server too. Both calls complete when the last request has finished.
-        await server.StopAsync(late.Token).ConfigureAwait(false);
+        await server.StopAsync(timeout.Token).ConfigureAwait(false);
     }
 }

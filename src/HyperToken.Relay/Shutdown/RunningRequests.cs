@@ -23,7 +23,7 @@ internal sealed class RunningRequests
     private volatile bool _isStopping;
 
     /// <summary>Begins to count, once for each application. Call it before the application starts.</summary>
-    public static void Count(IServiceProvider services, IHostApplicationLifetime host)
+    public static void StartCounting(IServiceProvider services, IHostApplicationLifetime host)
     {
         var requests = new RunningRequests();
         if (services.GetService<IMeterFactory>() is not { } meters || !OfHost.TryAdd(host, requests))
@@ -49,18 +49,18 @@ internal sealed class RunningRequests
             return;
 
         var timeout = context.RequestServices.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-        using var late = new CancellationTokenSource(timeout == Timeout.InfiniteTimeSpan ? timeout : timeout * ShareOfTimeout);
-        var enough = linkEnded.WaitAsync(late.Token);
+        using var deadline = new CancellationTokenSource(timeout == Timeout.InfiniteTimeSpan ? timeout : timeout * ShareOfTimeout);
+        var endedOrTimedOut = linkEnded.WaitAsync(deadline.Token);
 
         // Kestrel takes new requests until it asks its connections to close.
         if (context.Features.Get<IConnectionLifetimeNotificationFeature>() is { } connection)
-            await enough.WaitAsync(connection.ConnectionClosedRequested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (enough.IsCompleted)
+            await endedOrTimedOut.WaitAsync(connection.ConnectionClosedRequested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (endedOrTimedOut.IsCompleted)
             return;
 
         requests._isStopping = true;
         requests.Add(-1);
-        await Task.WhenAny(requests._ended.Task, enough).ConfigureAwait(false);
+        await Task.WhenAny(requests._ended.Task, endedOrTimedOut).ConfigureAwait(false);
         requests.Add(1);
     }
 

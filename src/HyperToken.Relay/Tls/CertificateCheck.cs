@@ -6,13 +6,13 @@ namespace HyperToken.Relay;
 internal static class CertificateCheck
 {
     /// <summary>Says what is wrong with the dates; null if the certificate is valid now.</summary>
-    public static string? WrongDates(X509Certificate2 certificate, DateTimeOffset now) =>
+    public static string? DescribeInvalidDates(X509Certificate2 certificate, DateTimeOffset now) =>
         now > certificate.NotAfter ? $"has expired at {certificate.NotAfter.ToUniversalTime():u}"
         : now < certificate.NotBefore ? $"is not valid before {certificate.NotBefore.ToUniversalTime():u}"
         : null;
 
     /// <summary>Whether the certificate is for the host of an address.</summary>
-    public static bool Holds(X509Certificate2 certificate, Uri address) =>
+    public static bool CoversHost(X509Certificate2 certificate, Uri address) =>
         Uri.CheckHostName(address.IdnHost) != UriHostNameType.Unknown && certificate.MatchesHostname(address.IdnHost);
 
     /// <summary>The names and IP addresses that the certificate is for.</summary>

@@ -15,15 +15,15 @@ namespace HyperToken.Relay;
 /// </summary>
 internal sealed class CertificateFiles : IDisposable
 {
-    private const long LookEvery = 1000;
-    private static readonly TimeSpan RemindEvery = TimeSpan.FromHours(1);
+    private const long CheckIntervalMs = 1000;
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromHours(1);
     private readonly ServerCertificate _files;
     private readonly Lock _lock = new();
-    private byte[] _read;
-    private string? _warned;
+    private byte[] _fileContent;
+    private string? _lastWarning;
     private Action<string>? _warn;
     private DateTimeOffset _remindAt;
-    private long _lookAt;
+    private long _checkAt;
     private X509Certificate2? _replaced;
     private CertificateDates? _lastDates;
     private volatile SslServerAuthenticationOptions _options;
@@ -33,9 +33,9 @@ internal sealed class CertificateFiles : IDisposable
     public CertificateFiles(ServerCertificate files)
     {
         _files = files;
-        _read = ReadAll();
+        _fileContent = ReadAll();
         _options = Load();
-        _lookAt = Environment.TickCount64 + LookEvery;
+        _checkAt = Environment.TickCount64 + CheckIntervalMs;
     }
 
     /// <summary>The certificate that is served.</summary>
@@ -46,11 +46,11 @@ internal sealed class CertificateFiles : IDisposable
     {
         get
         {
-            if (Environment.TickCount64 >= Volatile.Read(ref _lookAt) && _lock.TryEnter())
+            if (Environment.TickCount64 >= Volatile.Read(ref _checkAt) && _lock.TryEnter())
             {
                 try
                 {
-                    Look();
+                    ReloadIfChanged();
                     WarnOfDates();
                 }
                 finally
@@ -76,7 +76,7 @@ internal sealed class CertificateFiles : IDisposable
     /// <param name="warn">Gets the warnings.</param>
     public void Watch(string address, Action<string> warn)
     {
-        if (Uri.TryCreate(address, UriKind.Absolute, out var told) && told.Scheme == Uri.UriSchemeWss && !CertificateCheck.Holds(Certificate, told))
+        if (Uri.TryCreate(address, UriKind.Absolute, out var advertised) && advertised.Scheme == Uri.UriSchemeWss && !CertificateCheck.CoversHost(Certificate, advertised))
         {
             warn($"The certificate {_files.Path} is for {string.Join(", ", CertificateCheck.Hosts(Certificate))}, but others are told {address}. "
                 + "They will refuse it, unless a proxy with its own certificate answers there. Tell them a name of the certificate (--advertise, PeerOptions.Address).");
@@ -94,7 +94,7 @@ internal sealed class CertificateFiles : IDisposable
     {
         lock (_lock)
         {
-            (_lookAt, _lastDates) = (long.MaxValue, _lastDates ?? DatesOf(Certificate));
+            (_checkAt, _lastDates) = (long.MaxValue, _lastDates ?? DatesOf(Certificate));
             _replaced?.Dispose();
             Certificate.Dispose();
         }
@@ -106,23 +106,23 @@ internal sealed class CertificateFiles : IDisposable
     private void WarnOfDates()
     {
         var now = DateTimeOffset.UtcNow;
-        if (_warn is null || now < _remindAt || CertificateCheck.WrongDates(Certificate, now) is not { } wrong)
+        if (_warn is null || now < _remindAt || CertificateCheck.DescribeInvalidDates(Certificate, now) is not { } problem)
             return;
 
-        _remindAt = now + RemindEvery;
-        _warn($"The certificate {_files.Path} {wrong}, so clients and peers refuse it. Replace the file; no restart is needed.");
+        _remindAt = now + WarningInterval;
+        _warn($"The certificate {_files.Path} {problem}, so clients and peers refuse it. Replace the file; no restart is needed.");
     }
 
-    private void Look()
+    private void ReloadIfChanged()
     {
-        Volatile.Write(ref _lookAt, Environment.TickCount64 + LookEvery);
+        Volatile.Write(ref _checkAt, Environment.TickCount64 + CheckIntervalMs);
         try
         {
             var now = ReadAll();
-            if (now.AsSpan().SequenceEqual(_read))
+            if (now.AsSpan().SequenceEqual(_fileContent))
                 return;
 
-            _read = now;
+            _fileContent = now;
             var renewed = Load();
 
             // Running handshakes may still use the current certificate, so dispose only its predecessor.
@@ -131,12 +131,12 @@ internal sealed class CertificateFiles : IDisposable
             _remindAt = default;
         }
         catch (Exception unusable)
-            when (unusable is IOException or UnauthorizedAccessException or ArgumentException || KeyImport.IsRefusal(unusable))
+            when (unusable is IOException or UnauthorizedAccessException or ArgumentException || KeyImport.IsInvalidKey(unusable))
         {
-            if (_warned != unusable.Message)
+            if (_lastWarning != unusable.Message)
                 _warn?.Invoke($"The renewed certificate {_files.Path} cannot be used, so the last one is still served: {unusable.Message}");
 
-            _warned = unusable.Message;
+            _lastWarning = unusable.Message;
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     public int Builds { get; private set; }
 
     /// <summary>The highest number of concurrent runs, for tests.</summary>
-    public int MostAtOnce { get; private set; }
+    public int PeakConcurrency { get; private set; }
 
     /// <summary>Returns one result for each run that started, in the order of the runs.</summary>
     public IReadOnlyList<SimulationResult> Run(CancellationToken stop)
@@ -32,20 +32,20 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         var (all, running) = (new List<Task<SimulationResult>>(), new List<(Task Task, long Bytes)>());
         for (var number = 0; number < runs.Count; number++)
         {
-            var (options, bytes) = (runs[number], MemoryNeed.Of(runs[number]));
+            var (options, bytes) = (runs[number], MemoryEstimate.Of(runs[number]));
             while (running.Count > 0 && (running.Count >= runs.Min(each => each.Threads) || Reserved() + bytes > memoryBytes))
                 running.RemoveAt(Task.WaitAny([.. running.Select(each => each.Task)], CancellationToken.None));
             if (end.IsCancellationRequested)
                 break;
 
-            all.Add(Start(number, NetworkFor(number, mayKeep: Reserved() + bytes + MemoryNeed.OfNetwork(options) <= memoryBytes, end.Token), end));
+            all.Add(Start(number, NetworkFor(number, mayKeep: Reserved() + bytes + MemoryEstimate.OfNetwork(options) <= memoryBytes, end.Token), end));
             running.Add((all[^1], bytes));
-            MostAtOnce = Math.Max(MostAtOnce, running.Count);
+            PeakConcurrency = Math.Max(PeakConcurrency, running.Count);
         }
 
         return Task.WhenAll(all).GetAwaiter().GetResult();
 
-        long Reserved() => running.Sum(each => each.Bytes) + _networks.Keys.Sum(MemoryNeed.OfNetwork);
+        long Reserved() => running.Sum(each => each.Bytes) + _networks.Keys.Sum(MemoryEstimate.OfNetwork);
     }
 
     /// <summary>Returns the network that a run shares with others, or null if it builds its own.</summary>
@@ -102,20 +102,20 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     {
         var joined = shared?.Value;
         shared = null;
-        return Work(() => joined is null ? Build(number, stop) : WithCores(joined.CopyFor(runs[number], new ProgressOfRun(this, number), stop)));
+        return Work(() => joined is null ? Build(number, stop) : UseIdleCores(joined.CopyFor(runs[number], new ProgressOfRun(this, number), stop)));
     }
 
     private SimulationRun Build(int number, CancellationToken stop)
     {
-        var run = WithCores(new SimulationRun(runs[number], new ProgressOfRun(this, number), stop));
+        var run = UseIdleCores(new SimulationRun(runs[number], new ProgressOfRun(this, number), stop));
         run.Build();
         return run;
     }
 
     /// <summary>Lets a run use idle cores, for example while the other runs wait for its network or have finished.</summary>
-    private SimulationRun WithCores(SimulationRun run)
+    private SimulationRun UseIdleCores(SimulationRun run)
     {
-        run.World.Loop.Sharers = () => Volatile.Read(ref _working);
+        run.World.Loop.ConcurrentRuns = () => Volatile.Read(ref _working);
         return run;
     }
 

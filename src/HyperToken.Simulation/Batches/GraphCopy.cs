@@ -27,7 +27,7 @@ internal sealed class GraphCopy
     public GraphCopy(object root, object[] replaced)
     {
         _root = replaced.Length;
-        new Survey(this, replaced).From(root);
+        new GraphWalker(this, replaced).From(root);
     }
 
     /// <summary>Returns a copy of the root. Several threads may call this at once.</summary>
@@ -53,13 +53,13 @@ internal sealed class GraphCopy
     private static extern object ShallowCopyOf(object original);
 
     /// <summary>Numbers the objects of the graph.</summary>
-    private sealed class Survey : IReferenceVisitor
+    private sealed class GraphWalker : IReferenceVisitor
     {
         private readonly Dictionary<object, int> _numbers = new(ReferenceEqualityComparer.Instance);
         private readonly Stack<(int Number, Action<IReferenceVisitor, object> VisitAll)> _open = new();
         private readonly GraphCopy _graph;
 
-        public Survey(GraphCopy graph, object[] replaced)
+        public GraphWalker(GraphCopy graph, object[] replaced)
         {
             _graph = graph;
             foreach (var original in replaced)
@@ -116,7 +116,7 @@ internal sealed class GraphCopy
         }
     }
 
-    /// <summary>Redirects references from the originals to their copies. Visits them in the same order as <see cref="Survey"/>.</summary>
+    /// <summary>Redirects references from the originals to their copies. Visits them in the same order as <see cref="GraphWalker"/>.</summary>
     private sealed class Redirection(List<int> targets, object[] copies) : IReferenceVisitor
     {
         private int _next;

@@ -21,18 +21,18 @@ internal sealed class ProcessHistory(string name, string node, Instant startedAt
     public Instant EndedAt { get; set; } = Instant.Never;
 
     /// <summary>Whether the graceful shutdown completed.</summary>
-    public bool HasStoppedInOrder { get; set; }
+    public bool HasStoppedGracefully { get; set; }
 
     /// <summary>The outages: periods in which the process was paused, cut off, downed or not yet in its cluster.</summary>
-    public List<(Instant From, Instant To)> Troubles { get; } = [];
+    public List<(Instant From, Instant To)> Outages { get; } = [];
 
     /// <summary>Whether the process is still running, or has left an intact file.</summary>
-    public bool IsLeftAtEnd => EndedAt == Instant.Never || file is { IsIntact: true };
+    public bool IsRunningOrHasFile => EndedAt == Instant.Never || file is { IsIntact: true };
 
-    public bool IsTroubled(Instant from, Instant to) => Troubles.Exists(trouble => trouble.From <= to && from <= trouble.To);
+    public bool HasOutage(Instant from, Instant to) => Outages.Exists(outage => outage.From <= to && from <= outage.To);
 
     /// <summary>Whether the process ran throughout a period without an outage, and was not shutting down.</summary>
-    public bool IsCalm(Instant from, Instant to) => startedAt <= from && to <= Instant.Min(StoppingAt, EndedAt) && !IsTroubled(from, to);
+    public bool IsHealthy(Instant from, Instant to) => startedAt <= from && to <= Instant.Min(StoppingAt, EndedAt) && !HasOutage(from, to);
 
     public override string ToString() => name;
 }
@@ -80,7 +80,7 @@ internal sealed record GapHistory(ProcessHistory? Publisher, long? Count)
     /// <summary>The <see cref="MessageHistory.Sequence"/> of the first lost message, or 0 if the observer does not know it.</summary>
     public ulong First { get; init; }
 
-    public bool Names(MessageHistory message) =>
+    public bool Covers(MessageHistory message) =>
         Publisher == message.Publisher && First > 0 && message.Sequence >= First && message.Sequence - First < (ulong)Count!;
 }
 

@@ -29,7 +29,7 @@ internal sealed class ServiceHistory
     public Dictionary<string, string> Violations { get; } = [];
 
     /// <summary>How often each documented exemption has applied.</summary>
-    public Dictionary<Excuse, int> Excuses { get; } = [];
+    public Dictionary<Exemption, int> Exemptions { get; } = [];
 
     /// <summary>Starts the history of a subscription. A plain subscription needs a new history for each process.</summary>
     public SubscriptionChecker Add(SubscriptionKind kind, string name, string topic)
@@ -43,47 +43,47 @@ internal sealed class ServiceHistory
     /// </summary>
     public void Finish(Instant now) => _subscriptions.ForEach(subscription => subscription.Finish(now));
 
-    public void Violate(string promise, Instant at, FormattableString figures) =>
-        Violations.TryAdd(promise, FormattableString.Invariant($"{figures} at {at.Micros / 1e6:0.000} s"));
+    public void RecordViolation(string guarantee, Instant at, FormattableString figures) =>
+        Violations.TryAdd(guarantee, FormattableString.Invariant($"{figures} at {at.Micros / 1e6:0.000} s"));
 
-    public void Count(Excuse excuse) => Excuses[excuse] = Excuses.GetValueOrDefault(excuse) + 1;
+    public void Count(Exemption exemption) => Exemptions[exemption] = Exemptions.GetValueOrDefault(exemption) + 1;
 
     /// <summary>
     /// Whether a process had an outage during a period, not counting the short time that it normally needs to join its cluster.
     /// </summary>
-    public bool IsTroubledSinceStart(ProcessHistory process, Instant from, Instant to) => process.Troubles.Exists(trouble =>
-        trouble.From <= to && from <= trouble.To
-            && !(IsCluster && trouble.From == process.StartedAt && trouble.To - trouble.From < SettleTime / 4));
+    public bool HasOutageBesidesJoining(ProcessHistory process, Instant from, Instant to) => process.Outages.Exists(outage =>
+        outage.From <= to && from <= outage.To
+            && !(IsCluster && outage.From == process.StartedAt && outage.To - outage.From < SettleTime / 4));
 
     /// <summary>Whether two processes have been healthy for long enough to know each other's state at the given time.</summary>
-    public bool AreInTouch(ProcessHistory one, ProcessHistory other, Instant at) =>
-        one.IsCalm(at + -SettleTime, at) && other.IsCalm(at + -SettleTime, at);
+    public bool AreInSync(ProcessHistory one, ProcessHistory other, Instant at) =>
+        one.IsHealthy(at + -SettleTime, at) && other.IsHealthy(at + -SettleTime, at);
 
     /// <summary>Whether two processes were both healthy for a whole <see cref="SettleTime"/> at some point after the given time.</summary>
-    public bool GetInTouch(ProcessHistory one, ProcessHistory other, Instant after) =>
-        one.Troubles.Concat(other.Troubles).Select(trouble => trouble.To + TimeSpan.FromMilliseconds(1))
+    public bool HaveSyncedAfter(ProcessHistory one, ProcessHistory other, Instant after) =>
+        one.Outages.Concat(other.Outages).Select(outage => outage.To + TimeSpan.FromMilliseconds(1))
             .Concat([after, one.StartedAt, other.StartedAt])
-            .Any(from => from >= after && from != Instant.Never && AreInTouch(one, other, from + SettleTime));
+            .Any(from => from >= after && from != Instant.Never && AreInSync(one, other, from + SettleTime));
 
     /// <summary>
     /// Whether a period saw at most a rolling restart: there was no outage, and each process that ended shut down gracefully while another
     /// process was available to take over. The node <paramref name="exceptNode"/> is ignored.
     /// </summary>
-    public bool IsOnlyRolling(Instant from, Instant to, string exceptNode)
+    public bool IsOnlyRollingRestart(Instant from, Instant to, string exceptNode)
     {
         var others = Processes.FindAll(
             process => process.Node != exceptNode && process.StartedAt <= to && process.EndedAt >= from + -SettleTime);
-        return others.Exists(process => process.IsCalm(from + -SettleTime, from)) && others.TrueForAll(process =>
-            !IsTroubledSinceStart(process, from + -SettleTime, to)
-            && (Instant.Min(process.StoppingAt, process.EndedAt) > to || (process.HasStoppedInOrder && HasSuccessor(process))));
+        return others.Exists(process => process.IsHealthy(from + -SettleTime, from)) && others.TrueForAll(process =>
+            !HasOutageBesidesJoining(process, from + -SettleTime, to)
+            && (Instant.Min(process.StoppingAt, process.EndedAt) > to || (process.HasStoppedGracefully && HasSuccessor(process))));
 
         bool HasSuccessor(ProcessHistory leaving) =>
-            others.Exists(other => other.IsCalm(leaving.StoppingAt + -(SettleTime / 2), leaving.EndedAt));
+            others.Exists(other => other.IsHealthy(leaving.StoppingAt + -(SettleTime / 2), leaving.EndedAt));
     }
 }
 
 /// <summary>The exemptions from the delivery guarantees. The table in docs/reference/guarantees.md lists exactly the same cases.</summary>
-internal enum Excuse
+internal enum Exemption
 {
     /// <summary>No copy of a cursor was left, and the subscription restarted without one and logged a warning.</summary>
     CursorLost,

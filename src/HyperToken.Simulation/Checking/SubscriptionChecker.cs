@@ -16,7 +16,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public const string Progress = "a subscription moves";
     public const string CursorFound = "a cursor that is kept is found";
     public const string LostCursorWarns = "a subscription that has lost its cursor warns";
-    public const string OrderlyStop = "an orderly stop repeats nothing";
+    public const string GracefulShutdown = "an orderly stop repeats nothing";
     public const string FewMarks = "marks cover a few seconds";
 
     /// <summary>An upper bound on the duration of a subscription's lease.</summary>
@@ -29,15 +29,15 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private readonly Dictionary<(ProcessHistory Publisher, int Key), ulong> _latestOfKey = [];
 
     /// <summary>The messages for which a handler failed or was slow, or that it could not read. They may be delivered late.</summary>
-    private readonly HashSet<MessageHistory> _troubled = [];
+    private readonly HashSet<MessageHistory> _failedOrSlow = [];
     private readonly HashSet<MessageHistory> _confirmed = [];
 
     /// <summary>The messages that were parked or unreadable, so that later ones need not wait for them.</summary>
     private readonly HashSet<MessageHistory> _setAside = [];
     private readonly List<GapHistory> _gaps = [];
-    private readonly List<Run> _runs = [];
-    private readonly Exceptions _exceptions = new(history, kind);
-    private int _peakPace;
+    private readonly List<SubscriptionRun> _runs = [];
+    private readonly GuaranteeExemptions _exemptions = new(history, kind);
+    private int _peakMessagesPerLease;
     private int _needlessMarks;
     private bool _isRewound;
 
@@ -47,7 +47,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public Func<MessageHistory, int>? KeyOf { get; set; }
 
     /// <summary>The time of the subscription's latest message or gap.</summary>
-    public Instant MovedAt { get; private set; }
+    public Instant LastProgressAt { get; private set; }
 
     /// <summary>Records that a process runs the subscription, or is a member of the group.</summary>
     /// <param name="process">The process.</param>
@@ -55,33 +55,33 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <param name="at">The time at which the subscription started in this process.</param>
     public void OnBegun(ProcessHistory process, Instant since, Instant at)
     {
-        _runs.Add(new Run(process, since, at));
+        _runs.Add(new SubscriptionRun(process, since, at));
         _needlessMarks = 0;
     }
 
     /// <summary>Records that a process found no cursor. Call this before <see cref="OnBegun"/>.</summary>
-    public void OnBegunAnew(ProcessHistory process, Instant at, bool hasWarned)
+    public void OnStartedWithoutCursor(ProcessHistory process, Instant at, bool hasWarned)
     {
-        var mustFind = _exceptions.MustFindCursor(_runs, process, at);
-        if (!_exceptions.OnBegunAnew(process, at) || _runs.Count == 0)
+        var mustFind = _exemptions.MustFindCursor(_runs, process, at);
+        if (!_exemptions.OnStartedWithoutCursor(process, at) || _runs.Count == 0)
             return;
 
         if (mustFind)
-            history.Violate(CursorFound, at, $"{name} begins anew on {process}");
-        else if (!hasWarned && !_exceptions.FileHasCursor(_runs))
-            history.Violate(LostCursorWarns, at, $"{name} begins anew on {process}");
+            history.RecordViolation(CursorFound, at, $"{name} begins anew on {process}");
+        else if (!hasWarned && !_exemptions.FileHasCursor(_runs))
+            history.RecordViolation(LostCursorWarns, at, $"{name} begins anew on {process}");
     }
 
     /// <summary>Records that a handler has started on a message, and whether the message is marked as a possible redelivery.</summary>
     public void OnReceived(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
-        MovedAt = at;
+        LastProgressAt = at;
         _firstReceiptOf.TryAdd(message.Publisher, at);
         CheckOrder(process, message, isMarked, at);
         CheckKeyOrder(process, message, at);
         if (_receipts.TryGetValue(message, out var earlier))
-            CheckRepetition(earlier, process, message, isMarked, at);
-        else if (kind == SubscriptionKind.Named && !_troubled.Contains(message) && !_isRewound)
+            CheckRedelivery(earlier, process, message, isMarked, at);
+        else if (kind == SubscriptionKind.Named && !_failedOrSlow.Contains(message) && !_isRewound)
             CheckMarks(process, isMarked, at);
 
         _receipts[message] = new Receipt(process, at);
@@ -97,7 +97,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>
     /// Records that an attempt will fail or be slow. From then on, the message counts as handled only when it is confirmed.
     /// </summary>
-    public void OnTrouble(MessageHistory message) => _troubled.Add(message);
+    public void OnFailedOrSlow(MessageHistory message) => _failedOrSlow.Add(message);
 
     public void OnParked(MessageHistory message) => _setAside.Add(message);
 
@@ -106,74 +106,74 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     public void OnUnreadable(GapHistory gap, Instant at)
     {
-        MovedAt = at;
+        LastProgressAt = at;
         _gaps.Add(gap);
-        foreach (var message in history.Messages.Where(gap.Names))
-            _ = _troubled.Add(message) | _setAside.Add(message);
+        foreach (var message in history.Messages.Where(gap.Covers))
+            _ = _failedOrSlow.Add(message) | _setAside.Add(message);
     }
 
     public void OnGap(ProcessHistory process, GapHistory gap, Instant at)
     {
-        MovedAt = at;
+        LastProgressAt = at;
         var isRepeated = _gaps.Contains(gap);
         _gaps.Add(gap);
-        var named = isRepeated ? [] : Outstanding().Where(gap.Names);
-        if (named.FirstOrDefault(message => _exceptions.IsInReach(message, process, at)) is { } kept)
-            history.Violate(NoFalseGap, at, $"{name} on {process} gives up {kept}");
+        var named = isRepeated ? [] : Outstanding().Where(gap.Covers);
+        if (named.FirstOrDefault(message => _exemptions.IsFetchable(message, process, at)) is { } kept)
+            history.RecordViolation(NoFalseGap, at, $"{name} on {process} gives up {kept}");
     }
 
     /// <summary>
     /// Returns the expected messages that were neither delivered nor reported as a gap, each with the exemption that applies, if any.
     /// </summary>
-    public IEnumerable<(MessageHistory Message, Excuse? Excuse)> Missing()
+    public IEnumerable<(MessageHistory Message, Exemption? Excuse)> Missing()
     {
-        var owedSince = _exceptions.OwedSince(_runs);
-        return Outstanding().Where(message => !_gaps.Exists(gap => gap.Names(message)))
-            .Select(message => (Message: message, Excuse: message.At < owedSince ? Excuse.CursorLost : ExcuseOf(message)))
+        var expectedSince = _exemptions.ExpectedSince(_runs);
+        return Outstanding().Where(message => !_gaps.Exists(gap => gap.Covers(message)))
+            .Select(message => (Message: message, Excuse: message.At < expectedSince ? Exemption.CursorLost : ExemptionOf(message)))
             .GroupBy(each => each.Message.Publisher)
-            .SelectMany(lost => WithoutUnplacedGaps(lost.Key, [.. lost]));
+            .SelectMany(lost => ExceptUnnumberedGaps(lost.Key, [.. lost]));
     }
 
     public void Finish(Instant now)
     {
-        foreach (var (message, excuse) in Missing())
+        foreach (var (message, exemption) in Missing())
         {
-            if (excuse is not null)
-                history.Count(excuse.Value);
+            if (exemption is not null)
+                history.Count(exemption.Value);
             else
-                history.Violate(NoSilentLoss, now, $"{name} lacks {message}");
+                history.RecordViolation(NoSilentLoss, now, $"{name} lacks {message}");
         }
     }
 
     /// <summary>
     /// The time from which messages are expected. A group starts with its first dispatcher, which other members do not wait for.
     /// </summary>
-    private Instant Since => kind == SubscriptionKind.Group ? Instant.Max(_runs[0].Since, _exceptions.CreatedAt) : _runs[0].Since;
+    private Instant Since => kind == SubscriptionKind.Group ? Instant.Max(_runs[0].Since, _exemptions.CreatedAt) : _runs[0].Since;
 
     private IEnumerable<MessageHistory> Outstanding() => _runs.Count == 0 ? [] : history.Messages.Where(message =>
         message.IsAccepted && message.Topic == topic && message.At > Since
-        && !(_troubled.Contains(message) ? _confirmed.Contains(message) : _receipts.ContainsKey(message))
-        && (kind != SubscriptionKind.Plain || _exceptions.IsOwedToPlain(message, _runs[0].Process)));
+        && !(_failedOrSlow.Contains(message) ? _confirmed.Contains(message) : _receipts.ContainsKey(message))
+        && (kind != SubscriptionKind.Plain || _exemptions.MustReachPlainSubscriber(message, _runs[0].Process)));
 
     /// <summary>
     /// Removes the lost messages that gaps without sequence numbers account for. Such a gap covers as many messages as its count. Without a
     /// count, it covers the messages that no node has retained.
     /// </summary>
-    private (MessageHistory Message, Excuse? Excuse)[] WithoutUnplacedGaps(
-        ProcessHistory publisher, (MessageHistory Message, Excuse? Excuse)[] lost)
+    private (MessageHistory Message, Exemption? Excuse)[] ExceptUnnumberedGaps(
+        ProcessHistory publisher, (MessageHistory Message, Exemption? Excuse)[] lost)
     {
         var gaps = _gaps.FindAll(gap => gap.First == 0 && (gap.Publisher ?? publisher) == publisher);
         if (gaps.Count == 0)
             return lost;
         if (gaps.TrueForAll(gap => gap.Count is null))
-            return Array.FindAll(lost, each => each.Excuse is null && Exceptions.IsKeptAtEnd(each.Message));
+            return Array.FindAll(lost, each => each.Excuse is null && GuaranteeExemptions.IsKeptAtEnd(each.Message));
 
         return gaps.Exists(gap => gap.Count is null) || gaps.Sum(gap => gap.Count) >= lost.Count(each => each.Excuse is null) ? [] : lost;
     }
 
-    private Excuse? ExcuseOf(MessageHistory message) => kind == SubscriptionKind.Plain
+    private Exemption? ExemptionOf(MessageHistory message) => kind == SubscriptionKind.Plain
         ? null
-        : _exceptions.OfLoss(message, _runs, _firstReceiptOf.GetValueOrDefault(message.Publisher, Instant.Never));
+        : _exemptions.ForLoss(message, _runs, _firstReceiptOf.GetValueOrDefault(message.Publisher, Instant.Never));
 
     /// <summary>
     /// Checks each publisher's order. A named subscription may deliver an earlier message only if it is marked, and only after a failed
@@ -186,12 +186,12 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         var mayGoBack = kind switch
         {
             SubscriptionKind.Named =>
-                KeyOf is not null || (isMarked && (_exceptions.HasBegunAnew || _isRewound || _troubled.Contains(message))),
-            SubscriptionKind.Plain => process.IsTroubled(message.At + -history.SettleTime, at) || !message.Publisher.IsCalm(message.At, at),
+                KeyOf is not null || (isMarked && (_exemptions.HasRestartedWithoutCursor || _isRewound || _failedOrSlow.Contains(message))),
+            SubscriptionKind.Plain => process.HasOutage(message.At + -history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at),
             _ => true,
         };
         if (message.Number < latest && !mayGoBack)
-            history.Violate(Order, at, $"{name} on {process} gets {message} after number {latest}");
+            history.RecordViolation(Order, at, $"{name} on {process} gets {message} after number {latest}");
     }
 
     private void CheckKeyOrder(ProcessHistory process, MessageHistory message, Instant at)
@@ -203,9 +203,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         var latest = _latestOfKey.GetValueOrDefault(lane);
         _latestOfKey[lane] = Math.Max(latest, message.Number);
         if (message.Number < latest && !_confirmed.Contains(message) && !_setAside.Contains(message)
-            && !_gaps.Exists(gap => gap.Names(message))
-            && !_exceptions.HasBegunAnew && !_isRewound)
-            history.Violate(KeyOrder, at, $"{name} on {process} gets {message} after number {latest}");
+            && !_gaps.Exists(gap => gap.Covers(message))
+            && !_exemptions.HasRestartedWithoutCursor && !_isRewound)
+            history.RecordViolation(KeyOrder, at, $"{name} on {process} gets {message} after number {latest}");
     }
 
     /// <summary>
@@ -220,24 +220,24 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         while (_recent.TryPeek(out var oldest) && at - oldest > LeaseTime)
             _recent.Dequeue();
 
-        _peakPace = Math.Max(_peakPace, _recent.Count);
-        var isFirstHand = !_exceptions.HasBegunAnew && (process.File is null
+        _peakMessagesPerLease = Math.Max(_peakMessagesPerLease, _recent.Count);
+        var isFirstHand = !_exemptions.HasRestartedWithoutCursor && (process.File is null
             ? history.Processes.TrueForAll(each => each.File is null)
             : _runs.TrueForAll(run => run.Process.File == process.File));
-        if (isFirstHand && _needlessMarks > _peakPace + (2 * new LogSettings().SubscriberWindow * _firstReceiptOf.Count))
-            history.Violate(FewMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
+        if (isFirstHand && _needlessMarks > _peakMessagesPerLease + (2 * new LogSettings().SubscriberWindow * _firstReceiptOf.Count))
+            history.RecordViolation(FewMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
     }
 
-    private void CheckRepetition(Receipt earlier, ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
+    private void CheckRedelivery(Receipt earlier, ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
         var isNeedless = kind == SubscriptionKind.Named && earlier.IsFinal(history) && !_isRewound;
         if (isMarked && !isNeedless)
             return;
 
-        if (_exceptions.OfRepetition(_runs, earlier.Process, earlier.At, at) is { } excuse)
-            history.Count(excuse);
+        if (_exemptions.ForRedelivery(_runs, earlier.Process, earlier.At, at) is { } exemption)
+            history.Count(exemption);
         else
-            history.Violate(isMarked ? OrderlyStop : Marks, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
+            history.RecordViolation(isMarked ? GracefulShutdown : Marks, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
     }
 
     private sealed record Receipt(ProcessHistory Process, Instant At)
@@ -246,8 +246,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
         /// <summary>Whether the message was confirmed in time for the last cursor save of a graceful shutdown.</summary>
         public bool IsFinal(ServiceHistory history) =>
-            Process.HasStoppedInOrder && ConfirmedAt < Process.StoppingAt + (NamedSubscription.DrainLimit * 0.9)
-            && !Process.IsTroubled(Process.StoppingAt + -history.SettleTime, Process.EndedAt);
+            Process.HasStoppedGracefully && ConfirmedAt < Process.StoppingAt + (NamedSubscription.DrainTimeout * 0.9)
+            && !Process.HasOutage(Process.StoppingAt + -history.SettleTime, Process.EndedAt);
     }
 }
 
@@ -255,4 +255,4 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 /// <param name="Process">The process.</param>
 /// <param name="Since">The time from which a new subscription must receive messages.</param>
 /// <param name="At">The time at which the subscription started in this process.</param>
-internal sealed record Run(ProcessHistory Process, Instant Since, Instant At);
+internal sealed record SubscriptionRun(ProcessHistory Process, Instant Since, Instant At);

@@ -30,7 +30,7 @@ internal sealed class ClaimLog
     private readonly Instant[][] _announcedAt;
 
     /// <summary>The contradicting claims. An entry is null if no keeper accepted the claim.</summary>
-    private readonly Claim?[] _seconds;
+    private readonly Claim?[] _secondClaims;
 
     public ClaimLog(SimulationOptions options)
     {
@@ -44,14 +44,14 @@ internal sealed class ClaimLog
         _findMicros = new int[options.Claims];
         _contacts = new int[options.Claims];
         _contradictedAt = new Instant[options.SecondClaims];
-        _seconds = new Claim?[options.SecondClaims];
+        _secondClaims = new Claim?[options.SecondClaims];
         _announcedAt = new Instant[options.SecondClaims][];
         for (var i = 0; i < _announcedAt.Length; i++)
             Array.Fill(_announcedAt[i] = new Instant[options.Peers], Instant.Never);
     }
 
     /// <summary>The number of pending requests.</summary>
-    public int Open => _states.Count(state => state is ClaimState.Making or ClaimState.Finding);
+    public int PendingRequests => _states.Count(state => state is ClaimState.Making or ClaimState.Finding);
 
     /// <summary>The end of the partition during the claim phase, or zero. The broadcast phase has its own partition later.</summary>
     public Instant HealedAt { get; set; }
@@ -67,7 +67,7 @@ internal sealed class ClaimLog
         var author = _authors[(number + (isSecond ? 1 : 0)) % _authors.Length];
         var claim = Claim.Sign(author, KeyOf(_options, number), [], DateTimeOffset.UnixEpoch + (now - Instant.Zero) + Lifetime);
         if (isSecond)
-            (_seconds[number], _contradictedAt[number]) = (claim, now);
+            (_secondClaims[number], _contradictedAt[number]) = (claim, now);
         else
             _states[number] = ClaimState.Making;
 
@@ -89,9 +89,9 @@ internal sealed class ClaimLog
     {
         var number = _numbers[result.Key];
         _contacts[number] = Math.Max(_contacts[number], result.Contacts);
-        if (result is { Keepers: 0, Claims: [var refused] } && ReferenceEquals(refused, _seconds.ElementAtOrDefault(number)))
+        if (result is { Keepers: 0, Claims: [var refused] } && ReferenceEquals(refused, _secondClaims.ElementAtOrDefault(number)))
         {
-            _seconds[number] = null;
+            _secondClaims[number] = null;
         }
         else if (_states[number] == ClaimState.Making)
         {
@@ -122,13 +122,13 @@ internal sealed class ClaimLog
     }
 
     /// <summary>Whether every live, honest peer was notified of all contradictions.</summary>
-    public bool IsEverybodyTold(SimulationWorld world) => Array.TrueForAll(_announcedAt, told => world.Alive.All(peer => IsHostile(world, peer.Index) || told[peer.Index] != Instant.Never));
+    public bool AreAllNotified(SimulationWorld world) => Array.TrueForAll(_announcedAt, notificationTimes => world.Alive.All(peer => IsHostile(world, peer.Index) || notificationTimes[peer.Index] != Instant.Never));
 
     /// <summary>
     /// Whether a peer has yet to be notified of a contradiction. A contradiction counts only if both claims found a keeper.
     /// </summary>
-    public bool IsUntold(int peer) => Enumerable.Range(0, _announcedAt.Length)
-        .Any(number => _seconds[number] is not null && _states[number] != ClaimState.Refused && _announcedAt[number][peer] == Instant.Never);
+    public bool AwaitsNotification(int peer) => Enumerable.Range(0, _announcedAt.Length)
+        .Any(number => _secondClaims[number] is not null && _states[number] != ClaimState.Refused && _announcedAt[number][peer] == Instant.Never);
 
     public ClaimFigures Figures(SimulationWorld world)
     {
@@ -136,14 +136,14 @@ internal sealed class ClaimLog
         var found = _states.Count(state => state == ClaimState.Found);
         var lost = _states.Count(state => state == ClaimState.Lost);
         var honest = world.Alive.Where(peer => !IsHostile(world, peer.Index)).ToArray();
-        var told = new List<int>();
+        var notificationTimes = new List<int>();
         for (var i = 0; i < _announcedAt.Length; i++)
         {
             var since = _contradictedAt[i] > HealedAt ? _contradictedAt[i] : HealedAt;
-            told.AddRange(honest.Where(peer => _announcedAt[i][peer.Index] != Instant.Never).Select(peer => (int)Math.Max(0, (_announcedAt[i][peer.Index] - since).TotalMicroseconds)));
+            notificationTimes.AddRange(honest.Where(peer => _announcedAt[i][peer.Index] != Instant.Never).Select(peer => (int)Math.Max(0, (_announcedAt[i][peer.Index] - since).TotalMicroseconds)));
         }
 
-        told.Sort();
+        notificationTimes.Sort();
         List<int> finds = [.. _findMicros.Where(micros => micros > 0).Order()];
         return new ClaimFigures(
             made,
@@ -151,9 +151,9 @@ internal sealed class ClaimLog
             found + lost == 0 ? 0 : (double)found / (found + lost),
             (double)honest.Sum(peer => peer.Local!.Peer.ClaimKeysKept) / _options.Claims,
             _contacts.Max(),
-            Reach.Percentiles(finds),
-            _announcedAt.Length == 0 ? null : (double)told.Count / _announcedAt.Length / honest.Length,
-            Reach.Percentiles(told));
+            DeliveryStatistics.Percentiles(finds),
+            _announcedAt.Length == 0 ? null : (double)notificationTimes.Count / _announcedAt.Length / honest.Length,
+            DeliveryStatistics.Percentiles(notificationTimes));
     }
 
     private static bool IsHostile(SimulationWorld world, int peer) => world.HostileKeepers?.Contains(peer) == true;

@@ -12,8 +12,8 @@ namespace HyperToken.Simulation.Claims;
 internal sealed class ClaimPhase
 {
     private const int PerSecond = 100;
-    private static readonly TimeSpan ToEnd = TimeSpan.FromSeconds(25);
-    private static readonly TimeSpan ToAnnounce = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan NotificationTimeout = TimeSpan.FromMinutes(10);
     private readonly SimulationWorld _world;
     private readonly ProgressMeter _progress;
     private readonly CancellationToken _stop;
@@ -40,30 +40,30 @@ internal sealed class ClaimPhase
         if (partition is not null)
             RunFor(options.Partition!.Start + TimeSpan.FromSeconds(1));
 
-        var makers = Order(options.Claims, number => new PeerCommand.MakeClaim(number, IsSecond: false));
+        var makers = RunCommands(options.Claims, number => new PeerCommand.MakeClaim(number, IsSecond: false));
         var start = _world.Loop.Now;
         churn(start, start + options.ClaimTime);
         RunFor(options.ClaimTime);
 
-        Order(options.SecondClaims, number => new PeerCommand.MakeClaim(number, IsSecond: true), partition is null ? null : (number, peer) => partition.Parts(makers[number], peer));
+        RunCommands(options.SecondClaims, number => new PeerCommand.MakeClaim(number, IsSecond: true), partition is null ? null : (number, peer) => partition.AreOnOppositeSides(makers[number], peer));
         if (partition is not null)
             RunFor(partition.HealsAt - _world.Loop.Now);
 
-        var limit = _world.Loop.Now + ToAnnounce;
-        RunUntil(() => _world.Loop.Now >= limit || _log.IsEverybodyTold(_world), limit);
+        var limit = _world.Loop.Now + NotificationTimeout;
+        RunUntil(() => _world.Loop.Now >= limit || _log.AreAllNotified(_world), limit);
         Find();
     }
 
     /// <summary>Searches for each claim from a random peer.</summary>
     public void Find()
     {
-        Order(_world.Options.Claims, number => new PeerCommand.FindClaim(number));
+        RunCommands(_world.Options.Claims, number => new PeerCommand.FindClaim(number));
         if (!_stop.IsCancellationRequested)
             _log.EndSearches();
     }
 
     /// <summary>Schedules each command on a random honest peer, and waits for all requests to complete. Returns the chosen peers.</summary>
-    private int[] Order(int count, Func<int, PeerCommand> command, Func<int, int, bool>? isFit = null)
+    private int[] RunCommands(int count, Func<int, PeerCommand> command, Func<int, int, bool>? isEligible = null)
     {
         var alive = _world.Alive.Select(peer => peer.Index).Where(peer => _world.HostileKeepers?.Contains(peer) != true).ToArray();
         var chosen = new int[count];
@@ -71,19 +71,19 @@ internal sealed class ClaimPhase
         for (var number = 0; number < count; number++)
         {
             // There may be no live peer, or none on the other side of a partition.
-            if (!Array.Exists(alive, peer => isFit?.Invoke(number, peer) != false))
+            if (!Array.Exists(alive, peer => isEligible?.Invoke(number, peer) != false))
                 continue;
 
             do
                 chosen[number] = alive[_random.Next(alive.Length)];
-            while (isFit?.Invoke(number, chosen[number]) == false);
+            while (isEligible?.Invoke(number, chosen[number]) == false);
 
-            _world.Orders.Add(chosen[number], at, command(number));
+            _world.Commands.Add(chosen[number], at, command(number));
             at += TimeSpan.FromMicroseconds(1_000_000 / PerSecond);
         }
 
         if (count > 0)
-            RunUntil(() => _world.Loop.Now > at && _log.Open == 0, at + ToEnd);
+            RunUntil(() => _world.Loop.Now > at && _log.PendingRequests == 0, at + RequestTimeout);
 
         return chosen;
     }
@@ -98,16 +98,16 @@ internal sealed class ClaimPhase
     private void RunUntil(Func<bool> isOver, Instant end)
     {
         var start = _world.Loop.Now;
-        var look = start;
+        var nextCheck = start;
         _world.Loop.RunUntil(() =>
         {
             var now = _world.Loop.Now;
             if (_stop.IsCancellationRequested || now >= end)
                 return true;
-            if (now < look)
+            if (now < nextCheck)
                 return false;
 
-            look = now + TimeSpan.FromMilliseconds(100);
+            nextCheck = now + TimeSpan.FromMilliseconds(100);
             _progress.Report(SimulationPhase.Claiming, (now - start) / (end - start));
             return isOver();
         });

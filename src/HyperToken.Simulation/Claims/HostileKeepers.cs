@@ -37,7 +37,7 @@ internal sealed class HostileKeepers
     public bool Contains(int peer) => peer >= _first;
 
     /// <summary>Returns a hostile peer's forged response to a frame, or null if the peer follows the protocol.</summary>
-    public Frame? LieOf(int peer, Frame frame) => !AreLying || !Contains(peer) ? null : frame switch
+    public Frame? ForgeResponse(int peer, Frame frame) => !AreLying || !Contains(peer) ? null : frame switch
     {
         FindNodeFrame find => new FindNodeReplyFrame(find.Request, [.. _byKey[(peer - _first) / _perKey].Take(find.Count)]),
         KeepClaimFrame keep => new KeptClaimsFrame(keep.Request, ClaimOutcome.Kept, []),

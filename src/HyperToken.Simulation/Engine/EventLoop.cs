@@ -29,9 +29,9 @@ internal sealed class EventLoop
     public TimeSpan Elapsed => _clock.Elapsed;
 
     /// <summary>Returns the number of simulations that currently share the cores. The loop uses its share of them.</summary>
-    public Func<int> Sharers { get; set; } = static () => 1;
+    public Func<int> ConcurrentRuns { get; set; } = static () => 1;
 
-    private int Threads => Math.Max(1, _workers.Length / Sharers());
+    private int Threads => Math.Max(1, _workers.Length / ConcurrentRuns());
 
     /// <summary>Sets a later start time. Call this before scheduling anything.</summary>
     public void StartAt(Instant time) => _window = (time.Micros + _windowMicros - 1) / _windowMicros;
@@ -46,9 +46,9 @@ internal sealed class EventLoop
             {
                 var threads = Threads;
                 if (threads == 1)
-                    RunAlone(() => (isDone = isOver()) || Threads != threads);
+                    RunSingleThreaded(() => (isDone = isOver()) || Threads != threads);
                 else
-                    RunTogether(threads, () => (isDone = isOver()) || Threads != threads);
+                    RunInParallel(threads, () => (isDone = isOver()) || Threads != threads);
             }
         }
         finally
@@ -60,7 +60,7 @@ internal sealed class EventLoop
     private static InvalidOperationException Defect(Exception thrown) =>
         new("A simulated peer failed. This is a defect of the protocol or of the simulator.", thrown);
 
-    private void RunAlone(Func<bool> isOver)
+    private void RunSingleThreaded(Func<bool> isOver)
     {
         do
         {
@@ -79,7 +79,7 @@ internal sealed class EventLoop
         while (!isOver());
     }
 
-    private void RunTogether(int count, Func<bool> isOver)
+    private void RunInParallel(int count, Func<bool> isOver)
     {
         var isDone = false;
         Exception? defect = null;

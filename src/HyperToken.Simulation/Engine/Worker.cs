@@ -35,7 +35,7 @@ internal sealed class Worker
     public long Events { get; private set; }
 
     /// <summary>The number of broadcast frames in flight, as counted by this worker: sent by its peers minus received by them.</summary>
-    public long UnderWay { get; private set; }
+    public long FramesInFlight { get; private set; }
 
     /// <summary>Working memory for the worker's peers. They share it, because only one of them runs at a time.</summary>
     public PeerScratch Scratch { get; } = new();
@@ -64,7 +64,7 @@ internal sealed class Worker
         Post(new SimulatedEvent(at, peer, peer, 0, null));
 
     /// <summary>Counts a frame as sent (+1) or arrived (-1). Only payload and control frames of broadcasts count.</summary>
-    public void CountUnderWay(Frame frame, int change) => UnderWay += Measures.FrameUses.BelongsToBroadcast(frame.Kind) ? change : 0;
+    public void CountInFlight(Frame frame, int change) => FramesInFlight += Measures.FrameUses.BelongsToBroadcast(frame.Kind) ? change : 0;
 
     /// <summary>Collects the events of a window from all workers. Call this only while the workers are paused.</summary>
     public void Prepare(long window, ReadOnlySpan<Worker> workers, int self)
@@ -84,7 +84,7 @@ internal sealed class Worker
         {
             var peer = _peers[_order[first].Receiver];
             for (; first < _order.Count && _order[first].Receiver == peer.Index; first++)
-                Hand(peer, _order[first]);
+                Dispatch(peer, _order[first]);
 
             RunTimers(peer, end);
             peer.ScheduleTimer(end);
@@ -93,7 +93,7 @@ internal sealed class Worker
         _order.Release(_pool);
     }
 
-    private void Hand(SimulatedPeer peer, in SimulatedEvent item)
+    private void Dispatch(SimulatedPeer peer, in SimulatedEvent item)
     {
         // Run the timers that are due before this event.
         RunTimers(peer, item.Time);

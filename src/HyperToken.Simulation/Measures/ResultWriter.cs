@@ -18,8 +18,8 @@ internal static class ResultWriter
         var alive = world.Honest.ToArray();
         var traffic = world.TotalTraffic();
 
-        var reach = world.Deliveries is null ? null : Reach.Of(world, alive);
-        double? PerPeer(double count) => reach is { Should: > 0 } ? count / reach.Should : null;
+        var deliveries = world.Deliveries is null ? null : DeliveryStatistics.Of(world, alive);
+        double? PerPeer(double count) => deliveries is { Expected: > 0 } ? count / deliveries.Expected : null;
         return new SimulationResult
         {
             Topology = options.Topology,
@@ -27,28 +27,28 @@ internal static class ResultWriter
             Build = options.EffectiveBuild,
             Peers = options.Peers,
             Seed = options.Seed,
-            Broadcasts = reach?.Broadcasts ?? 0,
-            DeliveryRate = reach?.Rate,
-            DeliveredWithin = reach?.Within,
-            UnexplainedMisses = reach?.UnexplainedMisses ?? 0,
+            Broadcasts = deliveries?.Broadcasts ?? 0,
+            DeliveryRate = deliveries?.Rate,
+            DeliveredWithin = deliveries?.Within,
+            UnexplainedMisses = deliveries?.UnexplainedMisses ?? 0,
             DeliveredTwice = traffic.DeliveredTwice,
             CopiesPerPeer = PerPeer(traffic.PayloadsReceived),
             PayloadsSentPerPeer = PerPeer(traffic.PayloadsSent),
             RepairPayloadsPerPeer = PerPeer(traffic.RepairsSent),
             ControlFramesPerPeer = PerPeer(traffic.ControlSent),
-            ControlByKind = reach is not { Should: > 0 } ? null : FrameUses.ControlKinds.ToDictionary(EnumText.Write, kind => PerPeer(traffic.SentOf(kind))!.Value),
+            ControlByKind = deliveries is not { Expected: > 0 } ? null : FrameUses.ControlKinds.ToDictionary(EnumText.Write, kind => PerPeer(traffic.SentOf(kind))!.Value),
             DigestFramesPerPeer = PerPeer(traffic.DigestsSent),
             MessagesPerPeer = PerPeer(traffic.PayloadFramesSent + traffic.ControlSent),
             BytesPerPeer = PerPeer(traffic.PayloadBytes + traffic.ControlBytes),
             PayloadBytesPerPeer = PerPeer(traffic.PayloadBytes),
             ControlBytesPerPeer = PerPeer(traffic.ControlBytes),
             DigestBytesPerPeer = PerPeer(traffic.DigestBytes),
-            ForwardLoad = reach is null ? null : Evenness.Of(alive.Select(peer => (long)peer.PayloadsSent)),
+            ForwardLoad = deliveries is null ? null : Evenness.Of(alive.Select(peer => (long)peer.PayloadsSent)),
             Connections = Spread(alive.Select(peer => peer.Local!.Peer.Neighbours.Linked.Count)),
             Contacts = Spread(alive.Select(peer => peer.Local!.Peer.Neighbours.Table.Count)),
             Hops = traffic.Deliveries == 0 ? null : new Hops((double)traffic.HopsSum / traffic.Deliveries, traffic.HopsMax),
-            LatencyMs = reach?.Latencies,
-            LatencyCdf = reach?.LatencyCdf,
+            LatencyMs = deliveries?.Latencies,
+            LatencyCdf = deliveries?.LatencyCdf,
             Lookups = world.Lookups?.Figures(),
             Claims = world.Claims?.Figures(world),
             HostileContactsRate = HostileContacts(world, alive),
@@ -58,12 +58,12 @@ internal static class ResultWriter
             WallSeconds = wall.TotalSeconds,
             EventsPerSecond = world.Events / Math.Max(1e-9, world.Loop.Elapsed.TotalSeconds),
             PeakMemoryBytes = Process.GetCurrentProcess().PeakWorkingSet64,
-            LargeLatencyMs = reach?.LargeLatencies,
+            LargeLatencyMs = deliveries?.LargeLatencies,
             LookupLatencyMs = world.Lookups?.Latencies(),
-            CrossRegion = options.Regions is null || reach is not { Should: > 0 } ? null : new CrossRegionFigures(
-                (double)traffic.CrossingBytesOf(FrameUse.Payload) / reach.Should,
-                (double)traffic.CrossingBytesOf(FrameUse.Control) / reach.Should,
-                (double)traffic.CrossingBytesOf(FrameUse.Digest) / reach.Should),
+            CrossRegion = options.Regions is null || deliveries is not { Expected: > 0 } ? null : new CrossRegionFigures(
+                (double)traffic.CrossingBytesOf(FrameUse.Payload) / deliveries.Expected,
+                (double)traffic.CrossingBytesOf(FrameUse.Control) / deliveries.Expected,
+                (double)traffic.CrossingBytesOf(FrameUse.Digest) / deliveries.Expected),
             SlowSupernodesRate = options.SlowLines is not null && Topologies.HasRoles(options.Topology) ? RoleCount.SlowShare(world) : null,
             TraceHash = TraceOf(world.Peers).ToString("x16"),
             IsPartial = isPartial,

@@ -44,7 +44,7 @@ internal sealed class Partition
     }
 
     /// <summary>Whether two peers are on opposite sides of the partition.</summary>
-    public bool Parts(int one, int other) => IsCutOff(one) != IsCutOff(other);
+    public bool AreOnOppositeSides(int one, int other) => IsCutOff(one) != IsCutOff(other);
 
     /// <summary>Whether nothing that one peer sends can reach the other between two times.</summary>
     public bool Separates(int sender, int receiver, Instant from, Instant until) =>

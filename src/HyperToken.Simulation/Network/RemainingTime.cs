@@ -8,18 +8,18 @@ namespace HyperToken.Simulation.Network;
 /// </summary>
 internal sealed class RemainingTime
 {
-    private const int StayBits = 12;
-    private readonly long[] _ends = new long[1 << StayBits];
+    private const int SessionBits = 12;
+    private readonly long[] _ends = new long[1 << SessionBits];
 
     /// <summary>Prepares the distribution.</summary>
-    /// <param name="stays">The distribution of whole sessions, at most 2^50 each.</param>
-    public RemainingTime(Quantiles stays)
+    /// <param name="sessions">The distribution of whole sessions, at most 2^50 each.</param>
+    public RemainingTime(Quantiles sessions)
     {
         var end = 0L;
         for (var i = 0; i < _ends.Length; i++)
         {
             // Each entry stands for the middle of its share.
-            end += Math.Max(1, stays.At(((2UL * (ulong)i) + 1) << (63 - StayBits)));
+            end += Math.Max(1, sessions.At(((2UL * (ulong)i) + 1) << (63 - SessionBits)));
             _ends[i] = end;
         }
     }

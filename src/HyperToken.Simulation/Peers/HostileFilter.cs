@@ -52,7 +52,7 @@ internal sealed class HostileFilter
     }
 
     /// <summary>Returns what the peer sends in place of a frame, or null if it sends nothing.</summary>
-    public Frame? Sent(Frame frame) => frame switch
+    public Frame? FilterOutgoing(Frame frame) => frame switch
     {
         FindNodeReplyFrame reply when _lies => reply with { Contacts = _all.ClosestTo(_target, _wanted, _self.Id) },
         _ when _withBroadcasts == 0 => frame,

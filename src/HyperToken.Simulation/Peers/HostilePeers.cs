@@ -30,7 +30,7 @@ internal sealed class HostilePeers
     }
 
     /// <summary>Creates a peer's contact record. Addresses matter only if the hostile peers share a network.</summary>
-    public Contact Introduce(int peer, PeerId id)
+    public Contact CreateContact(int peer, PeerId id)
     {
         var contact = !_conduct.HasFlag(HostileConduct.Crowd) ? new Contact(id)
             : _isHostile[peer] ? new Contact(id, $"ws://8.8.8.8:{peer % 65_536}")
@@ -53,6 +53,6 @@ internal sealed class HostilePeers
     }
 
     /// <summary>Returns the hostile peers closest to an id, without the one that is asked.</summary>
-    public Contact[] ClosestTo(PeerId target, int count, PeerId butNot) =>
-        [.. _closest.Value.Of(target, count, butNot).Select(id => _contacts[id])];
+    public Contact[] ClosestTo(PeerId target, int count, PeerId except) =>
+        [.. _closest.Value.Of(target, count, except).Select(id => _contacts[id])];
 }

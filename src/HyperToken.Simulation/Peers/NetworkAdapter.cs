@@ -86,12 +86,12 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (!world.Links.TryTravel(index, receiver, sequence, departure, out var micros))
         {
             if (frame is BroadcastFrame lost)
-                world.Watch?.Lost(receiver, lost);
+                world.Observer?.Lost(receiver, lost);
             NotifyOpened(to, receiver, opensLink, now);
             return;
         }
 
-        worker.CountUnderWay(frame, 1);
+        worker.CountInFlight(frame, 1);
         var arrival = new Instant(departure.Micros + micros);
         var isLeaf = _peer?.Peer.Self.Mode == ContactMode.Leaf;
         worker.Post(new SimulatedEvent(arrival, receiver, index, sequence, frame, opensLink || waitsForLink, isLeaf));
@@ -106,19 +106,19 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         _links?.Used(from.Id, item.Time);
         if (item.OpensLink)
-            Opened(item.Sender, item.Time);
+            OnOpened(item.Sender, item.Time);
     }
 
     public void OnLinkEvent(in SimulatedEvent item)
     {
         if (item.Content is LinkBreak broken)
-            Broken(broken, item.Time);
+            OnBroken(broken, item.Time);
         else if (item.Content is LinkDialled dialled)
-            Dialled(dialled, item.Time);
+            OnDialled(dialled, item.Time);
         else if (ReferenceEquals(item.Content, LinkNotice.Opened))
-            Opened(item.Sender, item.Time);
+            OnOpened(item.Sender, item.Time);
         else
-            Closed(world.Contacts[item.Sender], isLost: ReferenceEquals(item.Content, LinkNotice.Reset));
+            OnClosed(world.Contacts[item.Sender], isLost: ReferenceEquals(item.Content, LinkNotice.Reset));
     }
 
     /// <summary>Reports the send queues to the peer. They are tracked from the first call on.</summary>
@@ -145,11 +145,11 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (!HasLink(contact))
             return;
 
-        Closed(contact, isLost: false);
+        OnClosed(contact, isLost: false);
         Notify(contact, LinkNotice.Closed, worker.Now);
     }
 
-    public void Opened(int other, Instant now)
+    public void OnOpened(int other, Instant now)
     {
         _peer!.Handle(world.OpenedTo(other), now);
         if (_links is not null)
@@ -165,7 +165,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         {
             // Nobody answers at the address of a dead peer.
             if (!world.IsGone(receiver, now))
-                Opened(receiver, now);
+                OnOpened(receiver, now);
 
             return;
         }
@@ -176,7 +176,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         PostToSelf(openAt, index, new LinkDialled(receiver));
     }
 
-    private void Dialled(LinkDialled dialled, Instant now)
+    private void OnDialled(LinkDialled dialled, Instant now)
     {
         // The link may have been closed meanwhile, and another one to the same peer may still be opening.
         var contact = world.Contacts[dialled.Other];
@@ -194,12 +194,12 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         var neighbours = _peer!.Peer.Neighbours;
         foreach (var excess in _links.Excess(contact, maxLinks, neighbours.Table, neighbours.Role))
         {
-            Closed(excess, isLost: false);
+            OnClosed(excess, isLost: false);
             Notify(excess, LinkNotice.Closed, now);
         }
     }
 
-    private void Closed(Contact contact, bool isLost)
+    private void OnClosed(Contact contact, bool isLost)
     {
         if (_links?.Closed(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id))
             _peer!.Handle(new LinkClosed(contact, isLost), worker.Now);
@@ -210,32 +210,32 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// </summary>
     private void NotifyOpened(Contact contact, int receiver, bool isNew, Instant now)
     {
-        if (IsCutOff(receiver, now))
+        if (IsPartitionedFrom(receiver, now))
             BreakLater(receiver, isNew, now);
         else if (isNew)
             Notify(contact, LinkNotice.Opened, now);
     }
 
-    private readonly bool IsCutOff(int other, Instant at) => world.Links.Partition?.Passes(index, other, at) == false;
+    private readonly bool IsPartitionedFrom(int other, Instant at) => world.Links.Partition?.Passes(index, other, at) == false;
 
     private void BreakLater(int other, bool isNew, Instant departure) =>
         PostToSelf(departure + LinkBreak.Delay, index, new LinkBreak(other, IsLost: !isNew));
 
-    private void Broken(LinkBreak broken, Instant now)
+    private void OnBroken(LinkBreak broken, Instant now)
     {
         var contact = world.Contacts[broken.Other];
         if (!HasLink(contact))
             _peer!.Handle(new LinkClosed(contact, Lost: false), now);
 
         // If the partition has healed meanwhile, retransmissions have succeeded and the link stays open.
-        else if (IsCutOff(broken.Other, now))
-            Closed(contact, broken.IsLost);
+        else if (IsPartitionedFrom(broken.Other, now))
+            OnClosed(contact, broken.IsLost);
     }
 
     private void Notify(Contact contact, LinkNotice notice, Instant now)
     {
         var receiver = world.Directory.IndexOf(contact.Id);
-        if (IsCutOff(receiver, now))
+        if (IsPartitionedFrom(receiver, now))
             return;
 
         var sequence = ++_sent;

@@ -16,7 +16,7 @@ namespace HyperToken.Simulation.Peers;
 internal sealed class SimulatedPeer : IPeerOutput
 {
     /// <summary>Simulated publishers wait as long as it takes, so that no broadcast is refused.</summary>
-    private static readonly PublishSettings Patient = new PublishSettings().ForPatient();
+    private static readonly PublishSettings BackPressured = new PublishSettings().ForPatient();
 
     private readonly SimulationWorld _world;
     private readonly Worker _worker;
@@ -93,7 +93,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         if (MustWait(item))
             return true;
         if (item.Content is Frame arrived)
-            _worker.CountUnderWay(arrived, -1);
+            _worker.CountInFlight(arrived, -1);
         if (item.Content is PeerCommand command)
         {
             AddToTrace(item);
@@ -145,7 +145,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     {
         if (_hostile is null)
             Send(to, frame);
-        else if (_hostile.Sent(frame) is { } instead)
+        else if (_hostile.FilterOutgoing(frame) is { } instead)
             Send(to, instead);
     }
 
@@ -157,7 +157,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         if (frame is BroadcastFrame broadcast)
         {
             PayloadsSent += broadcast.Envelope.Count;
-            _world.Watch?.Sent(receiver, broadcast);
+            _world.Observer?.Sent(receiver, broadcast);
         }
 
         _network.Send(to, receiver, frame);
@@ -205,7 +205,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         if (body.Type == ClaimConflict.MessageType)
             return;
 
-        _world.Watch?.Delivered(body);
+        _world.Observer?.Delivered(body);
         _worker.Traffic.Delivered(hops, _world.Deliveries!.Delivered(Index, DeliveryLog.NumberOf(body), _worker.Now));
     }
 
@@ -235,14 +235,14 @@ internal sealed class SimulatedPeer : IPeerOutput
                 Start(now);
                 _network.ResetOldLinks(now);
                 _world.Deliveries?.Forget(Index);
-                _world.Watch?.Joins(Index, join.Seeds);
+                _world.Observer?.Joins(Index, join.Seeds);
                 _peer!.Join(join.Seeds, now);
                 break;
             case PeerCommand.Reload reload when IsUp:
                 Contact[] linked = [.. _peer!.Peer.Neighbours.Linked];
                 Resume(reload.Since, now, reload.Table);
                 foreach (var contact in linked)
-                    _network.Opened(_world.Directory.IndexOf(contact.Id), now);
+                    _network.OnOpened(_world.Directory.IndexOf(contact.Id), now);
 
                 break;
             case PeerCommand.Crash:
@@ -275,7 +275,7 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _peer!.FindClaims(_world.Claims!.Find(find.Number, now), now);
                 break;
             case PeerCommand.Publish publish when IsUp:
-                _gate ??= new PublishGate<int>(Patient);
+                _gate ??= new PublishGate<int>(BackPressured);
                 if (_gate.Enter(publish.Number, Load, now) == PublishVerdict.Publish)
                     Publish(publish.Number, now);
                 break;
@@ -290,7 +290,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         if (_hostile?.Delays(frame) == true)
             _network.PostToSelf(item.Time + HostileFilter.Delay, item.Sender, new DelayedBroadcast(frame));
 
-        if (_world.HostileKeepers?.LieOf(Index, frame) is { } lie)
+        if (_world.HostileKeepers?.ForgeResponse(Index, frame) is { } lie)
             ((IPeerOutput)this).Send(from, lie);
         else
             _peer!.Receive(from, _hostile?.FilterIncoming(frame) ?? frame, item.Time);
@@ -328,7 +328,7 @@ internal sealed class SimulatedPeer : IPeerOutput
             Publish(number, now);
     }
 
-    private FanOutLoad Load => new(Links: 0, FullLinks: 0) { IsWindowFull = !_peer!.Peer.RoomToPublish(Patient).IsLeft };
+    private FanOutLoad Load => new(Links: 0, FullLinks: 0) { IsWindowFull = !_peer!.Peer.CapacityToPublish(BackPressured).IsAvailable };
 
     private void Publish(int number, Instant now)
     {
@@ -338,7 +338,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     private void Watch(in SimulatedEvent item)
     {
-        if (_world.Watch is { } watch && item.Content is BroadcastFrame frame)
+        if (_world.Observer is { } watch && item.Content is BroadcastFrame frame)
             watch.Arrived(Index, frame, IsUp, item.Time);
     }
 

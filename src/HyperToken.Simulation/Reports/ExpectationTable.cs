@@ -9,15 +9,15 @@ namespace HyperToken.Simulation.Reports;
 internal static class ExpectationTable
 {
     /// <summary>The relative difference that "about" still covers.</summary>
-    private const double Noticeable = 0.2;
+    private const double Tolerance = 0.2;
 
     /// <param name="results">Results of networks that the expectations apply to; see <see cref="DesignEstimate.Covers"/>.</param>
     /// <returns>The table of expectations for these network sizes, or null if there are none.</returns>
     public static string? Format(IReadOnlyList<SimulationResult> results)
     {
-        var whole = results.Where(result => !result.IsPartial && result.MessagesPerPeer is not null).ToList();
+        var complete = results.Where(result => !result.IsPartial && result.MessagesPerPeer is not null).ToList();
         var measured = DesignEstimate.All
-            .Select(expected => (expected, whole.Find(result => result.Peers == expected.Peers && result.Topology == expected.Topology)))
+            .Select(expected => (expected, complete.Find(result => result.Peers == expected.Peers && result.Topology == expected.Topology)))
             .ToList();
         if (measured.All(row => row.Item2 is null))
             return null;
@@ -68,7 +68,7 @@ internal static class ExpectationTable
     private static IEnumerable<string> Reason(double? measured, string expected, string more, string fewer)
     {
         var about = Number(expected);
-        if (measured is { } figure && Math.Abs(figure - about) > Noticeable * about)
+        if (measured is { } figure && Math.Abs(figure - about) > Tolerance * about)
             yield return figure > about ? more : fewer;
     }
 

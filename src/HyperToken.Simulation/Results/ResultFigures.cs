@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Results;
 /// <summary>The figures of a result, in the order of the JSON output.</summary>
 public static class ResultFigures
 {
-    private static readonly string[] Times = [.. Reach.TimeNames];
+    private static readonly string[] Times = [.. DeliveryStatistics.TimeNames];
 
     /// <summary>All figures.</summary>
     public static IReadOnlyList<ResultFigure> All { get; } =

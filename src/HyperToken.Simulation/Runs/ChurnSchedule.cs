@@ -12,7 +12,7 @@ namespace HyperToken.Simulation.Runs;
 internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Returns)>> absences, ulong seed)
 {
     /// <summary>The number of bootstrap peers that a returning peer knows. Some of them may be down.</summary>
-    public const int Seeds = 4;
+    public const int BootstrapPeerCount = 4;
 
     private const long ShortestMicros = 1_000;
     private const long LongestMicros = 1L << 50;
@@ -54,10 +54,10 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     }
 
     /// <summary>Returns the bootstrap peers for a peer's nth return: random ones that were up at the start.</summary>
-    public Contact[] SeedsOf(int peer, int returns, int[] upAtStart, Contact[] contacts)
+    public Contact[] BootstrapPeersOf(int peer, int returns, int[] upAtStart, Contact[] contacts)
     {
-        var chosen = new List<Contact>(Seeds);
-        for (var n = 0UL; n < 4 * Seeds && chosen.Count < Seeds; n++)
+        var chosen = new List<Contact>(BootstrapPeerCount);
+        for (var n = 0UL; n < 4 * BootstrapPeerCount && chosen.Count < BootstrapPeerCount; n++)
         {
             var bits = Draw.Mix(Draw.Bits(_seedBits, (ulong)peer, (ulong)returns) ^ n);
             var other = upAtStart[Draw.Below(bits, upAtStart.Length)];

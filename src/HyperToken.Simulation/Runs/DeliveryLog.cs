@@ -66,7 +66,7 @@ internal sealed class DeliveryLog
 }
 
 /// <summary>Observes the fate of every broadcast frame, and the peers that join. Several workers call it at the same time.</summary>
-internal interface IPayloadWatch
+internal interface IPayloadObserver
 {
     /// <summary>A frame was sent.</summary>
     void Sent(int receiver, BroadcastFrame frame);
@@ -85,12 +85,12 @@ internal interface IPayloadWatch
 }
 
 /// <summary>Schedules the commands that the simulation gives to peers. Use it only while the workers are paused.</summary>
-internal sealed class OrderBook
+internal sealed class CommandScheduler
 {
     private readonly Worker _worker;
     private uint _sequence;
 
-    public OrderBook(Worker worker) => _worker = worker;
+    public CommandScheduler(Worker worker) => _worker = worker;
 
     /// <summary>Schedules a command for a peer, now or later.</summary>
     public void Add(int peer, Instant at, PeerCommand command) =>

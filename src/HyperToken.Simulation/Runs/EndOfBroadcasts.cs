@@ -12,7 +12,7 @@ internal sealed class EndOfBroadcasts
     private readonly SimulationWorld _world;
     private readonly Instant _last;
     private readonly Instant _end;
-    private readonly OpenSubtrees _open;
+    private readonly PendingSubtrees _pendingSubtrees;
     private readonly Arrivals _arrivals;
 
     /// <summary>Starts watching.</summary>
@@ -24,7 +24,7 @@ internal sealed class EndOfBroadcasts
         _world = world;
         _last = last;
         _end = end;
-        _open = new OpenSubtrees(world);
+        _pendingSubtrees = new PendingSubtrees(world);
         _arrivals = new Arrivals(world, end);
     }
 
@@ -32,7 +32,7 @@ internal sealed class EndOfBroadcasts
     public bool IsReached()
     {
         var now = _world.Loop.Now;
-        return now >= _end || (now > _last && _world.UnderWay == 0 && _open.AreNone() && _arrivals.AreComplete());
+        return now >= _end || (now > _last && _world.FramesInFlight == 0 && _pendingSubtrees.AreNone() && _arrivals.AreComplete());
     }
 }
 
@@ -88,7 +88,7 @@ internal sealed class Arrivals
 /// Detects whether any peer still waits for an acknowledgement, even if no frame is in flight. It first checks the peer that
 /// was waiting the last time, so most calls are cheap.
 /// </summary>
-internal sealed class OpenSubtrees(SimulationWorld world)
+internal sealed class PendingSubtrees(SimulationWorld world)
 {
     private int _waiting;
 

@@ -18,10 +18,10 @@ internal sealed class LookupPhase
     private readonly ClosestPeers _truth;
     private readonly Dictionary<PeerId, PeerId[]> _supernodesOf = [];
     private readonly int _k;
-    private readonly Lock _sums = new();
+    private readonly Lock _totalsLock = new();
 
     // A peer may search for the same leaf several times at once. Its searches end in the order in which they began.
-    private readonly Dictionary<(int Asker, PeerId Target), Queue<Instant>> _underWay = [];
+    private readonly Dictionary<(int Asker, PeerId Target), Queue<Instant>> _startTimes = [];
     private readonly List<int> _micros = [];
     private long _count;
     private long _queries;
@@ -47,10 +47,10 @@ internal sealed class LookupPhase
     public long Completed() => Volatile.Read(ref _count);
 
     /// <summary>Schedules the lookups.</summary>
-    public void Order(SimulationWorld world, int lookups)
+    public void Schedule(SimulationWorld world, int lookups)
     {
         var random = new RandomSource(world.Options.Seed ^ Draw.Salt("lookups"));
-        var askers = _peers.Where(peer => !peer.IsHostile).Select(peer => peer.Index).ToArray();
+        var requesters = _peers.Where(peer => !peer.IsHostile).Select(peer => peer.Index).ToArray();
         var at = world.Loop.Now;
         var leaves = FindsLeaves(world) ? _peers.Where(peer => peer.IsLeaf).Select(peer => peer.Contact.Id).ToArray() : [];
         for (var i = 0; i < lookups; i++)
@@ -58,32 +58,32 @@ internal sealed class LookupPhase
             PeerCommand command = leaves.Length > 0
                 ? new PeerCommand.Locate(leaves[random.Next(leaves.Length)])
                 : new PeerCommand.FindNode(PeerId.Random(random));
-            world.Orders.Add(askers[random.Next(askers.Length)], at, command);
+            world.Commands.Add(requesters[random.Next(requesters.Length)], at, command);
             at += TimeSpan.FromMicroseconds(1_000_000 / PerSecond);
         }
     }
 
     /// <summary>Records that a peer starts a lookup or a search, so that its duration can be measured.</summary>
-    public void Began(SimulatedPeer asker, in PeerId target, Instant now)
+    public void Began(SimulatedPeer requester, in PeerId target, Instant now)
     {
-        lock (_sums)
+        lock (_totalsLock)
         {
-            if (!_underWay.TryGetValue((asker.Index, target), out var begun))
-                _underWay.Add((asker.Index, target), begun = new Queue<Instant>());
+            if (!_startTimes.TryGetValue((requester.Index, target), out var begun))
+                _startTimes.Add((requester.Index, target), begun = new Queue<Instant>());
 
             begun.Enqueue(now);
         }
     }
 
     /// <summary>Records the result of a lookup. Any worker may call this, and the totals do not depend on the order.</summary>
-    public void Completed(SimulatedPeer asker, LookupResult result, Instant now)
+    public void Completed(SimulatedPeer requester, LookupResult result, Instant now)
     {
-        var truth = _truth.Of(result.Target, _k, asker.Contact.Id);
+        var truth = _truth.Of(result.Target, _k, requester.Contact.Id);
         var found = result.Closest.Select(contact => contact.Id).ToHashSet();
-        lock (_sums)
+        lock (_totalsLock)
         {
             _count++;
-            Ended(asker, result.Target, now);
+            Ended(requester, result.Target, now);
             _queries += result.Queries;
             _rounds += result.Rounds;
             _sought += truth.Length;
@@ -95,14 +95,14 @@ internal sealed class LookupPhase
     /// <summary>
     /// Records the result of a search for a leaf. It is compared with the leaf's attachments at the start of the searches.
     /// </summary>
-    public void Completed(SimulatedPeer asker, LocateResult result, Instant now)
+    public void Completed(SimulatedPeer requester, LocateResult result, Instant now)
     {
         var truth = _supernodesOf[result.Leaf];
         var found = result.Supernodes.Count(supernode => truth.Contains(supernode.Id));
-        lock (_sums)
+        lock (_totalsLock)
         {
             _count++;
-            Ended(asker, result.Leaf, now);
+            Ended(requester, result.Leaf, now);
             _queries += result.Queries;
             _rounds += result.Rounds;
             _sought += truth.Length;
@@ -124,16 +124,16 @@ internal sealed class LookupPhase
     /// <summary>Returns the time that lookups took, or null if there were none.</summary>
     public Latencies? Latencies()
     {
-        lock (_sums)
+        lock (_totalsLock)
         {
             _micros.Sort();
-            return Reach.Percentiles(_micros);
+            return DeliveryStatistics.Percentiles(_micros);
         }
     }
 
-    private void Ended(SimulatedPeer asker, in PeerId target, Instant now)
+    private void Ended(SimulatedPeer requester, in PeerId target, Instant now)
     {
-        if (_underWay.TryGetValue((asker.Index, target), out var begun) && begun.TryDequeue(out var start))
+        if (_startTimes.TryGetValue((requester.Index, target), out var begun) && begun.TryDequeue(out var start))
             _micros.Add((int)((now - start).Ticks / TimeSpan.TicksPerMicrosecond));
     }
 
@@ -147,8 +147,8 @@ internal sealed class ClosestPeers
 
     public ClosestPeers(IEnumerable<PeerId> alive) => _sorted = [.. alive.Order()];
 
-    /// <summary>Returns the live peers closest to an id, closest first, except <paramref name="butNot"/>.</summary>
-    public PeerId[] Of(PeerId target, int count, PeerId butNot)
+    /// <summary>Returns the live peers closest to an id, closest first, except <paramref name="except"/>.</summary>
+    public PeerId[] Of(PeerId target, int count, PeerId except)
     {
         // All ids in a branch of the binary tree are closer to each other than to any id outside. Descend towards the target as
         // long as the branch has enough peers.
@@ -166,7 +166,7 @@ internal sealed class ClosestPeers
         return
         [
             .. _sorted[first..last]
-                .Where(id => id != butNot)
+                .Where(id => id != except)
                 .OrderBy(id => target.DistanceTo(id))
                 .Take(count),
         ];

@@ -12,12 +12,12 @@ internal static class ProtocolBuild
     private const int GrowthPercent = 3;
 
     /// <summary>Schedules the joining of every peer.</summary>
-    public static void Order(SimulationWorld world)
+    public static void Schedule(SimulationWorld world)
     {
         var at = world.Loop.Now;
         for (var i = 0; i < world.Peers.Length; i++)
         {
-            world.Orders.Add(i, at, new PeerCommand.Join(i == 0 ? [] : [world.Contacts[0]]));
+            world.Commands.Add(i, at, new PeerCommand.Join(i == 0 ? [] : [world.Contacts[0]]));
             at += TimeSpan.FromMicroseconds(Math.Min(SlowestGapMicros, 100 * 1_000_000L / GrowthPercent / (i + 1)));
         }
     }

@@ -14,10 +14,10 @@ namespace HyperToken.Simulation.Runs;
 /// <summary>Runs the phases of a simulation in order.</summary>
 internal sealed class SimulationRun
 {
-    private static readonly TimeSpan BuildLimit = TimeSpan.FromHours(6);
+    private static readonly TimeSpan BuildTimeout = TimeSpan.FromHours(6);
     private static readonly TimeSpan TimeToJoin = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan RoleLimit = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan TaskLimit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RoleTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TaskTimeout = TimeSpan.FromMinutes(10);
     private readonly SimulationOptions _options;
     private readonly SimulationWorld _world;
     private readonly RandomSource _random;
@@ -94,8 +94,8 @@ internal sealed class SimulationRun
 
     private void BuildByProtocol()
     {
-        ProtocolBuild.Order(_world);
-        RunTasks(SimulationPhase.Building, BuildLimit, () => _world.Peers.Count(peer => peer.IsUp && peer.OpenTasks == 0), _options.Peers);
+        ProtocolBuild.Schedule(_world);
+        RunTasks(SimulationPhase.Building, BuildTimeout, () => _world.Peers.Count(peer => peer.IsUp && peer.OpenTasks == 0), _options.Peers);
         if (Topologies.HasRoles(_options.Topology))
             SettleRoles();
         if (_options.Holes > 0 && !_stop.IsCancellationRequested)
@@ -105,18 +105,18 @@ internal sealed class SimulationRun
     /// <summary>Waits until no peer has changed its role for some time, and leaves have had time to publish their records.</summary>
     private void SettleRoles()
     {
-        var calm = 5 * _world.Settings.Supernode.EvaluationInterval;
+        var stablePeriod = 5 * _world.Settings.Supernode.EvaluationInterval;
         var publishes = _options.Topology == Topology.Hybrid;
-        RunTasks(SimulationPhase.Settling, RoleLimit, () => _world.Peers.Count(peer => peer.IsUp && IsCalm(peer)), _options.Peers);
+        RunTasks(SimulationPhase.Settling, RoleTimeout, () => _world.Peers.Count(peer => peer.IsUp && IsStable(peer)), _options.Peers);
 
-        bool IsCalm(SimulatedPeer peer) =>
-            _world.Loop.Now - peer.RoleChangedAt >= calm && (!publishes || _world.Loop.Now - peer.UpSince >= calm);
+        bool IsStable(SimulatedPeer peer) =>
+            _world.Loop.Now - peer.RoleChangedAt >= stablePeriod && (!publishes || _world.Loop.Now - peer.UpSince >= stablePeriod);
     }
 
     private void PunchHoles()
     {
         var now = _world.Loop.Now;
-        Holes.Order(_world);
+        Holes.Schedule(_world);
         _world.Loop.RunUntil(() => _world.Loop.Now > now);
     }
 
@@ -130,8 +130,8 @@ internal sealed class SimulationRun
     public void LookUp(int lookups, IEnumerable<SimulatedPeer>? among = null)
     {
         _world.Lookups = new LookupPhase(_world, among);
-        _world.Lookups.Order(_world, lookups);
-        RunTasks(SimulationPhase.LookingUp, TaskLimit, () => (int)_world.Lookups.Completed(), lookups);
+        _world.Lookups.Schedule(_world, lookups);
+        RunTasks(SimulationPhase.LookingUp, TaskTimeout, () => (int)_world.Lookups.Completed(), lookups);
     }
 
     private void Settle()
@@ -145,11 +145,11 @@ internal sealed class SimulationRun
     {
         var alive = _world.Alive.ToArray();
         foreach (var peer in alive)
-            _world.Orders.Add(peer.Index, _world.Loop.Now + TimeSpan.FromMicroseconds(_random.Next(1_000_000)), PeerCommand.Maintain.Instance);
+            _world.Commands.Add(peer.Index, _world.Loop.Now + TimeSpan.FromMicroseconds(_random.Next(1_000_000)), PeerCommand.Maintain.Instance);
 
         // Peers start within the first second. Until then, a peer without open tasks may simply not have started.
         var begun = _world.Loop.Now + TimeSpan.FromSeconds(1);
-        RunTasks(SimulationPhase.Settling, TaskLimit, () => _world.Loop.Now <= begun ? 0 : alive.Count(peer => peer.OpenTasks == 0), alive.Length);
+        RunTasks(SimulationPhase.Settling, TaskTimeout, () => _world.Loop.Now <= begun ? 0 : alive.Count(peer => peer.OpenTasks == 0), alive.Length);
     }
 
     private void Claim()
@@ -158,17 +158,17 @@ internal sealed class SimulationRun
             return;
 
         _claims = new ClaimPhase(_world, _progress, _stop);
-        _claims.Run(OrderChurn);
+        _claims.Run(ScheduleChurn);
     }
 
     /// <summary>Searches for all claims again from random live peers.</summary>
     public void FindClaims() => _claims?.Find();
 
     /// <summary>Schedules the churn of all live peers.</summary>
-    private void OrderChurn(Instant start, Instant end)
+    private void ScheduleChurn(Instant start, Instant end)
     {
         if (_churn is not null)
-            OrderChurn(_churn, _world.Alive.Select(peer => peer.Index).ToArray(), start, end);
+            ScheduleChurn(_churn, _world.Alive.Select(peer => peer.Index).ToArray(), start, end);
     }
 
     private void Broadcast()
@@ -183,13 +183,13 @@ internal sealed class SimulationRun
         _world.Deliveries = new DeliveryLog(_options.Peers, _options.Broadcasts);
         _world.Links.Partition?.BeginAt(start);
         if (_options is { EffectiveCrash: > 0, CrashBefore: false })
-            OrderCrashes(start);
+            ScheduleCrashes(start);
 
         var upAtStart = _world.Alive.Select(peer => peer.Index).ToArray();
         if (_churn is not null)
-            OrderChurn(_churn, upAtStart, start, end);
+            ScheduleChurn(_churn, upAtStart, start, end);
 
-        OrderBroadcasts(upAtStart, start, times);
+        ScheduleBroadcasts(upAtStart, start, times);
         var over = new EndOfBroadcasts(_world, last, end);
         var (events, allocated) = (_world.Events, GC.GetTotalAllocatedBytes());
         _world.Loop.RunUntil(() =>
@@ -200,7 +200,7 @@ internal sealed class SimulationRun
         BroadcastCost = (_world.Events - events, GC.GetTotalAllocatedBytes() - allocated);
     }
 
-    private void OrderBroadcasts(int[] upAtStart, Instant start, BroadcastTimes times)
+    private void ScheduleBroadcasts(int[] upAtStart, Instant start, BroadcastTimes times)
     {
         // A peer that will crash publishes nothing, because its message could be lost with it.
         var origins = upAtStart.Where(index => WillBeUp(index) && !_world.Peers[index].IsHostile).ToArray();
@@ -214,7 +214,7 @@ internal sealed class SimulationRun
         {
             var at = start + times.Of(number);
             if (OriginAt(origins, start, at) is { } origin)
-                _world.Orders.Add(origin, at, new PeerCommand.Publish(number));
+                _world.Commands.Add(origin, at, new PeerCommand.Publish(number));
         }
     }
 
@@ -243,7 +243,7 @@ internal sealed class SimulationRun
 
     private bool WillBeUp(int peer) => _crashes is null || _crashes[peer] == Instant.Never;
 
-    private void OrderCrashes(Instant start)
+    private void ScheduleCrashes(Instant start)
     {
         _crashes = new Instant[_options.Peers];
         Array.Fill(_crashes, Instant.Never);
@@ -251,13 +251,13 @@ internal sealed class SimulationRun
         foreach (var index in Victims())
         {
             _crashes[index] = start + _options.CrashWindow.From + (window / 1_000_000 * _random.Next(1_000_001));
-            _world.EndsAt(index, _crashes[index]);
-            _world.Orders.Add(index, _crashes[index], PeerCommand.Crash.Instance);
+            _world.SetCrashTime(index, _crashes[index]);
+            _world.Commands.Add(index, _crashes[index], PeerCommand.Crash.Instance);
         }
     }
 
     /// <summary>Schedules the churn. Peers that crash permanently do not return.</summary>
-    private void OrderChurn(ChurnSchedule churn, int[] upAtStart, Instant start, Instant end)
+    private void ScheduleChurn(ChurnSchedule churn, int[] upAtStart, Instant start, Instant end)
     {
         foreach (var index in upAtStart)
         {
@@ -265,9 +265,9 @@ internal sealed class SimulationRun
             var returns = 0;
             foreach (var absence in churn.AbsencesOf(index, start, gone))
             {
-                _world.Orders.Add(index, absence.Leaves, PeerCommand.Crash.Instance);
+                _world.Commands.Add(index, absence.Leaves, PeerCommand.Crash.Instance);
                 if (absence.Returns < gone)
-                    _world.Orders.Add(index, absence.Returns, new PeerCommand.Join(churn.SeedsOf(index, ++returns, upAtStart, _world.Contacts)));
+                    _world.Commands.Add(index, absence.Returns, new PeerCommand.Join(churn.BootstrapPeersOf(index, ++returns, upAtStart, _world.Contacts)));
             }
         }
     }
@@ -276,7 +276,7 @@ internal sealed class SimulationRun
     {
         foreach (var index in victims)
         {
-            _world.EndsAt(index, _world.Loop.Now);
+            _world.SetCrashTime(index, _world.Loop.Now);
             _world.Peers[index].TryProcess(new SimulatedEvent(_world.Loop.Now, index, SimulatedEvent.Simulator, 0, PeerCommand.Crash.Instance));
         }
     }
@@ -302,16 +302,16 @@ internal sealed class SimulationRun
     private void RunTasks(SimulationPhase phase, TimeSpan limit, Func<int> done, int total)
     {
         var end = _world.Loop.Now + limit;
-        var look = _world.Loop.Now;
+        var nextCheck = _world.Loop.Now;
         _world.Loop.RunUntil(() =>
         {
             if (_stop.IsCancellationRequested || _world.Loop.Now >= end)
                 return true;
-            if (_world.Loop.Now < look)
+            if (_world.Loop.Now < nextCheck)
                 return false;
 
             // Counting visits every peer, so do it only every 100 virtual milliseconds.
-            look = _world.Loop.Now + TimeSpan.FromMilliseconds(100);
+            nextCheck = _world.Loop.Now + TimeSpan.FromMilliseconds(100);
             var count = done();
             _progress.Report(phase, (double)count / total);
             return count >= total;

@@ -32,14 +32,14 @@ internal sealed class SimulationWorld
         {
             var id = PeerId.Derive(options.Seed, (ulong)i);
             var region = Links.Regions is { } regions && !options.IgnoreRegions ? RegionId.Of($"{regions.Of(i)}") : default;
-            Contacts[i] = (Hostile?.Introduce(i, id) ?? new Contact(id)).In(region);
+            Contacts[i] = (Hostile?.CreateContact(i, id) ?? new Contact(id)).With(region);
         }
 
         if (options.HostileKeepers > 0)
             HostileKeepers = new HostileKeepers(options, Contacts);
 
         LeafContacts = Topologies.HasRoles(options.Topology)
-            ? [.. Contacts.Select(peer => new Contact(peer.Id, peer.Address, ContactMode.Leaf, peer.Plans, peer.Sequence).In(peer.Region))]
+            ? [.. Contacts.Select(peer => new Contact(peer.Id, peer.Address, ContactMode.Leaf, peer.Plans, peer.Sequence).With(peer.Region))]
             : Contacts;
         _opened = new LinkOpened?[options.Peers];
         _goneSince = new Instant[options.Peers];
@@ -53,7 +53,7 @@ internal sealed class SimulationWorld
             Peers[i] = new SimulatedPeer(this, Workers[i % Workers.Length], i);
 
         Loop = new EventLoop(Workers, Links.MinMicros);
-        Orders = new OrderBook(Workers[0]);
+        Commands = new CommandScheduler(Workers[0]);
     }
 
     public SimulationOptions Options { get; }
@@ -80,7 +80,7 @@ internal sealed class SimulationWorld
     public EventLoop Loop { get; }
 
     /// <summary>Schedules commands for peers.</summary>
-    public OrderBook Orders { get; }
+    public CommandScheduler Commands { get; }
 
     /// <summary>Whether each link has to be tracked.</summary>
     public bool LimitsLinks => Options.DialCost || Options.MaxLinks is not null;
@@ -96,7 +96,7 @@ internal sealed class SimulationWorld
     public HostileKeepers? HostileKeepers { get; }
 
     /// <summary>Observes every broadcast frame if set.</summary>
-    public IPayloadWatch? Watch { get; set; }
+    public IPayloadObserver? Observer { get; set; }
 
     public IEnumerable<SimulatedPeer> Alive => Peers.Where(peer => peer.IsUp);
 
@@ -106,12 +106,12 @@ internal sealed class SimulationWorld
     public long Events => Workers.Sum(worker => worker.Events);
 
     /// <summary>The number of broadcast frames, payload and control, that are in flight.</summary>
-    public long UnderWay => Workers.Sum(worker => worker.UnderWay);
+    public long FramesInFlight => Workers.Sum(worker => worker.FramesInFlight);
 
     /// <summary>Returns a function that copies this network, which has just joined, for a run with the same <see cref="JoinedNetwork.KeyOf"/>.</summary>
     public Func<SimulationOptions, SimulationWorld> Copier()
     {
-        var batch = Loop.Sharers.Target!;
+        var batch = Loop.ConcurrentRuns.Target!;
         var graph = new GraphCopy(this, replaced: PartsOf(Options, Settings, Links, _payload));
         return options => (SimulationWorld)graph.Make(PartsOf(options, PeerSettingsOfRun.Of(options), new LinkModel(options), PayloadBytesOf(options)));
 
@@ -129,7 +129,7 @@ internal sealed class SimulationWorld
     /// Records when a peer crashes permanently. Call this ahead of time or while the workers are paused, because a worker may read the
     /// entries of other workers' peers.
     /// </summary>
-    public void EndsAt(int peer, Instant time) => _goneSince[peer] = time;
+    public void SetCrashTime(int peer, Instant time) => _goneSince[peer] = time;
 
     /// <summary>Whether a peer has crashed permanently.</summary>
     public bool IsGone(int peer, Instant now) => _goneSince[peer] <= now;
@@ -192,7 +192,7 @@ internal static class PeerSettingsOfRun
                     DialRoundTrips = options.DialCost ? settings.Broadcast.Tree.DialRoundTrips : 0,
                 },
             },
-            Claims = settings.Claims with { HasRegions = !options.Undefended },
+            Claims = settings.Claims with { UsesKeeperRange = !options.Undefended },
             // Simulated peers have no keys.
             Records = settings.Records with { AcceptsUnsigned = true },
             MaxNaiveLinks = isMesh ? Math.Max(settings.MaxNaiveLinks, options.Peers) : settings.MaxNaiveLinks,

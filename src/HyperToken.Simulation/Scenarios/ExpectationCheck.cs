@@ -8,7 +8,7 @@ public sealed class ExpectationCheck
 {
     private static readonly string[] Compared = ["copiesPerPeer", "payloadsSentPerPeer", "controlFramesPerPeer"];
     private readonly List<string> _broken = [];
-    private readonly List<(PlannedRun Run, SimulationResult Result)> _whole;
+    private readonly List<(PlannedRun Run, SimulationResult Result)> _complete;
 
     /// <summary>Checks the results.</summary>
     /// <param name="runs">The planned runs.</param>
@@ -17,14 +17,14 @@ public sealed class ExpectationCheck
     {
         ArgumentNullException.ThrowIfNull(runs);
         ArgumentNullException.ThrowIfNull(results);
-        _whole = [.. runs.Zip(results).Where(pair => !pair.Second.IsPartial)];
+        _complete = [.. runs.Zip(results).Where(pair => !pair.Second.IsPartial)];
         for (var i = 0; i < Math.Min(runs.Count, results.Count); i++)
         {
             if (!results[i].IsPartial)
                 CheckLimits(i + 1, runs[i], results[i]);
         }
 
-        foreach (var group in _whole.Where(pair => pair.Run.Expected.Comparison is not null).GroupBy(pair => KeyOf(pair.Run)))
+        foreach (var group in _complete.Where(pair => pair.Run.Expected.Comparison is not null).GroupBy(pair => KeyOf(pair.Run)))
             Compare(group.Key, group.First().Run.Expected.Comparison!, [.. group.Select(pair => pair.Result)]);
     }
 
@@ -44,7 +44,7 @@ public sealed class ExpectationCheck
 
     private void Compare(Key key, Comparison comparison, SimulationResult[] results)
     {
-        SimulationResult[] others = [.. _whole.Where(pair => KeyOf(pair.Run) == key with { Case = comparison.Case }).Select(pair => pair.Result)];
+        SimulationResult[] others = [.. _complete.Where(pair => KeyOf(pair.Run) == key with { Case = comparison.Case }).Select(pair => pair.Result)];
         foreach (var figure in Compared.Select(name => ResultFigures.Find(name)!))
             Compare(key, comparison, figure.Name, "on average", Average(figure, results), Average(figure, others));
 

@@ -26,27 +26,27 @@ internal sealed partial class ScenarioReader(string source)
 
     public Scenario Read(string json)
     {
-        var wrongLine = SavedText.FindWrongLine(WithoutComments(json));
+        var wrongLine = SavedText.FindUndecodableLine(WithoutComments(json));
         json = SavedText.ReplaceUndecodable(json);
         try
         {
             using var document = JsonDocument.Parse(json, Lenient);
             var scenario = Read(document.RootElement);
-            scenario.Warning = wrongLine is null ? null : Wrong(null, wrongLine).Message;
+            scenario.Warning = wrongLine is null ? null : Error(null, wrongLine).Message;
             return scenario;
         }
         catch (JsonException) when (wrongLine is not null)
         {
-            throw Wrong(null, wrongLine);
+            throw Error(null, wrongLine);
         }
         catch (JsonException wrong)
         {
-            throw Wrong(null, $"it is not JSON, from line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1} on: {TextAt(json, wrong)}");
+            throw Error(null, $"it is not JSON, from line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1} on: {TextAt(json, wrong)}");
         }
         catch (InvalidOperationException)
         {
             // The parser throws this for an incomplete surrogate pair.
-            throw Wrong(null, "it contains text that is not valid Unicode");
+            throw Error(null, "it contains text that is not valid Unicode");
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed partial class ScenarioReader(string source)
         JsonValueKind.Array => Of(null, null, [.. ReadRuns(root)]),
         JsonValueKind.Object when root.TryGetProperty(RunsField, out _) => ReadNamed(root),
         JsonValueKind.Object => Of(null, null, [ReadRun(root, "run 1")]),
-        _ => throw Wrong(null, "it is neither a run, nor an array of runs, nor an object with runs"),
+        _ => throw Error(null, "it is neither a run, nor an array of runs, nor an object with runs"),
     };
 
     private Scenario ReadNamed(JsonElement root)
@@ -98,7 +98,7 @@ internal sealed partial class ScenarioReader(string source)
                     break;
                 default:
                     const string Known = $"{NameField}, {DescriptionField}, {DefaultsField}, {RunsField}";
-                    throw Wrong(null, $"{field.Name} is not known next to {RunsField}; known are {Known}");
+                    throw Error(null, $"{field.Name} is not known next to {RunsField}; known are {Known}");
             }
         }
 
@@ -112,7 +112,7 @@ internal sealed partial class ScenarioReader(string source)
         for (var i = 0; i < runs.Count; i++)
         {
             if (runs[i].Expected.Comparison is { } comparison && runs.All(run => run.Case != comparison.Case))
-                throw Wrong($"run {i + 1}", $"{NoWorseThanField}: no run has the case '{comparison.Case}'");
+                throw Error($"run {i + 1}", $"{NoWorseThanField}: no run has the case '{comparison.Case}'");
         }
 
         return new(source, name ?? Path.GetFileNameWithoutExtension(source), description, runs);
@@ -121,7 +121,7 @@ internal sealed partial class ScenarioReader(string source)
     private IEnumerable<ScenarioRun> ReadRuns(JsonElement array)
     {
         if (array.ValueKind != JsonValueKind.Array || array.GetArrayLength() == 0)
-            throw Wrong(null, $"{RunsField} is {Describe(array)}; allowed: an array of one run or more");
+            throw Error(null, $"{RunsField} is {Describe(array)}; allowed: an array of one run or more");
 
         return array.EnumerateArray().Select((run, i) => ReadRun(run, $"run {i + 1}"));
     }
@@ -129,7 +129,7 @@ internal sealed partial class ScenarioReader(string source)
     private ScenarioRun ReadRun(JsonElement run, string place)
     {
         if (run.ValueKind != JsonValueKind.Object)
-            throw Wrong(place, $"it is {Describe(run)}; allowed: an object with settings");
+            throw Error(place, $"it is {Describe(run)}; allowed: an object with settings");
 
         string? name = null;
         var limits = new List<Limit>();
@@ -152,7 +152,7 @@ internal sealed partial class ScenarioReader(string source)
                     comparison = ReadComparison(field, place);
                     break;
                 default:
-                    var setting = SimulationSettings.Find(field.Name) ?? throw Wrong(place, $"{field.Name} is not known; known are {KnownFields}");
+                    var setting = SimulationSettings.Find(field.Name) ?? throw Error(place, $"{field.Name} is not known; known are {KnownFields}");
                     values[setting] = ReadValues(field.Value, setting, place);
                     break;
             }
@@ -167,7 +167,7 @@ internal sealed partial class ScenarioReader(string source)
             return [ReadValue(value, setting, place)];
 
         if (value.GetArrayLength() == 0)
-            throw Wrong(place, $"{setting.Name} is {Describe(value)}; allowed: one or more of {setting.Allowed}");
+            throw Error(place, $"{setting.Name} is {Describe(value)}; allowed: one or more of {setting.Allowed}");
 
         return [.. value.EnumerateArray().Select(element => ReadValue(element, setting, place))];
     }
@@ -182,7 +182,7 @@ internal sealed partial class ScenarioReader(string source)
             _ => isText,
         };
         if (!fits)
-            throw Wrong(place, $"{setting.Name} is {Describe(value)}; allowed: {setting.Allowed}{(setting.Kind == SettingKind.Text ? ", as text" : "")}");
+            throw Error(place, $"{setting.Name} is {Describe(value)}; allowed: {setting.Allowed}{(setting.Kind == SettingKind.Text ? ", as text" : "")}");
 
         var text = isText ? value.GetString()! : TextOf(value);
         try
@@ -192,7 +192,7 @@ internal sealed partial class ScenarioReader(string source)
         }
         catch (SimulationOptionsException wrong)
         {
-            throw Wrong(place, wrong.Message);
+            throw Error(place, wrong.Message);
         }
     }
 
@@ -207,14 +207,14 @@ internal sealed partial class ScenarioReader(string source)
     {
         var names = new HashSet<string>();
         foreach (var field in element.EnumerateObject())
-            yield return names.Add(field.Name) ? field : throw Wrong(place, $"{field.Name} is given twice");
+            yield return names.Add(field.Name) ? field : throw Error(place, $"{field.Name} is given twice");
     }
 
     private string TextOf(JsonProperty field, string? place = null) => field.Value.ValueKind == JsonValueKind.String
         ? field.Value.GetString()!
-        : throw Wrong(place, $"{field.Name} is {Describe(field.Value)}; allowed: a text");
+        : throw Error(place, $"{field.Name} is {Describe(field.Value)}; allowed: a text");
 
-    private ScenarioException Wrong(string? place, string problem) => new(source, place, problem);
+    private ScenarioException Error(string? place, string problem) => new(source, place, problem);
 
     private static string Describe(JsonElement value) => value.ValueKind switch
     {
@@ -228,12 +228,12 @@ internal sealed partial class ScenarioReader(string source)
     private IEnumerable<Limit> ReadLimits(JsonProperty limits, LimitKind kind, string place)
     {
         if (limits.Value.ValueKind != JsonValueKind.Object)
-            throw Wrong(place, $"{limits.Name} is {Describe(limits.Value)}; allowed: an object with a number for each of some figures");
+            throw Error(place, $"{limits.Name} is {Describe(limits.Value)}; allowed: an object with a number for each of some figures");
 
         foreach (var field in FieldsOf(limits.Value, place))
         {
             var figure = ResultFigures.Find(field.Name)
-                ?? throw Wrong(place, $"{limits.Name}: {field.Name} is not a figure; the figures are {string.Join(", ", ResultFigures.All.Select(known => known.Name))}");
+                ?? throw Error(place, $"{limits.Name}: {field.Name} is not a figure; the figures are {string.Join(", ", ResultFigures.All.Select(known => known.Name))}");
             yield return new Limit(figure, kind, NumberOf(field, place));
         }
     }
@@ -251,18 +251,18 @@ internal sealed partial class ScenarioReader(string source)
                 else if (field.Name == ShareField)
                     share = NumberOf(field, place);
                 else
-                    throw Wrong(place, $"{comparison.Name}: {field.Name} is not known; known are {CaseField}, {ShareField}");
+                    throw Error(place, $"{comparison.Name}: {field.Name} is not known; known are {CaseField}, {ShareField}");
             }
         }
 
         return other is not null && share is >= 0
             ? new Comparison(other, share.Value)
-            : throw Wrong(place, $"{comparison.Name} is {Describe(comparison.Value)}; allowed: an object with {CaseField}, the name of another run, and {ShareField}, 0 or more");
+            : throw Error(place, $"{comparison.Name} is {Describe(comparison.Value)}; allowed: an object with {CaseField}, the name of another run, and {ShareField}, 0 or more");
     }
 
     private double NumberOf(JsonProperty field, string place) => field.Value.ValueKind == JsonValueKind.Number
         ? field.Value.GetDouble()
-        : throw Wrong(place, $"{field.Name} is {Describe(field.Value)}; allowed: a number");
+        : throw Error(place, $"{field.Name} is {Describe(field.Value)}; allowed: a number");
 }
 
 /// <summary>A scenario is invalid. The message says in one line where and why.</summary>

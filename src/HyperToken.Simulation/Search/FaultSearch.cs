@@ -78,16 +78,16 @@ public sealed class FaultSearch
     private IReadOnlyList<FaultFinding> Examine(ulong seed, CancellationToken stop)
     {
         var scenario = RandomScenario.Of(seed);
-        var examination = new Examination(scenario, stop);
-        IReadOnlyList<FaultFinding> findings = [.. examination.Run(), .. ExamineService(scenario)];
+        var invariantRun = new InvariantRun(scenario, stop);
+        IReadOnlyList<FaultFinding> findings = [.. invariantRun.Run(), .. ExamineService(scenario)];
         if (seed % (ulong)_options.CompareThreadsEvery != 0 || stop.IsCancellationRequested)
             return findings;
 
-        var again = new Examination(scenario with { Threads = 2 }, stop);
+        var again = new InvariantRun(scenario with { Threads = 2 }, stop);
         again.Run();
-        return again.Trace == examination.Trace
+        return again.Trace == invariantRun.Trace
             ? findings
-            : [.. findings, new FaultFinding(seed, "the number of threads does not change the run", FormattableString.Invariant($"trace {examination.Trace:x16} with one thread, {again.Trace:x16} with two"), scenario)];
+            : [.. findings, new FaultFinding(seed, "the number of threads does not change the run", FormattableString.Invariant($"trace {invariantRun.Trace:x16} with one thread, {again.Trace:x16} with two"), scenario)];
     }
 }
 

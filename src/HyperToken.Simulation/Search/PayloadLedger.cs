@@ -10,7 +10,7 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Search;
 
 /// <summary>Counts every copy of every broadcast, independently of the protocol's own counters.</summary>
-internal sealed class PayloadLedger : IPayloadWatch
+internal sealed class PayloadLedger : IPayloadObserver
 {
     private readonly SimulationWorld _world;
     private readonly int _broadcasts;
@@ -58,13 +58,13 @@ internal sealed class PayloadLedger : IPayloadWatch
     public int Arrived(int peer, int number) => _arrived[Cell(peer, number)];
 
     /// <summary>Returns the bootstrap peers that a peer had at its last start.</summary>
-    public IReadOnlyList<Contact> SeedsOf(int peer) => _seeds[peer] ?? [];
+    public IReadOnlyList<Contact> BootstrapPeersOf(int peer) => _seeds[peer] ?? [];
 
-    void IPayloadWatch.Sent(int receiver, BroadcastFrame frame) => Count(_sent, receiver, frame);
+    void IPayloadObserver.Sent(int receiver, BroadcastFrame frame) => Count(_sent, receiver, frame);
 
-    void IPayloadWatch.Lost(int receiver, BroadcastFrame frame) => Count(_lost, receiver, frame);
+    void IPayloadObserver.Lost(int receiver, BroadcastFrame frame) => Count(_lost, receiver, frame);
 
-    void IPayloadWatch.Arrived(int receiver, BroadcastFrame frame, bool isUp, Instant now)
+    void IPayloadObserver.Arrived(int receiver, BroadcastFrame frame, bool isUp, Instant now)
     {
         Count(_arrived, receiver, frame);
         var (content, log) = (ContentOf(frame), _world.Deliveries!);
@@ -75,13 +75,13 @@ internal sealed class PayloadLedger : IPayloadWatch
             Interlocked.Increment(ref _undelivered);
     }
 
-    void IPayloadWatch.Delivered(EnvelopeBody message)
+    void IPayloadObserver.Delivered(EnvelopeBody message)
     {
         if (!message.Payload.Span.SequenceEqual(_world.PayloadOf(DeliveryLog.NumberOf(message)).Span))
             Interlocked.Increment(ref _changed);
     }
 
-    void IPayloadWatch.Joins(int peer, IReadOnlyList<Contact> seeds)
+    void IPayloadObserver.Joins(int peer, IReadOnlyList<Contact> seeds)
     {
         _seeds[peer] = seeds;
         Array.Clear(_chunksArrived, Cell(peer, 0), _broadcasts);

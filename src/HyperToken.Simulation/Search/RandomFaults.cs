@@ -9,7 +9,7 @@ namespace HyperToken.Simulation.Search;
 internal sealed class RandomFaults
 {
     /// <summary>The supervisor kills a stopping process after this time, which is longer than a graceful shutdown takes.</summary>
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Service _service;
     private readonly Dice _dice;
@@ -52,7 +52,7 @@ internal sealed class RandomFaults
             ($"{node} killed, its file lost or older", () => LoseFile(node, length)),
             ($"the clock of {node} set, and it restarts", () => SetClock(node, length)));
         _described.Add(FormattableString.Invariant($"{name} at {_service.Now.Micros / 1e6:0.0}+{length.TotalSeconds:0.0} s"));
-        _service.Note("fault", _described[^1]);
+        _service.WriteTrace("fault", _described[^1]);
         EndAt = Instant.Max(EndAt, _service.Now + length);
         begin();
     }
@@ -64,16 +64,16 @@ internal sealed class RandomFaults
     private void Stop(ServiceNode node, TimeSpan length)
     {
         node.Stop();
-        RestartAfter(node, StopLimit + length);
+        RestartAfter(node, ShutdownTimeout + length);
     }
 
     private void RestartOthersInTurn(ServiceNode away)
     {
         var others = _service.Nodes.FindAll(node => node != away);
-        var turn = 2 * StopLimit;
+        var turn = 2 * ShutdownTimeout;
         Stop(away, others.Count * turn);
         foreach (var (index, node) in others.Index())
-            _service.After((index * turn) + (StopLimit / 2), () => Stop(node, TimeSpan.Zero));
+            _service.After((index * turn) + (ShutdownTimeout / 2), () => Stop(node, TimeSpan.Zero));
     }
 
     /// <summary>Kills a node while its last messages are still in flight to the disk and to other nodes.</summary>
@@ -82,8 +82,8 @@ internal sealed class RandomFaults
         for (var burst = _dice.OneOf(0, 0, 3); burst > 0; burst--)
             _publish(node, 20);
 
-        var life = node.Life;
-        _service.After(_dice.UpTo(0.01), () => life.End(isOrderly: false));
+        var process = node.Process;
+        _service.After(_dice.UpTo(0.01), () => process.End(isGraceful: false));
         RestartAfter(node, length + TimeSpan.FromSeconds(0.02));
     }
 
@@ -115,24 +115,24 @@ internal sealed class RandomFaults
     }
 
     /// <summary>A downed node shuts down gracefully, after its pause if it is paused.</summary>
-    private void OnDowned(NodeLife life)
+    private void OnDowned(SimulatedProcess process)
     {
-        life.History.Troubles.Add((_service.Now, Instant.Never));
-        life.Do(() => Stop(life.Node, _dice.UpTo(15)));
+        process.History.Outages.Add((_service.Now, Instant.Never));
+        process.Do(() => Stop(process.Node, _dice.UpTo(15)));
     }
 
     /// <summary>Restarts the node after a delay, unless another fault restarts it first.</summary>
     private void RestartAfter(ServiceNode node, TimeSpan delay)
     {
-        var life = node.Life;
+        var process = node.Process;
         EndAt = Instant.Max(EndAt, _service.Now + delay);
         _service.After(delay, () =>
         {
-            if (node.Life != life)
+            if (node.Process != process)
                 return;
 
             node.Crash();
-            node.Address = _changesAddresses ? $"{node} at {_service.Lives.Count}" : node.Address;
+            node.Address = _changesAddresses ? $"{node} at {_service.Processes.Count}" : node.Address;
             node.Start();
         });
     }

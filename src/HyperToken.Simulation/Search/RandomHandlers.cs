@@ -14,13 +14,13 @@ internal sealed class RandomHandlers(Service service, Dice dice)
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<Publication, Reaction> _poisoned = [];
-    private readonly Dictionary<NodeLife, bool> _isOld = [];
-    private readonly int _troublePercent = dice.OneOf(0, 2, 2, 10);
+    private readonly Dictionary<SimulatedProcess, bool> _isOld = [];
+    private readonly int _failurePercent = dice.OneOf(0, 2, 2, 10);
     private readonly int _rewindPercent = dice.OneOf(0, 0, 20);
     private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
 
     /// <summary>Whether the handlers have stopped failing.</summary>
-    public bool AreMended { get; set; }
+    public bool AreFixed { get; set; }
 
     /// <summary>Generates the handler of one subscription. All members of a group run the same handler.</summary>
     public SimulatedHandler Draw()
@@ -40,7 +40,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
         {
             Rules = keys == 0 && dice.Chance(50) ? null : rules,
             KeyOf = keys == 0 ? null : message => (int)(message.Number % (ulong)keys),
-            CanRead = (message, life) => AreMended || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !IsOld(life),
+            CanRead = (message, process) => AreFixed || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !IsOld(process),
             React = React,
         };
     }
@@ -49,36 +49,36 @@ internal sealed class RandomHandlers(Service service, Dice dice)
     /// Retries parked messages or rewinds each subscription at random intervals, sometimes through a node that does not run the
     /// subscription.
     /// </summary>
-    public void KeepSteering() => service.After(dice.UpTo(40), () =>
+    public void ScheduleOperatorActions() => service.After(dice.UpTo(40), () =>
     {
         foreach (var (node, key) in service.Nodes.SelectMany(node => node.Subscribers.Select(each => (node, each.Key))))
         {
-            var asked = (node.IsMember ? dice.OneOf([.. service.Nodes]) : node).Life;
+            var asked = (node.IsMember ? dice.OneOf([.. service.Nodes]) : node).Process;
             var name = new CursorName { Node = key.IsGroup ? "" : node.Name, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
-            SteeringRequest request = !AreMended && dice.Chance(_rewindPercent)
-                ? new RewindSubscription(name, Ago: TimeSpan.FromDays(10))
+            SteeringRequest request = !AreFixed && dice.Chance(_rewindPercent)
+                ? new RewindSubscription(name, Lookback: TimeSpan.FromDays(10))
                 : new SteerMessages(name, Id: null, IsRetry: true);
-            if (_troublePercent > 0)
+            if (_failurePercent > 0)
                 asked.Do(() => asked.Parts.Signal(new LogRequest(request)));
         }
 
-        KeepSteering();
+        ScheduleOperatorActions();
     });
 
-    private bool IsOld(NodeLife life) => _isOld.TryGetValue(life, out var isOld) ? isOld : _isOld[life] = dice.Chance(50);
+    private bool IsOld(SimulatedProcess process) => _isOld.TryGetValue(process, out var isOld) ? isOld : _isOld[process] = dice.Chance(50);
 
     /// <summary>A poison message causes the same failure on every attempt. Other messages fail at random.</summary>
     private Reaction React(Publication message, int attempt)
     {
-        if (AreMended)
+        if (AreFixed)
             return default;
         if (!_poisoned.TryGetValue(message, out var poison))
-            _poisoned[message] = poison = dice.Chance(_troublePercent / 2) ? Trouble() : default;
+            _poisoned[message] = poison = dice.Chance(_failurePercent / 2) ? RandomFailure() : default;
 
-        return poison == default && dice.Chance(_troublePercent) ? Trouble() : poison;
+        return poison == default && dice.Chance(_failurePercent) ? RandomFailure() : poison;
     }
 
-    private Reaction Trouble() => dice.OneOf(
+    private Reaction RandomFailure() => dice.OneOf(
         new Reaction(HandlerEnd.Throws),
         new Reaction(HandlerEnd.Throws),
         new Reaction(HandlerEnd.Parks),

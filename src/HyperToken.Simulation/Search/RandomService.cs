@@ -10,7 +10,7 @@ namespace HyperToken.Simulation.Search;
 internal sealed class RandomService
 {
     /// <summary>Longer than any time-out after which a subscription continues or reports a gap.</summary>
-    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(4);
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
 
     private readonly Dice _dice;
@@ -47,7 +47,7 @@ internal sealed class RandomService
     private bool IsSettled =>
         !NotBegun.Any() && Service.History.Subscriptions.All(subscription => subscription.Missing().All(each => each.Excuse is not null));
 
-    private Instant MovedAt => Service.History.Subscriptions.Max(subscription => subscription.MovedAt);
+    private Instant LastProgressAt => Service.History.Subscriptions.Max(subscription => subscription.LastProgressAt);
 
     /// <summary>Runs the service. Afterwards its history lists the <see cref="ServiceHistory.Violations"/>.</summary>
     public void Run()
@@ -65,13 +65,13 @@ internal sealed class RandomService
             Service.RunFor(_dice.UpTo(_dice.OneOf(2, 15, 40)));
         }
 
-        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreMended) = (false, true));
+        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreFixed) = (false, true));
         while (_isPublishing || Service.Now < _faults.EndAt + (3 * Step)
-            || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, MovedAt) + StallLimit))
+            || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, LastProgressAt) + StallTimeout))
             Service.RunFor(Step);
 
         foreach (var node in NotBegun)
-            Service.Violate(SubscriptionChecker.Progress, $"a subscription of {node.Life.History} has not begun");
+            Service.RecordViolation(SubscriptionChecker.Progress, $"a subscription of {node.Process.History} has not begun");
 
         Service.History.Finish(Service.Now);
     }
@@ -92,14 +92,14 @@ internal sealed class RandomService
         {
             var ago = _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue);
             if (node == Service.Nodes[^1] || _dice.Chance(50))
-                node.Subscribe(SubscriptionKind.Named, _topic, ago, _handlers.Draw()).Work = Work();
+                node.Subscribe(SubscriptionKind.Named, _topic, ago, _handlers.Draw()).HandlingTime = Work();
             if (_dice.Chance(groupPercent))
-                node.Subscribe(SubscriptionKind.Group, _topic, handler: ofGroup).Work = Work();
+                node.Subscribe(SubscriptionKind.Group, _topic, handler: ofGroup).HandlingTime = Work();
             if (_topic.Length > 0 && _dice.Chance(30))
                 node.Subscribe(SubscriptionKind.Plain, _topic);
         }
 
-        _handlers.KeepSteering();
+        _handlers.ScheduleOperatorActions();
 
         TimeSpan Work() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 1, 80, 80, 400));
     }
@@ -118,9 +118,9 @@ internal sealed class RandomService
     private void Publish(ServiceNode node, int bytes)
     {
         if (_topic.Length == 0)
-            node.Life.Application.Broadcast(bytes);
+            node.Process.Application.Broadcast(bytes);
         else
-            node.Life.Application.Publish(bytes);
+            node.Process.Application.Publish(bytes);
     }
 }
 

@@ -65,7 +65,7 @@ internal sealed class MemoryStore : ILogStore
         return entries;
     }
 
-    public DatedNumber LastBefore(StreamId stream, Instant time) => EntriesOf(stream).LastBefore(time);
+    public TimestampedSequence LastBefore(StreamId stream, Instant time) => EntriesOf(stream).LastBefore(time);
 
     public void Write(LogBatch batch, Instant now)
     {

@@ -55,7 +55,7 @@ internal sealed class Service
     public List<ServiceNode> Nodes { get; } = [];
 
     /// <summary>All processes of all nodes, including those that have ended.</summary>
-    public Dictionary<PeerId, NodeLife> Lives { get; } = [];
+    public Dictionary<PeerId, SimulatedProcess> Processes { get; } = [];
 
     /// <summary>Receives the nodes' warnings, deliveries and lifecycle events, for debugging a finding.</summary>
     public Action<string>? Trace { get; set; }
@@ -84,8 +84,8 @@ internal sealed class Service
         Now = end;
     }
 
-    public void Violate(string invariant, FormattableString figures) => History.Violate(invariant, Now, figures);
+    public void RecordViolation(string invariant, FormattableString figures) => History.RecordViolation(invariant, Now, figures);
 
-    public void Note(object subject, object news) =>
-        Trace?.Invoke(FormattableString.Invariant($"{Now.Micros / 1e6:0.000} {subject}: {news}"));
+    public void WriteTrace(object subject, object message) =>
+        Trace?.Invoke(FormattableString.Invariant($"{Now.Micros / 1e6:0.000} {subject}: {message}"));
 }

@@ -10,7 +10,7 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     private readonly List<SimulatedSubscriber> _subscribers = [];
     private (Instant Until, int Side, CutDirection Direction) _cut;
     private readonly string _label = label;
-    private int _lives;
+    private int _processCount;
 
     /// <summary>The address of the node's next process.</summary>
     public string Address { get; set; } = label;
@@ -23,10 +23,10 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     public MemoryStore? Store { get; private set; } = hasFile ? new MemoryStore() : null;
 
     /// <summary>False for a node that runs a release without the log protocol.</summary>
-    public bool KnowsLog { get; set; } = true;
+    public bool SupportsLog { get; set; } = true;
 
     /// <summary>If set, the node is hostile: this action tampers with each log message before it is sent.</summary>
-    public Action<LogMessage>? Lie { get; set; }
+    public Action<LogMessage>? Tamper { get; set; }
 
     /// <summary>The latency of each frame that the node sends.</summary>
     public TimeSpan Latency { get; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
@@ -37,11 +37,11 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     public TimeSpan ClockOffset { get; set; } = TimeSpan.FromDays(20_000) + TimeSpan.FromSeconds(service.Random.Next(3600));
 
     /// <summary>The node's latest process.</summary>
-    public NodeLife Life { get; private set; } = null!;
+    public SimulatedProcess Process { get; private set; } = null!;
 
     public IReadOnlyList<SimulatedSubscriber> Subscribers => _subscribers;
 
-    public bool IsRunning => Life is { HasEnded: false };
+    public bool IsRunning => Process is { HasEnded: false };
 
     private FileHistory? File { get; set; } = hasFile ? new FileHistory() : null;
 
@@ -50,15 +50,15 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     /// <summary>Starts a process with a new key.</summary>
     public void Start()
     {
-        var history = new ProcessHistory($"{_label}/{++_lives}", _label, service.Now, File);
+        var history = new ProcessHistory($"{_label}/{++_processCount}", _label, service.Now, File);
         if (IsCut)
-            history.Troubles.Add((service.Now, _cut.Until));
+            history.Outages.Add((service.Now, _cut.Until));
 
         service.History.Processes.Add(history);
-        Life = new NodeLife(service, this, history);
-        service.Lives.Add(Life.Contact.Id, Life);
-        Life.Start();
-        _subscribers.ForEach(subscriber => subscriber.Start(Life));
+        Process = new SimulatedProcess(service, this, history);
+        service.Processes.Add(Process.Contact.Id, Process);
+        Process.Start();
+        _subscribers.ForEach(subscriber => subscriber.Start(Process));
     }
 
     /// <summary>Subscribes now and after every restart.</summary>
@@ -69,21 +69,21 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     public SimulatedSubscriber Subscribe(SubscriptionKind kind, string topic, TimeSpan ago = default, SimulatedHandler? handler = null)
     {
         _subscribers.Add(new SimulatedSubscriber(service, this, kind, topic, ago, handler ?? new SimulatedHandler()));
-        _subscribers[^1].Start(Life);
+        _subscribers[^1].Start(Process);
         return _subscribers[^1];
     }
 
-    public void Crash() => Life.End(isOrderly: false);
+    public void Crash() => Process.End(isGraceful: false);
 
-    public void Stop() => Life.Stop();
+    public void Stop() => Process.Stop();
 
-    public void Pause(TimeSpan length) => Life.Pause(length);
+    public void Pause(TimeSpan length) => Process.Pause(length);
 
     /// <summary>Drops the frames between this node and the nodes on other sides of the partition.</summary>
     public void Cut(TimeSpan length, int side = 1, CutDirection direction = CutDirection.Both)
     {
         _cut = (service.Now + length, side, direction);
-        Life.History.Troubles.Add((service.Now, _cut.Until));
+        Process.History.Outages.Add((service.Now, _cut.Until));
     }
 
     /// <summary>Replaces the log file for the next process with an empty file or an older copy.</summary>

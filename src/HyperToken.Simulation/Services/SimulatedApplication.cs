@@ -9,11 +9,11 @@ using HyperToken.Simulation.Checking;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>
-/// The program in one <see cref="NodeLife"/>. It publishes, hands messages to its subscribers, and stops as a live node does.
+/// The program in one <see cref="SimulatedProcess"/>. It publishes, hands messages to its subscribers, and stops as a live node does.
 /// </summary>
-internal sealed class SimulatedApplication(Service service, NodeLife life) : ITopicOutput
+internal sealed class SimulatedApplication(Service service, SimulatedProcess process) : ITopicOutput
 {
-    private static readonly TimeSpan DiskLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LeaveWait = new PublishSettings().LeaveWait;
 
     private readonly Dictionary<ulong, Publication> _broadcasts = [];
@@ -26,11 +26,11 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     public HashSet<string> Warnings { get; } = [];
 
     /// <summary>The named subscribers and the group member. They are notified whether their subscription has found a cursor.</summary>
-    public Dictionary<SubscriptionKey, SubscriberLife> Subscribers { get; } = [];
+    public Dictionary<SubscriptionKey, SubscriberInstance> Subscribers { get; } = [];
 
     public Instant NextDeadline => _departure.NextDeadline;
 
-    private SimulatedParts Parts => life.Parts;
+    private SimulatedParts Parts => process.Parts;
 
     /// <summary>Broadcasts a message of the peer.</summary>
     /// <param name="bytes">The length of the payload.</param>
@@ -75,39 +75,39 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     /// <summary>Resumes pending publications and a pending shutdown. Call this after each input.</summary>
     public void Continue()
     {
-        while (Parts.Topics is { KnowsListeners: true, HasRoom: true, HasLeft: false } topics && _selective.TryDequeue(out var message))
+        while (Parts.Topics is { KnowsListeners: true, HasCapacity: true, HasLeft: false } topics && _selective.TryDequeue(out var message))
         {
             var routed = new RoutedObject(
                 TopicRoute.Topic, message.Topic, PayloadOf(message), new HostRef(message), IsBroadcastAnyway: false);
-            if (topics.Route(routed, life.Clock).Broadcast is { } broadcast)
+            if (topics.Route(routed, process.Clock).Broadcast is { } broadcast)
                 Parts.Signal(broadcast);
             else
                 message.IsAccepted = true;
         }
 
-        Parts.Topics?.ObjectsWait = _selective.Count > 0;
-        var peer = life.Peer.Peer;
-        if (_departure.TryBeginHandOver(hasLog: Parts.Log is not null, isAllSent: peer.Unsent == 0, life.Clock))
+        Parts.Topics?.HasPendingObjects = _selective.Count > 0;
+        var peer = process.Peer.Peer;
+        if (_departure.TryBeginHandOver(hasLog: Parts.Log is not null, isAllSent: peer.Unsent == 0, process.Clock))
             Parts.Signal(new LogRequest(new HandOverLog()));
-        if (!_departure.IsDue(peer.IsAllAcknowledged, life.Clock))
+        if (!_departure.IsDue(peer.IsAllAcknowledged, process.Clock))
             return;
 
         Parts.Log?.Close();
-        life.End(isOrderly: true);
+        process.End(isGraceful: true);
     }
 
     public void Handle(NodeSignal signal)
     {
         switch (signal)
         {
-            case SubscriberSignal { Subscriber.Target: SubscriberLife subscriber } forSubscriber:
+            case SubscriberSignal { Subscriber.Target: SubscriberInstance subscriber } forSubscriber:
                 subscriber.Handle(forSubscriber);
                 break;
             case Answer { Caller.Target: Action<object?> read } answer:
                 read(answer.Result);
                 break;
             case Answer { Caller.Target: Action then }:
-                life.DoAfter(TimeSpan.Zero, then);
+                process.DoAfter(TimeSpan.Zero, then);
                 break;
             case BroadcastObject broadcast:
                 Send(Read(TopicMessage.TryRead(broadcast.Payload.Span)!), TopicMessage.MessageType, broadcast.Payload, copies: 0);
@@ -123,11 +123,11 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
                 break;
             case Warning warning:
                 if (Warnings.Add(warning.Message))
-                    service.Note(life.History, warning.Message);
+                    service.WriteTrace(process.History, warning.Message);
 
                 break;
-            case CursorSought sought:
-                service.Note(life.History, sought);
+            case CursorResolved sought:
+                service.WriteTrace(process.History, sought);
                 Subscribers.GetValueOrDefault(sought.Key)?.OnCursorSought(sought.Origin);
                 break;
         }
@@ -154,14 +154,14 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostRef member)
     {
         SubscriberOf(member).Receive(gap);
-        Parts.Signal(new GapHeard(group, gap));
+        Parts.Signal(new GapDelivered(group, gap));
     }
 
     void ITopicOutput.StopMember(HostRef member) => SubscriberOf(member).Do(worker => worker.Stop());
 
     void ITopicOutput.CloseMember(HostRef member) => SubscriberOf(member).Do(worker => worker.Close());
 
-    private static SubscriberLife SubscriberOf(HostRef subscriber) => (SubscriberLife)subscriber.Target!;
+    private static SubscriberInstance SubscriberOf(HostRef subscriber) => (SubscriberInstance)subscriber.Target!;
 
     private static void Deliver(Publication message, ReadOnlySpan<HostRef> receivers)
     {
@@ -178,12 +178,12 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     }
 
     /// <summary>A program publishes nothing once it has begun to stop.</summary>
-    private void Call(string topic, int bytes, Action<Publication> publish) => life.Do(() =>
+    private void Call(string topic, int bytes, Action<Publication> publish) => process.Do(() =>
     {
-        if (life.History.StoppingAt != Instant.Never)
+        if (process.History.StoppingAt != Instant.Never)
             return;
 
-        var message = new Publication(life.History, (ulong)Published.Count + 1, topic, service.Now, bytes, service.History.Messages.Count);
+        var message = new Publication(process.History, (ulong)Published.Count + 1, topic, service.Now, bytes, service.History.Messages.Count);
         Published.Add(message);
         service.History.Messages.Add(message);
         publish(message);
@@ -191,21 +191,21 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
 
     private void Send(Publication? message, string type, ReadOnlyMemory<byte> payload, int copies)
     {
-        var sequence = life.Peer.BroadcastPacked(type, payload, life.Clock).Sequence;
+        var sequence = process.Peer.BroadcastPacked(type, payload, process.Clock).Sequence;
         if (message is null)
             return;
 
         (_broadcasts[sequence], message.Sequence) = (message, sequence);
-        if (copies > 0 || life.History.File is not null)
-            Parts.StartLog().AwaitDisk(new DiskWait(life.Stream, sequence, Math.Max(1, copies), DiskLimit));
+        if (copies > 0 || process.History.File is not null)
+            Parts.StartLog().AwaitDisk(new DiskWait(process.Stream, sequence, Math.Max(1, copies), DiskTimeout));
         else
             message.IsAccepted = true;
     }
 
     private void LeaveTopics()
     {
-        var (began, deadline) = (life.Clock, life.Clock + LeaveWait);
-        var left = () => _departure.Begin(life.Clock + PeerDeparture.TimeLeft(LeaveWait, life.Clock - began));
+        var (began, deadline) = (process.Clock, process.Clock + LeaveWait);
+        var left = () => _departure.Begin(process.Clock + PeerDeparture.TimeLeft(LeaveWait, process.Clock - began));
         if (Parts.Topics is null)
             left();
         else

@@ -9,26 +9,26 @@ internal sealed class SimulatedCluster(Service service)
     private static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan GossipInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly List<NodeLife> _joining = [];
-    private readonly List<NodeLife> _members = [];
-    private readonly Dictionary<NodeLife, Instant> _unreachableSince = [];
+    private readonly List<SimulatedProcess> _joining = [];
+    private readonly List<SimulatedProcess> _members = [];
+    private readonly Dictionary<SimulatedProcess, Instant> _unreachableSince = [];
     private bool _gossips;
 
     /// <summary>
     /// Called for each running process that the cluster has downed. If it is not set, the cluster removes only dead members.
     /// </summary>
-    public Action<NodeLife>? Downed { get; set; }
+    public Action<SimulatedProcess>? Downed { get; set; }
 
-    public void Join(NodeLife life)
+    public void Join(SimulatedProcess process)
     {
-        service.After(GossipInterval, () => _joining.Add(life));
+        service.After(GossipInterval, () => _joining.Add(process));
         if (!_gossips)
             Gossip();
 
         _gossips = true;
     }
 
-    public void Leave(NodeLife life) => _members.Remove(life);
+    public void Leave(SimulatedProcess process) => _members.Remove(process);
 
     public void DownAll() => _members.ToList().ForEach(Down);
 
@@ -41,22 +41,22 @@ internal sealed class SimulatedCluster(Service service)
         if (_members.Exists(member => _unreachableSince[member] + DownAfter <= service.Now))
             Resolve();
 
-        _joining.RemoveAll(life => life.HasEnded || TryAdmit(life));
+        _joining.RemoveAll(process => process.HasEnded || TryAdmit(process));
         foreach (var member in _members.Where(IsReachable))
             member.OnMembers([.. _members.Where(other => other != member).Select(other => other.Address)]);
     }
 
     /// <summary>A node forms a new cluster only if no member runs. A new process at an address replaces the earlier one.</summary>
-    private bool TryAdmit(NodeLife life)
+    private bool TryAdmit(SimulatedProcess process)
     {
         if (_members.TrueForAll(member => member.HasEnded))
             _members.Clear();
-        if (!IsReachable(life) || (_members.Count > 0 && !_members.Exists(IsReachable)))
+        if (!IsReachable(process) || (_members.Count > 0 && !_members.Exists(IsReachable)))
             return false;
 
-        _members.RemoveAll(member => member.Address == life.Address);
-        _members.Add(life);
-        _unreachableSince[life] = Instant.Never;
+        _members.RemoveAll(member => member.Address == process.Address);
+        _members.Add(process);
+        _unreachableSince[process] = Instant.Never;
         return true;
     }
 
@@ -71,13 +71,13 @@ internal sealed class SimulatedCluster(Service service)
             _members.FindAll(member => !hasMajority || !reachable.Contains(member)).ForEach(Down);
     }
 
-    private void Down(NodeLife member)
+    private void Down(SimulatedProcess member)
     {
         _members.Remove(member);
         if (!member.HasEnded)
             Downed?.Invoke(member);
     }
 
-    private bool IsReachable(NodeLife life) =>
-        !life.HasEnded && (Downed is null || !life.History.IsTroubled(service.Now, service.Now) || life.IsOnlyJoining);
+    private bool IsReachable(SimulatedProcess process) =>
+        !process.HasEnded && (Downed is null || !process.History.HasOutage(service.Now, service.Now) || process.IsOnlyJoining);
 }

@@ -13,15 +13,15 @@ namespace HyperToken.Simulation.Services;
 /// Runs the log and topic components next to a peer, and routes signals between them according to <see cref="NodeWiring"/>. Each component
 /// starts when it is first needed, as in a live node.
 /// </summary>
-internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemory memory) : INodeOutput
+internal sealed class SimulatedParts(Service service, SimulatedProcess process, MessageMemory memory) : INodeOutput
 {
     private readonly Queue<NodeSignal> _forPeer = [];
-    private readonly TimeSpan _offset = life.Node.ClockOffset + (service.Now - Instant.Zero);
-    private readonly MemoryStore? _store = life.Node.Store;
+    private readonly TimeSpan _offset = process.Node.ClockOffset + (service.Now - Instant.Zero);
+    private readonly MemoryStore? _store = process.Node.Store;
     private (LogComponent Component, Mailbox Mailbox, LogGateway Gateway)? _log;
     private (TopicComponent Component, Mailbox Mailbox)? _topics;
     private MembersChanged? _members;
-    private List<EnvelopeBody>? _heard;
+    private List<EnvelopeBody>? _received;
 
     public Instant NextDeadline => Instant.Min(_log?.Mailbox.NextDeadline ?? Instant.Never, _topics?.Mailbox.NextDeadline ?? Instant.Never);
 
@@ -30,12 +30,12 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
     public TopicComponent? Topics => _topics?.Component;
 
     /// <summary>The time by the log's clock.</summary>
-    public Instant LogTime => life.Clock + _offset;
+    public Instant LogTime => process.Clock + _offset;
 
     /// <inheritdoc cref="Mailbox.Turns"/>
     public int LogTurns => _log?.Mailbox.Turns ?? 0;
 
-    private ServiceNode Node => life.Node;
+    private ServiceNode Node => process.Node;
 
     public LogGateway StartLog()
     {
@@ -43,7 +43,7 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
             return running.Gateway;
 
         var context = new LogContext(
-            life.Contact, Node.IsMember ? life.Address : "", service.Log with { NodeName = Node.Name }, service.Peer, this)
+            process.Contact, Node.IsMember ? process.Address : "", service.Log with { NodeName = Node.Name }, service.Peer, this)
         {
             Offset = _offset,
             Now = LogTime,
@@ -51,9 +51,9 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
             IsPrivate = true,
         };
         _store?.Open();
-        var (log, feed) = (new LogComponent(context, _store), new LogFeed(memory, life.Clock, _offset));
-        feed.Restore(log.ReadOwnRecent(), life.Clock);
-        _log = (log, Introduce(log), new LogGateway(life.Contact.Id, feed, _store is null ? null : memory, this));
+        var (log, feed) = (new LogComponent(context, _store), new LogFeed(memory, process.Clock, _offset));
+        feed.Restore(log.ReadOwnRecent(), process.Clock);
+        _log = (log, CreateMailbox(log), new LogGateway(process.Contact.Id, feed, _store is null ? null : memory, this));
         return _log.Value.Gateway;
     }
 
@@ -62,15 +62,15 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
         if (_topics is { } running)
             return running.Component;
 
-        var self = new TopicNode(life.Contact.Id, session: null)
+        var self = new TopicNode(process.Contact.Id, session: null)
         {
-            Life = (ulong)LogTime.Micros,
-            Name = $"{life.History}",
-            Member = Node.IsMember ? life.Address : "",
+            Incarnation = (ulong)LogTime.Micros,
+            Name = $"{process.History}",
+            Member = Node.IsMember ? process.Address : "",
         };
-        var context = new TopicContext(life.Contact, self, service.Peer, service.Log, this) { Now = life.Clock };
-        var topics = new TopicComponent(context, life.Application, hasFile: _store is not null);
-        _topics = (topics, Introduce(topics));
+        var context = new TopicContext(process.Contact, self, service.Peer, service.Log, this) { Now = process.Clock };
+        var topics = new TopicComponent(context, process.Application, hasFile: _store is not null);
+        _topics = (topics, CreateMailbox(topics));
         return topics;
     }
 
@@ -81,16 +81,16 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
         if (to.HasFlag(NodePart.Peer))
             _forPeer.Enqueue(signal);
         if (to.HasFlag(NodePart.Log))
-            _log?.Mailbox.Post(signal, life.Clock);
+            _log?.Mailbox.Post(signal, process.Clock);
         if (to.HasFlag(NodePart.Topics))
-            _topics?.Mailbox.Post(signal, life.Clock);
+            _topics?.Mailbox.Post(signal, process.Clock);
         if (to.HasFlag(NodePart.Application))
-            life.Application.Handle(signal);
+            process.Application.Handle(signal);
     }
 
-    public void OnLinked(NodeLife other) => Signal(Describe(other));
+    public void OnLinked(SimulatedProcess other) => Signal(Describe(other));
 
-    public void OnUnlinked(NodeLife other)
+    public void OnUnlinked(SimulatedProcess other)
     {
         Signal(new NeighbourUnlinked(other.Contact.Id));
         Signal(new NeighbourGone(other.Contact.Id));
@@ -111,53 +111,53 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
     public void OnBroadcast(EnvelopeBody message)
     {
         if (_topics is not null)
-            (_heard ??= []).Add(message);
+            (_received ??= []).Add(message);
     }
 
     /// <summary>Passes the broadcasts of this turn to the components, and executes their requests to the peer.</summary>
     public void EndTurn()
     {
-        if (_heard is not null)
-            Signal(new BroadcastsHeard(_heard));
+        if (_received is not null)
+            Signal(new BroadcastsReceived(_received));
 
-        _heard = null;
+        _received = null;
         do
         {
             while (_forPeer.TryDequeue(out var signal))
-                CarryOut(signal);
+                Execute(signal);
 
-            life.Application.Continue();
+            process.Application.Continue();
         }
-        while (_forPeer.Count > 0 && !life.HasEnded);
+        while (_forPeer.Count > 0 && !process.HasEnded);
 
         _log?.Gateway.Flush();
     }
 
     public void Advance()
     {
-        _log?.Mailbox.Advance(life.Clock);
-        _topics?.Mailbox.Advance(life.Clock);
+        _log?.Mailbox.Advance(process.Clock);
+        _topics?.Mailbox.Advance(process.Clock);
     }
 
-    private void CarryOut(NodeSignal signal)
+    private void Execute(NodeSignal signal)
     {
         _log?.Gateway.Handle(signal);
         switch (signal)
         {
-            case SendLogFrame send when service.Lives[send.To] is { Node.KnowsLog: true } other && life.Links.Open.Contains(other):
-                life.Links.Send(other.Contact, Distort(send.Frame));
+            case SendLogFrame send when service.Processes[send.To] is { Node.SupportsLog: true } other && process.Links.Open.Contains(other):
+                process.Links.Send(other.Contact, ApplyTampering(send.Frame));
                 break;
-            case SendPacket send when life.Links.TryLink(service.Lives[send.To]):
-                life.Links.Send(service.Lives[send.To].Contact, new SessionFrame(send.Packet));
+            case SendPacket send when process.Links.TryLink(service.Processes[send.To]):
+                process.Links.Send(service.Processes[send.To].Contact, new SessionFrame(send.Packet));
                 break;
             case Connect connect:
-                Dial(service.Lives[connect.To.Id]);
+                Dial(service.Processes[connect.To.Id]);
                 break;
             case ConnectToMember member:
-                Dial(service.Lives.Values.Last(each => each.Address == member.Node));
+                Dial(service.Processes.Values.Last(each => each.Address == member.Node));
                 break;
             case FindDirectory find:
-                life.Peer.FindNode(find.Target, life.Clock);
+                process.Peer.FindNode(find.Target, process.Clock);
                 break;
             case LogRequest request:
                 StartLog().Flush();
@@ -167,33 +167,33 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
                 Signal(new BroadcastsRecalled(memory.RecentInPacks()));
                 break;
             case BroadcastObject or DiskWaitEnded or LogHandedOver:
-                life.Application.Handle(signal);
+                process.Application.Handle(signal);
                 break;
         }
     }
 
-    private void Dial(NodeLife other) => life.DoAfter(Node.Latency, () => life.Links.TryLink(other));
+    private void Dial(SimulatedProcess other) => process.DoAfter(Node.Latency, () => process.Links.TryLink(other));
 
-    private LogFrame Distort(LogFrame frame)
+    private LogFrame ApplyTampering(LogFrame frame)
     {
-        if (Node.Lie is not { } lie)
+        if (Node.Tamper is not { } tamper)
             return frame;
 
         var message = frame.Message.Clone();
-        lie(message);
+        tamper(message);
         return new LogFrame(message);
     }
 
-    private Mailbox Introduce(INodeComponent component)
+    private Mailbox CreateMailbox(INodeComponent component)
     {
         var mailbox = new Mailbox(component);
-        foreach (var signal in life.Links.Open.Select<NodeLife, NodeSignal?>(Describe).Append(_members).OfType<NodeSignal>())
-            mailbox.Post(signal, life.Clock);
+        foreach (var signal in process.Links.Open.Select<SimulatedProcess, NodeSignal?>(Describe).Append(_members).OfType<NodeSignal>())
+            mailbox.Post(signal, process.Clock);
 
         return mailbox;
     }
 
-    private NeighbourLinked Describe(NodeLife other) =>
+    private NeighbourLinked Describe(SimulatedProcess other) =>
         new(other.Contact, Node.IsMember && other.Node.IsMember ? other.Address : null,
-            other.Node.KnowsLog ? LinkAbilities.All : LinkAbilities.Packs);
+            other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs);
 }

@@ -11,10 +11,10 @@ internal sealed class SimulatedSubscriber(
     public const string Name = "checked";
 
     private SubscriptionChecker? _checker;
-    private SubscriberLife? _life;
+    private SubscriberInstance? _instance;
 
     /// <summary>The time that the subscriber needs for each message, unless its handler specifies another.</summary>
-    public TimeSpan Work { get; set; }
+    public TimeSpan HandlingTime { get; set; }
 
     /// <summary>The handler. A change of its rules takes effect after the node's next restart, and other changes immediately.</summary>
     public SimulatedHandler Handler { get; set; } = handler;
@@ -26,21 +26,21 @@ internal sealed class SimulatedSubscriber(
     public List<LogGap> Gaps { get; } = [];
 
     /// <summary>Whether the subscription has started in the node's latest process.</summary>
-    public bool HasBegun => _life?.HasBegun == true;
+    public bool HasBegun => _instance?.HasBegun == true;
 
     public SubscriptionKey Key => new(topic, Name) { IsGroup = kind == SubscriptionKind.Group };
 
-    public void Start(NodeLife life)
+    public void Start(SimulatedProcess process)
     {
         _checker = kind switch
         {
             SubscriptionKind.Group => service.Group,
-            SubscriptionKind.Plain => service.History.Add(kind, $"the plain subscription of {life.History}", topic),
+            SubscriptionKind.Plain => service.History.Add(kind, $"the plain subscription of {process.History}", topic),
             _ => _checker ?? service.History.Add(kind, $"the named subscription of {node}", topic),
         };
         _checker.KeyOf = Handler.KeyOf;
-        _life = new SubscriberLife(service, life, this, _checker);
-        life.Do(() => _life.Subscribe(ago));
+        _instance = new SubscriberInstance(service, process, this, _checker);
+        process.Do(() => _instance.Subscribe(ago));
     }
 }
 
@@ -53,7 +53,7 @@ internal sealed record SimulatedHandler
     /// <summary>Returns the key by which a message is ordered. Null if there are no keys.</summary>
     public Func<MessageHistory, int>? KeyOf { get; init; }
 
-    public Func<Publication, NodeLife, bool> CanRead { get; init; } = static (_, _) => true;
+    public Func<Publication, SimulatedProcess, bool> CanRead { get; init; } = static (_, _) => true;
 
     /// <summary>Decides the outcome of an attempt, given the message and the attempt number.</summary>
     public Func<Publication, int, Reaction> React { get; init; } = static (_, _) => default;
@@ -61,8 +61,8 @@ internal sealed record SimulatedHandler
 
 /// <summary>How and when a simulated handler ends an attempt.</summary>
 /// <param name="End">The outcome of the attempt.</param>
-/// <param name="Takes">The duration of the attempt, or null for the subscriber's usual handling time.</param>
-internal readonly record struct Reaction(HandlerEnd End, TimeSpan? Takes = null);
+/// <param name="Duration">The duration of the attempt, or null for the subscriber's usual handling time.</param>
+internal readonly record struct Reaction(HandlerEnd End, TimeSpan? Duration = null);
 
 internal enum HandlerEnd
 {

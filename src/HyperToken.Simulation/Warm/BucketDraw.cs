@@ -7,7 +7,7 @@ internal ref struct BucketDraw
 {
     private readonly int[] _chosen;
     private readonly ulong _prefix;
-    private readonly int _evenly;
+    private readonly int _maxPerSubPrefix;
     private long _perSubPrefix;
     private int _count;
 
@@ -18,7 +18,7 @@ internal ref struct BucketDraw
         Depth = depth;
 
         // A lookup stops filling a sub-prefix once it holds its share of the bucket.
-        _evenly = Math.Max(1, (k + KademliaSettings.SubPrefixes - 1) / KademliaSettings.SubPrefixes);
+        _maxPerSubPrefix = Math.Max(1, (k + KademliaSettings.SubPrefixes - 1) / KademliaSettings.SubPrefixes);
     }
 
     /// <summary>The number of leading bits that the contacts share with the owner.</summary>
@@ -41,7 +41,7 @@ internal ref struct BucketDraw
     /// <summary>Adds a peer unless its sub-prefix has its share already.</summary>
     public void TryAddEvenly(int peer, ulong prefix)
     {
-        if (((_perSubPrefix >> Shift(prefix)) & 0xFF) < _evenly)
+        if (((_perSubPrefix >> Shift(prefix)) & 0xFF) < _maxPerSubPrefix)
             TryAdd(peer, prefix);
     }
 

@@ -23,14 +23,14 @@ internal static class WarmBuild
             if (tables[i] is not { } table)
                 continue;
 
-            world.Peers[i].StartWarm(SinceBefore(world, i, now), now, NeighbourSnapshot.From(world.Contacts[i].Id, world.Options.K, table));
+            world.Peers[i].StartWarm(RandomStartTime(world, i, now), now, NeighbourSnapshot.From(world.Contacts[i].Id, world.Options.K, table));
         }
     }
 
     /// <summary>
     /// Returns a plausible start time for a running peer. Peers that started at the same moment would ping in lockstep forever.
     /// </summary>
-    public static Instant SinceBefore(SimulationWorld world, int peer, Instant now)
+    public static Instant RandomStartTime(SimulationWorld world, int peer, Instant now)
     {
         var interval = (int)(world.Settings.Kademlia.ProbeInterval.Ticks / TimeSpan.TicksPerMicrosecond);
         return now + TimeSpan.FromMicroseconds(-Draw.Below(Draw.Bits(world.Options.Seed ^ Draw.Salt("age"), (ulong)peer, 0), interval));
@@ -61,7 +61,7 @@ internal static class Holes
     }
 
     /// <summary>Makes all live peers continue with holes in their routing tables and with empty caches.</summary>
-    public static void Order(SimulationWorld world)
+    public static void Schedule(SimulationWorld world)
     {
         var now = world.Loop.Now;
         foreach (var peer in world.Alive.ToArray())
@@ -74,7 +74,7 @@ internal static class Holes
 
             Punch(buckets, world.Options.Holes, random);
             var punched = NeighbourSnapshot.Of(peer.Contact.Id, world.Options.K, [.. buckets]);
-            world.Orders.Add(peer.Index, now, new PeerCommand.Reload(punched, WarmBuild.SinceBefore(world, peer.Index, now)));
+            world.Commands.Add(peer.Index, now, new PeerCommand.Reload(punched, WarmBuild.RandomStartTime(world, peer.Index, now)));
         }
     }
 }

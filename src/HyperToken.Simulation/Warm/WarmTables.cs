@@ -22,9 +22,9 @@ internal sealed class WarmTables
     /// <summary>
     /// Of 1,024 contacts in the farthest bucket, this many are adopted from other peers' tables. Each nearer bucket has fewer.
     /// </summary>
-    private const int MetOnTheWay = 360;
-    private const int MetLessPerDepth = 60;
-    private const int MetAtLeast = 110;
+    private const int AdoptedInFarthestBucket = 360;
+    private const int AdoptedDecreasePerDepth = 60;
+    private const int MinAdopted = 110;
 
     private readonly SimulationWorld _world;
     private readonly Generation[] _generations;
@@ -99,11 +99,11 @@ internal sealed class WarmTables
 
     private void Fill(ref BucketDraw bucket, Generation early, Branch others, Branch own, int pool, int known, RandomSource random)
     {
-        var met = Math.Max(MetAtLeast, MetOnTheWay - (MetLessPerDepth * bucket.Depth));
+        var adoptedShare = Math.Max(MinAdopted, AdoptedInFarthestBucket - (AdoptedDecreasePerDepth * bucket.Depth));
         for (var tries = TriesPerContact * _k; tries > 0 && !bucket.IsFull; tries--)
         {
-            var isMet = random.Next(1024) < met;
-            if (isMet && Met(early, own, bucket.Depth, known, random) is { } contact)
+            var isAdopted = random.Next(1024) < adoptedShare;
+            if (isAdopted && AdoptContact(early, own, bucket.Depth, known, random) is { } contact)
             {
                 bucket.TryAdd(contact, _world.Contacts[contact].Id.Prefix);
                 continue;
@@ -116,7 +116,7 @@ internal sealed class WarmTables
     }
 
     /// <summary>Returns a contact on the other side of the id space that a peer on this side knows.</summary>
-    private int? Met(Generation early, Branch own, int depth, int known, RandomSource random)
+    private int? AdoptContact(Generation early, Branch own, int depth, int known, RandomSource random)
     {
         if (own.Count == 0)
             return null;

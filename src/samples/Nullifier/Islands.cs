@@ -30,17 +30,17 @@ internal sealed class Islands : IAsyncDisposable
             Peers = [.. Peers, (await ClusterPeer.StartAsync(node)).Peer];
         }
 
-        await UntilAsync(links => links >= 3);
+        await WaitForLinksAsync(links => links >= 3);
     }
 
     /// <summary>Breaks the cable, and waits until the peers have noticed.</summary>
     public async Task BreakCableAsync()
     {
         await SetCableAsync(Blackhole.Instance);
-        await UntilAsync(links => links <= 1);
+        await WaitForLinksAsync(links => links <= 1);
     }
 
-    public Task MendCableAsync() => SetCableAsync(Unthrottled.Instance);
+    public Task RepairCableAsync() => SetCableAsync(Unthrottled.Instance);
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.Terminate()));
 
@@ -53,7 +53,7 @@ internal sealed class Islands : IAsyncDisposable
         }
     }
 
-    private async Task UntilAsync(Func<int, bool> isReached)
+    private async Task WaitForLinksAsync(Func<int, bool> isReached)
     {
         while (!(await Task.WhenAll(Peers.Select(peer => peer.InspectAsync()))).All(report => isReached(report.Links.Count)))
             await Task.Delay(100);

@@ -12,7 +12,7 @@ Console.WriteLine($"Four shops on two islands take coins. Alice, {alice.Id.Short
 var first = new Coin();
 await shops[0].SellAsync(first, alice);
 await shops[2].SellAsync(first, alice);
-await EverybodyIsToldAsync();
+await AllShopsAreNotifiedAsync();
 
 Console.WriteLine("The cable between the islands breaks. Alice does it again:");
 await islands.BreakCableAsync();
@@ -21,7 +21,7 @@ await shops[0].SellAsync(second, alice);
 await shops[2].SellAsync(second, alice);
 
 Console.WriteLine("Both shops have taken the same coin. The cable is mended:");
-await islands.MendCableAsync();
-return await EverybodyIsToldAsync() ? 0 : 1;
+await islands.RepairCableAsync();
+return await AllShopsAreNotifiedAsync() ? 0 : 1;
 
-async Task<bool> EverybodyIsToldAsync() => (await Task.WhenAll(shops.Select(shop => shop.IsToldAsync()))).All(isTold => isTold);
+async Task<bool> AllShopsAreNotifiedAsync() => (await Task.WhenAll(shops.Select(shop => shop.WaitForNotificationAsync()))).All(isNotified => isNotified);

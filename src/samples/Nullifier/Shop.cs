@@ -9,23 +9,23 @@ namespace Nullifier;
 /// <summary>Accepts each coin once, and is notified of double spending.</summary>
 internal sealed class Shop(string name, HyperTokenPeer peer)
 {
-    private readonly SemaphoreSlim _told = new(0);
+    private readonly SemaphoreSlim _notifications = new(0);
 
     /// <summary>The coins that this shop has accepted. Repeating a claim is not a contradiction, so the shop must detect that itself.</summary>
-    private readonly HashSet<PeerId> _taken = [];
+    private readonly HashSet<PeerId> _accepted = [];
 
-    public Task OpenAsync() => peer.SubscribeAsync(happened =>
+    public Task OpenAsync() => peer.SubscribeAsync(peerEvent =>
     {
         // The two claims prove the double spending, because their author signed both.
-        if (happened is ClaimsContradicted { First: var first, Second: var second })
+        if (peerEvent is ClaimsContradicted { First: var first, Second: var second })
         {
             Console.WriteLine($"  {name} is told: {first.Author.ShortId} has spent a coin at {string.Join(" and at ", new[] { PayeeOf(first), PayeeOf(second) }.Order())}.");
-            _told.Release();
+            _notifications.Release();
         }
     });
 
     /// <summary>Waits for the next notification of double spending; false on time-out.</summary>
-    public Task<bool> IsToldAsync() => _told.WaitAsync(TimeSpan.FromMinutes(2));
+    public Task<bool> WaitForNotificationAsync() => _notifications.WaitAsync(TimeSpan.FromMinutes(2));
 
     /// <summary>
     /// Takes a customer's payment. The coin is valid if no peer knows another claim for it, and enough peers store this claim for the
@@ -34,9 +34,9 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
     public async Task SellAsync(Coin coin, KeyPair customer)
     {
         var found = await peer.FindClaimAsync(await coin.SpendAsync(customer, name, peer));
-        var isGood = found.Claims is [var claim] && PayeeOf(claim) == name && claim.Until >= DateTimeOffset.UtcNow + Coin.Lifetime - TimeSpan.FromMinutes(1)
-            && (found.Keepers >= ClaimResult.MaxKeepers / 2 || found.Keepers == found.Answers) && _taken.Add(claim.Key);
-        Console.WriteLine($"  {name} {(isGood ? "takes" : "refuses")} the coin. {found.Answers} peers know: spent at {string.Join(" and at ", found.Claims.Select(PayeeOf).Order())}.");
+        var isValid = found.Claims is [var claim] && PayeeOf(claim) == name && claim.Until >= DateTimeOffset.UtcNow + Coin.Lifetime - TimeSpan.FromMinutes(1)
+            && (found.Keepers >= ClaimResult.MaxKeepers / 2 || found.Keepers == found.Answers) && _accepted.Add(claim.Key);
+        Console.WriteLine($"  {name} {(isValid ? "takes" : "refuses")} the coin. {found.Answers} peers know: spent at {string.Join(" and at ", found.Claims.Select(PayeeOf).Order())}.");
     }
 
     private static string PayeeOf(Claim claim) => Encoding.UTF8.GetString(claim.Value.Span);

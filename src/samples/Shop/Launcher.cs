@@ -13,30 +13,30 @@ internal static class Launcher
 
     private static readonly string Secret = Convert.ToHexString(RandomNumberGenerator.GetBytes(16));
 
-    /// <param name="first">The first of four ports: three for the nodes' web servers, and one through which nodes join the cluster.</param>
-    public static async Task<int> RunAsync(string first)
+    /// <param name="firstPort">The first of four ports: three for the nodes' web servers, and one through which nodes join the cluster.</param>
+    public static async Task<int> RunAsync(string firstPort)
     {
         var used = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port);
-        if (!ushort.TryParse(first, out var port) || used.Intersect(Enumerable.Range(port, 4)).Any())
+        if (!ushort.TryParse(firstPort, out var port) || used.Intersect(Enumerable.Range(port, 4)).Any())
         {
             await Console.Error.WriteLineAsync(
-                $"The shop needs four free ports in a row, and {first} is not the first of such a row. Name another: dotnet run --project src/samples/Shop 6000");
+                $"The shop needs four free ports in a row, and {firstPort} is not the first of such a row. Name another: dotnet run --project src/samples/Shop 6000");
             return 1;
         }
 
         using var stop = new CancellationTokenSource();
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, End);
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, End);
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnStopSignal);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnStopSignal);
         string[] urls = [.. Enumerable.Range(port, 3).Select(node => $"http://127.0.0.1:{node}")];
         List<Process> processes = [];
         try
         {
             // The other nodes join the cluster through the first node. If they started before it, they would retry only after some seconds.
             processes.Add(StartNode(0, clusterPort: port + 3));
-            await ReadyAsync(urls[0], stop.Token);
+            await WaitUntilReadyAsync(urls[0], stop.Token);
             processes.Add(StartNode(1, clusterPort: 0));
             processes.Add(StartNode(2, clusterPort: 0));
-            await Task.WhenAll(urls.Select(url => ReadyAsync(url, stop.Token)));
+            await Task.WhenAll(urls.Select(url => WaitUntilReadyAsync(url, stop.Token)));
             processes.Add(Start("warehouse", "warehouse", $"--nodes={string.Join(' ', urls.Select(AsWebSocket))}"));
             Console.WriteLine($"The shop is open. Each node has the page: {string.Join(" ", urls)}\nPress Ctrl+C to close the shop.");
             await Task.Delay(Timeout.Infinite, stop.Token);
@@ -53,7 +53,7 @@ internal static class Launcher
             "service", $"node {index + 1}", $"--urls={urls[index]}", $"--HyperToken:Address={AsWebSocket(urls[index])}",
             $"--cluster-port={clusterPort}", $"--seeds=127.0.0.1:{port + 3}", "--akka-log=ERROR");
 
-        void End(PosixSignalContext signal)
+        void OnStopSignal(PosixSignalContext signal)
         {
             signal.Cancel = true;
             stop.Cancel();
@@ -74,10 +74,10 @@ internal static class Launcher
         return process;
     }
 
-    private static async Task ReadyAsync(string url, CancellationToken stop)
+    private static async Task WaitUntilReadyAsync(string url, CancellationToken stop)
     {
         using var http = new HttpClient();
-        while (!await http.GetAsync($"{url}/ready", stop).ContinueWith(answer => answer.IsCompletedSuccessfully && answer.Result.IsSuccessStatusCode))
+        while (!await http.GetAsync($"{url}/ready", stop).ContinueWith(response => response.IsCompletedSuccessfully && response.Result.IsSuccessStatusCode))
             await Task.Delay(100, stop);
     }
 }

@@ -54,7 +54,7 @@ internal static class Service
         app.MapHealthChecks("/ready");
         app.MapHealthChecks("/health", new() { Predicate = check => !check.Tags.Contains("ready") });
         app.MapGet("/", () => Results.File(Path.Combine(AppContext.BaseDirectory, "page.html"), "text/html"));
-        app.MapGet("/orders", (IRequiredActor<OrderBook> book) => book.ActorRef.Ask<Order[]>(new OrderBook.Recall()));
+        app.MapGet("/orders", (IRequiredActor<OrderBook> book) => book.ActorRef.Ask<Order[]>(new OrderBook.GetRecentOrders()));
         app.MapPost("/orders/{article}", async (string article, string? customer, ActorSystem system) =>
         {
             var node = ClusterPeer.Of(system);

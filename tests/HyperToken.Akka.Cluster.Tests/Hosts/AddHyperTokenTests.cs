@@ -31,7 +31,7 @@ public sealed class AddHyperTokenTests
 
         host.AddAkka().AddHyperToken().AddHostedService<Greeter>();
         await host.StartAsync();
-        Assert.Equal("hello", await host.Services.GetServices<IHostedService>().OfType<Greeter>().Single().Heard.WaitAsync(Patience.Limit));
+        Assert.Equal("hello", await host.Services.GetServices<IHostedService>().OfType<Greeter>().Single().Heard.WaitAsync(Poll.Timeout));
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class AddHyperTokenTests
         Assert.All(typeof(HyperTokenOptions).GetProperties(), option => Assert.NotNull(option.GetValue(options)));
 
         var host = new Hosting.HostSettings(Section(("Role", "other"), ("Log:MaxUnconfirmed", "8")), options);
-        var settings = HyperTokenSettings.Create(host.ToHocon(below: Akka.Configuration.Config.Empty));
+        var settings = HyperTokenSettings.Create(host.ToHocon(fallback: Akka.Configuration.Config.Empty));
         Assert.Equal(("web", "wss://shop.example", 4054), (host.Role, host.Address, settings.Link.ClusterPort));
         Assert.NotNull(settings.NetworkSecret);
         Assert.Equal(["users.>"], settings.SelectiveTopics);

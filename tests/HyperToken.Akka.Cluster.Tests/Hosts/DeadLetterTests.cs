@@ -55,9 +55,9 @@ public sealed class DeadLetterTests
 
         var (node, mediator) = (ClusterPeer.Of(host.System), HyperTokenPubSub.Get(host.System).Mediator);
         var subscriber = host.System.ActorOf(Props.Create<Confirmer>());
-        await mediator.Ask<SubscribeAck>(new Subscribe("news", subscriber), Patience.Limit);
-        await node.Topics.SubscribeNamedAsync("orders", "archive", subscriber).WaitAsync(Patience.Limit);
-        await node.Topics.SubscribeGroupAsync("orders", "billing", subscriber).WaitAsync(Patience.Limit);
+        await mediator.Ask<SubscribeAck>(new Subscribe("news", subscriber), Poll.Timeout);
+        await node.Topics.SubscribeNamedAsync("orders", "archive", subscriber).WaitAsync(Poll.Timeout);
+        await node.Topics.SubscribeGroupAsync("orders", "billing", subscriber).WaitAsync(Poll.Timeout);
         await node.Status.AskAsync();
         mediator.Tell(new Publish("news", "open"));
         for (var order = 0; order < 50; order++)

@@ -77,7 +77,7 @@ public sealed class EarlyPeerTests
         Assert.Contains(node.Peer.Peer.Id.ShortId, MeasuredPeers());
 
         await node.Peer.DisposeAsync();
-        await Patience.UntilAsync(() => !MeasuredPeers().Contains(node.Peer.Peer.Id.ShortId), "the meter has forgotten the peer");
+        await Poll.UntilAsync(() => !MeasuredPeers().Contains(node.Peer.Peer.Id.ShortId), "the meter has forgotten the peer");
     }
 
     private static HashSet<object?> MeasuredPeers()

@@ -11,10 +11,10 @@ public sealed class RefusedSubscriptionTests
         var (topics, heard) = (node.Peer.Topics, new TaskCompletionSource<object>());
         var entity = node.System.ActorOf(Props.Create<Entity>(heard));
         await Task.WhenAll(Enumerable.Range(1, 256).Select(number => topics.SubscribeNamedAsync("orders", $"entity-{number}", entity)))
-            .WaitAsync(Patience.Limit);
+            .WaitAsync(Poll.Timeout);
 
         topics.SubscribeNamed("orders", "entity-257", entity);
-        var cause = Assert.IsType<Status.Failure>(await heard.Task.WaitAsync(Patience.Limit)).Cause;
+        var cause = Assert.IsType<Status.Failure>(await heard.Task.WaitAsync(Poll.Timeout)).Cause;
         Assert.Matches("entity-257.*at most 256", Assert.IsType<InvalidOperationException>(cause).Message);
     }
 

@@ -26,7 +26,7 @@ public sealed class ShardingTests
         for (var order = 0; order < 3 * Customers; order++)
             await topics.PublishAsync("orders", new Order($"customer-{order % Customers}", Number: order / Customers));
 
-        await Patience.UntilAsync(() => _billed.Count(each => each.Value.Contains(2)) == Customers, "each customer has its last order");
+        await Poll.UntilAsync(() => _billed.Count(each => each.Value.Contains(2)) == Customers, "each customer has its last order");
         Assert.All(_billed.Values, numbers => Assert.Equal([0, 1, 2], numbers.Distinct()));
     }
 

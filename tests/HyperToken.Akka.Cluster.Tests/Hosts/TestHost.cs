@@ -24,14 +24,14 @@ internal sealed class TestHost : IAsyncDisposable
             configure?.Invoke(akka);
         });
 
-    public Task StartAsync() => Task.Run(() => (_host ??= Builder.Build()).StartAsync()).WaitAsync(Patience.Limit);
+    public Task StartAsync() => Task.Run(() => (_host ??= Builder.Build()).StartAsync()).WaitAsync(Poll.Timeout);
 
     /// <summary>Starts the host, and has its node form a cluster or join that of another.</summary>
     public async Task JoinAsync(TestHost? seed = null)
     {
         await StartAsync();
-        await Cluster.Get(System).JoinAsync(Cluster.Get((seed ?? this).System).SelfAddress).WaitAsync(Patience.Limit);
-        await ClusterPeer.Of(System).Tried.WaitAsync(Patience.Limit);
+        await Cluster.Get(System).JoinAsync(Cluster.Get((seed ?? this).System).SelfAddress).WaitAsync(Poll.Timeout);
+        await ClusterPeer.Of(System).Tried.WaitAsync(Poll.Timeout);
     }
 
     public Task StopAsync() => _host!.StopAsync();

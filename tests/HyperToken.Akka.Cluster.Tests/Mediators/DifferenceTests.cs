@@ -19,12 +19,12 @@ public sealed class DifferenceTests : IAsyncLifetime
         await AskAsync(_other, new Subscribe("theirs", _other.Subscriber));
         await AskAsync(_one, GetTopics.Instance);
 
-        Assert.IsType<PublishSucceeded>(await AskAsync(_one, new PublishWithAck("topic", local, Patience.Limit)));
+        Assert.IsType<PublishSucceeded>(await AskAsync(_one, new PublishWithAck("topic", local, Poll.Timeout)));
         var failed = Assert.IsType<PublishFailed>(await AskAsync(_one, new PublishWithAck("theirs", local, Briefly)));
 
         Assert.Equal(PublishFailReason.Timeout, failed.Reason);
-        await Patience.UntilAsync(() => _one.Heard.Any(each => ReferenceEquals(each, local)), "this node has it");
-        await _one.Log.SaysAsync("for 'topic' cannot leave this node");
+        await Poll.UntilAsync(() => _one.Received.Any(each => ReferenceEquals(each, local)), "this node has it");
+        await _one.Log.WaitForTextAsync("for 'topic' cannot leave this node");
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class DifferenceTests : IAsyncLifetime
             MediatorOf(_one).Tell(new Send(path, "job", localAffinity: true));
         }
 
-        await Patience.UntilAsync(() => _other.Heard.Count == 20, "the other node has all jobs");
+        await Poll.UntilAsync(() => _other.Received.Count == 20, "the other node has all jobs");
     }
 
     [Fact]
@@ -59,8 +59,8 @@ public sealed class DifferenceTests : IAsyncLifetime
         MediatorOf(_one).Tell(new Publish("topic", PoisonPill.Instance));
         MediatorOf(_one).Tell(new Publish("topic", "later"));
 
-        await _one.Subscriber.WatchAsync().WaitAsync(Patience.Limit);
-        await Patience.UntilAsync(() => _other.Heard.Contains("later"), "the other node's subscriber goes on");
+        await _one.Subscriber.WatchAsync().WaitAsync(Poll.Timeout);
+        await Poll.UntilAsync(() => _other.Received.Contains("later"), "the other node's subscriber goes on");
     }
 
     public async Task InitializeAsync()
@@ -74,7 +74,7 @@ public sealed class DifferenceTests : IAsyncLifetime
 
     private static IActorRef MediatorOf(ClusterNode node) => HyperTokenPubSub.Get(node.System).Mediator;
 
-    private static Task<object> AskAsync(ClusterNode node, object message) => MediatorOf(node).Ask(message, Patience.Limit);
+    private static Task<object> AskAsync(ClusterNode node, object message) => MediatorOf(node).Ask(message, Poll.Timeout);
 
     private sealed class Forwarder(IActorRef target) : UntypedActor
     {

@@ -43,7 +43,7 @@ public sealed class DifferentialTests
             if (step.IsHasty)
                 continue;
 
-            var agreed = Patience.UntilAsync(() => theirs.Describe().SequenceEqual(ours.Describe()), "both agree");
+            var agreed = Poll.UntilAsync(() => theirs.Describe().SequenceEqual(ours.Describe()), "both agree");
             if (await Record.ExceptionAsync(() => agreed) is not null)
             {
                 Assert.Fail($"""

@@ -32,7 +32,7 @@ public sealed class MediatorTests
         }
 
         foreach (var (from, to) in ((Node, Node)[])[(one, other), (other, one)])
-            await Patience.UntilAsync(async () => ((CurrentTopics)await from.AskAsync(GetTopics.Instance)).Topics.Contains($"ready-{to.Port}"), "the subscriptions have spread");
+            await Poll.UntilAsync(async () => ((CurrentTopics)await from.AskAsync(GetTopics.Instance)).Topics.Contains($"ready-{to.Port}"), "the subscriptions have spread");
 
         await CheckDeliveriesAsync(one, other);
         await CheckDeliveriesAsync(other, one);
@@ -64,7 +64,7 @@ public sealed class MediatorTests
         {
             var subscribe = new Subscribe("news", one.Listener);
             one.Mediator.Tell(subscribe, one.Listener);
-            one.Mediator.Tell(new PublishWithAck("news", $"first {i}", Patience.Limit), ActorRefs.Nobody);
+            one.Mediator.Tell(new PublishWithAck("news", $"first {i}", Poll.Timeout), ActorRefs.Nobody);
             one.Mediator.Tell(new Publish("news", $"second {i}"));
             await one.AskAsync(new Unsubscribe("news", one.Listener));
 
@@ -111,7 +111,7 @@ public sealed class MediatorTests
         foreach (var toOne in (object[])[new Publish("jobs", "job", sendOneMessageToEachGroup: true), new Send("/user/listener", "job")])
         {
             from.Mediator.Tell(toOne);
-            await Patience.UntilAsync(() => Task.FromResult(from.Heard.Count + to.Heard.Count > 0), "somebody has the job");
+            await Poll.UntilAsync(() => Task.FromResult(from.Heard.Count + to.Heard.Count > 0), "somebody has the job");
             Assert.Equal("job", await (from.Heard.Count > 0 ? from : to).NextAsync());
         }
 
@@ -127,7 +127,7 @@ public sealed class MediatorTests
 
     private static async Task CheckWaitingAsync(Node from, Node to)
     {
-        var (lost, waiting) = (new PublishWithAck("nobody's", "lost", TimeSpan.FromMilliseconds(1)), new PublishWithAck("later", "patient", Patience.Limit));
+        var (lost, waiting) = (new PublishWithAck("nobody's", "lost", TimeSpan.FromMilliseconds(1)), new PublishWithAck("later", "patient", Poll.Timeout));
         var answer = from.AskAsync(waiting);
         Assert.Equal(new PublishFailed(lost, PublishFailReason.Timeout), await from.AskAsync(lost));
 
@@ -162,13 +162,13 @@ public sealed class MediatorTests
                 hypertoken.topics.distributed-pub-sub = {{(use == Original ? "off" : use)}}
                 {{settings}}
                 """);
-            await Cluster.Get(system).JoinAsync(Cluster.Get(seed?.System ?? system).SelfAddress).WaitAsync(Patience.Limit);
+            await Cluster.Get(system).JoinAsync(Cluster.Get(seed?.System ?? system).SelfAddress).WaitAsync(Poll.Timeout);
             return new Node(system, use);
         }
 
-        public Task<object> AskAsync(object message) => Mediator.Ask(message, Patience.Limit);
+        public Task<object> AskAsync(object message) => Mediator.Ask(message, Poll.Timeout);
 
-        public Task<object> NextAsync() => Heard.ReadAsync().AsTask().WaitAsync(Patience.Limit);
+        public Task<object> NextAsync() => Heard.ReadAsync().AsTask().WaitAsync(Poll.Timeout);
 
         public async ValueTask DisposeAsync() => await system.Terminate();
 

@@ -34,7 +34,7 @@ internal sealed class Receivers : IDisposable
 
     public Receivers(IReadOnlyList<ActorSystem> nodes, string run) => (_nodes, _run, Runs[run]) = (nodes, run, this);
 
-    public ConcurrentQueue<(int Node, int Number, object Message, IActorRef Sender)> Heard { get; } = new();
+    public ConcurrentQueue<(int Node, int Number, object Message, IActorRef Sender)> Received { get; } = new();
 
     public IActorRef this[int node, int number] => _actors[(node, number)];
 
@@ -61,8 +61,8 @@ internal sealed class Receivers : IDisposable
 
     public async Task RestartAsync(int node, int number)
     {
-        await this[node, number].GracefulStop(Patience.Limit);
-        await Patience.UntilAsync(
+        await this[node, number].GracefulStop(Poll.Timeout);
+        await Poll.UntilAsync(
             async () => await _nodes[node].ActorSelection(PathOf(number)).Ask<ActorIdentity>(new Identify(null)) is { Subject: null }
                 && ((ExtendedActorSystem)_nodes[node]).Guardian.GetChild([$"{_run}-{number}"]).IsNobody(),
             "the name is free");
@@ -70,7 +70,7 @@ internal sealed class Receivers : IDisposable
     }
 
     /// <summary>Ends when all have handled what is in their mailboxes.</summary>
-    public Task FlushAsync() => Task.WhenAll(_actors.Values.Select(actor => actor.Ask(new Ping(), Patience.Limit)));
+    public Task FlushAsync() => Task.WhenAll(_actors.Values.Select(actor => actor.Ask(new Ping(), Poll.Timeout)));
 
     public void Dispose() => Runs.TryRemove(_run, out _);
 
@@ -82,7 +82,7 @@ internal sealed class Receivers : IDisposable
         if (number == Deployed && _nodes.Count > 1)
         {
             _nodes[(node + 1) % _nodes.Count].ActorOf(props.WithDeploy(new Deploy(new RemoteScope(AddressOf(node)))), name);
-            await Patience.UntilAsync(() => _started.ContainsKey((node, number)), "the deployed actor has started");
+            await Poll.UntilAsync(() => _started.ContainsKey((node, number)), "the deployed actor has started");
             _actors[(node, number)] = _started[(node, number)];
         }
         else
@@ -104,7 +104,7 @@ internal sealed class Receivers : IDisposable
             if (message is Ping)
                 Sender.Tell(message);
             else
-                _all.Heard.Enqueue((node, number, message, Sender));
+                _all.Received.Enqueue((node, number, message, Sender));
         }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class ScriptRun : IDisposable
     public bool RoutesToAll => _cluster.Nodes[0].Settings.Config.GetString("akka.cluster.pub-sub.routing-logic") == "broadcast";
 
     private int Answers =>
-        _receivers.Heard.Count(each => each is { Number: Receivers.Caller, Message: not (SubscribeAck or UnsubscribeAck) });
+        _receivers.Received.Count(each => each is { Number: Receivers.Caller, Message: not (SubscribeAck or UnsubscribeAck) });
 
     private IEnumerable<int> Nodes => Enumerable.Range(0, _cluster.Nodes.Count);
 
@@ -54,7 +54,7 @@ internal sealed class ScriptRun : IDisposable
             return;
 
         if (step.Verb is Verb.PublishWithAck or Verb.GetTopics or Verb.CountSubscribers)
-            await Patience.UntilAsync(() => Answers > answers, $"{_name} has the answer to {step}");
+            await Poll.UntilAsync(() => Answers > answers, $"{_name} has the answer to {step}");
 
         await FlushAsync();
         if (step.Verb <= Verb.Restart || _steps is [.., { IsHasty: true }, _])
@@ -64,7 +64,7 @@ internal sealed class ScriptRun : IDisposable
     /// <summary>Lists all deliveries, answers and dead letters so far.</summary>
     public string[] Describe()
     {
-        var heard = _receivers.Heard.ToArray();
+        var heard = _receivers.Received.ToArray();
         var delivered = heard.Where(each => each.Number != Receivers.Caller).Select(each => Payloads.IdOf(each.Message)).ToHashSet();
         var listings = new Queue<Step>(_steps.Where(step => step.Verb == Verb.GetTopics));
 
@@ -132,7 +132,7 @@ internal sealed class ScriptRun : IDisposable
         for (var round = 0; round < 2; round++)
         {
             await Task.WhenAll(Nodes.SelectMany(
-                _ => Nodes, (from, to) => MediatorOf(from).Ask(new Send($"/user/{_name}-echo-{to}", 0), Patience.Limit)));
+                _ => Nodes, (from, to) => MediatorOf(from).Ask(new Send($"/user/{_name}-echo-{to}", 0), Poll.Timeout)));
             if (!_isOurs)
                 await Task.WhenAll(Nodes.SelectMany(_ => Topics, FlushTopicAsync));
         }
@@ -146,18 +146,18 @@ internal sealed class ScriptRun : IDisposable
     {
         var path = MediatorOf(node).Path / Uri.EscapeDataString(topic);
         foreach (var each in (ActorPath[])[path, .. Enumerable.Range(0, 2).Select(i => path / Uri.EscapeDataString(Receivers.GroupOf(i)))])
-            await _cluster.Nodes[node].ActorSelection(each).Ask(new Identify(null), Patience.Limit);
+            await _cluster.Nodes[node].ActorSelection(each).Ask(new Identify(null), Poll.Timeout);
     }
 
     /// <summary>Ends when all nodes know who listens on one. They learn that in order, so a new topic shows it.</summary>
     private async Task SpreadAsync(int changed)
     {
         var marker = $"marker-{_markers++}-{_name}";
-        await MediatorOf(changed).Ask(new Subscribe(marker, _receivers[changed, Receivers.Lasting]), Patience.Limit);
+        await MediatorOf(changed).Ask(new Subscribe(marker, _receivers[changed, Receivers.Lasting]), Poll.Timeout);
         foreach (var mediator in Nodes.Select(MediatorOf))
         {
-            await Patience.UntilAsync(
-                async () => (await mediator.Ask<CurrentTopics>(GetTopics.Instance, Patience.Limit)).Topics.Contains(marker),
+            await Poll.UntilAsync(
+                async () => (await mediator.Ask<CurrentTopics>(GetTopics.Instance, Poll.Timeout)).Topics.Contains(marker),
                 $"{marker} has spread");
         }
     }

@@ -21,7 +21,7 @@ public sealed class SingleNodeTests : IAsyncLifetime
     {
         const int count = 2000;
         await using var other = await ClusterNode.StartAsync();
-        await Mediator.Ask(new Subscribe("topic", Listener), Patience.Limit);
+        await Mediator.Ask(new Subscribe("topic", Listener), Poll.Timeout);
         for (var i = 0; i < count; i++)
             Mediator.Tell(new Publish("topic", $"{i}"));
         for (var i = 0; i < count; i++)
@@ -32,8 +32,8 @@ public sealed class SingleNodeTests : IAsyncLifetime
         Mediator.Tell(new Publish("topic", $"{count}"));
 
         Assert.Equal($"{count}", await NextAsync());
-        await Patience.UntilAsync(() => other.Heard.Count > count, "the other node has everything");
-        Assert.Equal(Enumerable.Range(0, count + 1).Select(i => $"{i}"), other.Heard.Cast<string>());
+        await Poll.UntilAsync(() => other.Received.Count > count, "the other node has everything");
+        Assert.Equal(Enumerable.Range(0, count + 1).Select(i => $"{i}"), other.Received.Cast<string>());
     }
 
     [Fact]
@@ -42,13 +42,13 @@ public sealed class SingleNodeTests : IAsyncLifetime
         await using var other = await ClusterNode.StartAsync();
         var collector = other.System.ActorOf(Props.Create<Listening>(_heard.Writer));
         foreach (var group in (string[])["both", "theirs"])
-            await HyperTokenPubSub.Get(other.System).Mediator.Ask(new Subscribe("jobs", collector, group), Patience.Limit);
+            await HyperTokenPubSub.Get(other.System).Mediator.Ask(new Subscribe("jobs", collector, group), Poll.Timeout);
 
-        await Mediator.Ask(new Subscribe("jobs", Listener, "both"), Patience.Limit);
+        await Mediator.Ask(new Subscribe("jobs", Listener, "both"), Poll.Timeout);
         Mediator.Tell(new Publish("jobs", "early", sendOneMessageToEachGroup: true));
         Assert.Equal("early", await NextAsync());
 
-        await HyperTokenPubSub.Get(other.System).Mediator.Ask(new Subscribe("end", collector), Patience.Limit);
+        await HyperTokenPubSub.Get(other.System).Mediator.Ask(new Subscribe("end", collector), Poll.Timeout);
         await Cluster.Get(_system).JoinAsync(other.Address);
         Mediator.Tell(new Publish("end", "end"));
         Assert.Equal(("early", "end"), (await NextAsync(), await NextAsync()));
@@ -59,7 +59,7 @@ public sealed class SingleNodeTests : IAsyncLifetime
     public async Task A_malformed_message_should_be_a_dead_letter_and_cost_nothing_else()
     {
         object[] malformed = [new Publish("topic", null), new Publish(null, "text"), new Put(null), new Subscribe("topic", null)];
-        await Mediator.Ask(new Subscribe("topic", Listener), Patience.Limit);
+        await Mediator.Ask(new Subscribe("topic", Listener), Poll.Timeout);
         _system.EventStream.Subscribe(Listener, typeof(DeadLetter));
         foreach (var message in malformed)
         {
@@ -75,7 +75,7 @@ public sealed class SingleNodeTests : IAsyncLifetime
 
     public Task DisposeAsync() => _system.Terminate();
 
-    private Task<object> NextAsync() => _heard.Reader.ReadAsync().AsTask().WaitAsync(Patience.Limit);
+    private Task<object> NextAsync() => _heard.Reader.ReadAsync().AsTask().WaitAsync(Poll.Timeout);
 
     private sealed class Listening(ChannelWriter<object> heard) : UntypedActor
     {

@@ -35,7 +35,7 @@ internal sealed class TwinCluster : IAsyncDisposable
             twins._collectors.Add(system.ActorOf(Props.Create<Collector>(twins.DeadLetters)));
             system.EventStream.Subscribe(twins._collectors[^1], typeof(AllDeadLetters));
             if (count > 0)
-                await Cluster.Get(system).JoinAsync(Cluster.Get(twins._nodes[0]).SelfAddress).WaitAsync(Patience.Limit);
+                await Cluster.Get(system).JoinAsync(Cluster.Get(twins._nodes[0]).SelfAddress).WaitAsync(Poll.Timeout);
         }
 
         return twins;
@@ -45,7 +45,7 @@ internal sealed class TwinCluster : IAsyncDisposable
         isOurs ? HyperTokenPubSub.Get(_nodes[node]).Mediator : DistributedPubSub.Get(_nodes[node]).Mediator;
 
     /// <summary>Ends when the dead letters so far are recorded.</summary>
-    public Task FlushAsync() => Task.WhenAll(_collectors.Select(actor => actor.Ask(new Identify(null), Patience.Limit)));
+    public Task FlushAsync() => Task.WhenAll(_collectors.Select(actor => actor.Ask(new Identify(null), Poll.Timeout)));
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.Terminate()));
 

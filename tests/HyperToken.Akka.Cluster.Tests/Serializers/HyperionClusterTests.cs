@@ -14,7 +14,7 @@ public sealed class HyperionClusterTests
     {
         await using var strict = await ClusterNode.StartAsync(config: Shop);
         await using var lax = await ClusterNode.StartAsync(strict, config: HyperionSystem.Naming(typeof(IShopEvent), typeof(Stranger)));
-        await Patience.UntilAsync(async () => (await lax.Peer.Peer.InspectAsync()).Table.Count == 1, "the nodes know each other");
+        await Poll.UntilAsync(async () => (await lax.Peer.Peer.InspectAsync()).Table.Count == 1, "the nodes know each other");
         var inbox = Inbox.Create(lax.System);
 
         await Assert.ThrowsAsync<SerializationException>(() => strict.PublishAsync(new Note(new Stranger())));
@@ -22,15 +22,15 @@ public sealed class HyperionClusterTests
         await lax.PublishAsync(new Stranger());
         await lax.PublishAsync(new Order([new("tea", 4.5m)], ReplyTo: inbox.Receiver));
 
-        await Patience.UntilAsync(() => !strict.Heard.IsEmpty, "the order arrives");
-        var order = Assert.IsType<Order>(Assert.Single(strict.Heard));
+        await Poll.UntilAsync(() => !strict.Received.IsEmpty, "the order arrives");
+        var order = Assert.IsType<Order>(Assert.Single(strict.Received));
         Assert.Equal(2, strict.Peer.Topics.Unreadable);
-        await strict.Log.SaysAsync($"{typeof(Stranger)} is not on Hyperion's allow-list");
+        await strict.Log.WaitForTextAsync($"{typeof(Stranger)} is not on Hyperion's allow-list");
 
         // The actor reference works, and Akka.Remote goes on after a refusal, too.
         order.ReplyTo!.Tell(new Note(new Stranger()));
         order.ReplyTo.Tell(new Note("thanks"));
-        Assert.Equal(new Note("thanks"), await inbox.ReceiveAsync(Patience.Limit));
+        Assert.Equal(new Note("thanks"), await inbox.ReceiveAsync(Poll.Timeout));
     }
 
     [Theory]

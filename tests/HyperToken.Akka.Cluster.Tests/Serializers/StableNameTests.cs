@@ -53,7 +53,7 @@ public sealed class StableNameTests
         Assert.Equal("Coupon, Till", StableNameSearch.Names.ToCurrent("Coupon, Till"));
 
         var noAssembly = Path.Combine(AppContext.BaseDirectory, "PublicApi.HyperToken.Akka.Cluster.txt");
-        StableNameSearch.LoadUsers([$"{file}.missing", noAssembly, file]);
+        StableNameSearch.LoadAssembliesWithAttribute([$"{file}.missing", noAssembly, file]);
         Assert.Equal("Contracts.Voucher, Contracts", StableNameSearch.Names.ToCurrent("Coupon, Till"));
     }
 

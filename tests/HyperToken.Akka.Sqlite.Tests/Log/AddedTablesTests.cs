@@ -37,7 +37,7 @@ public sealed class AddedTablesTests : LogFileTest
         using var next = Open();
         Assert.Equal([Head with { Last = 10 }], next.ReadHeads());
         Write(next);
-        Assert.Equal(1, next.Connection.Number("SELECT count(*) FROM stream_ends"));
+        Assert.Equal(1, next.Connection.QueryInt64("SELECT count(*) FROM stream_ends"));
         Assert.Empty(Warnings);
     }
 
@@ -72,7 +72,7 @@ public sealed class AddedTablesTests : LogFileTest
         Assert.Equal([7], next.ReadMemberCursor(Member));
         Assert.Null(next.ReadMemberCursor(Member with { Node = "node-3" }));
         Assert.Equal([1, 2, 3], next.ReadCursor(Billing));
-        Assert.Equal(1, next.Connection.Number("PRAGMA user_version"));
+        Assert.Equal(1, next.Connection.QueryInt64("PRAGMA user_version"));
     }
 
     [Fact]

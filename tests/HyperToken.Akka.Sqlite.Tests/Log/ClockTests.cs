@@ -13,9 +13,9 @@ public sealed class ClockTests : LogPeerTest
     public async Task A_peer_whose_clock_was_three_days_behind_at_its_start_should_keep_its_messages_over_a_restart()
     {
         string[] texts = [.. Enumerable.Range(1, 20).Select(number => $"{number}")];
-        Actors.HyperToken().Clock.Calendar = new LateClock(TimeSpan.FromDays(3));
+        Actors.HyperToken().Clock.WallClock = new LateClock(TimeSpan.FromDays(3));
         var peer = await StartAsync("log");
-        Actors.HyperToken().Clock.Calendar = TimeProvider.System;
+        Actors.HyperToken().Clock.WallClock = TimeProvider.System;
         await PublishAsync(peer, texts);
         await StopAsync(peer);
 

@@ -37,7 +37,7 @@ public sealed class FileTroubleTests : LogFileTest
     [Fact]
     public void A_second_peer_should_be_refused_but_a_reader_should_keep_no_peer_out()
     {
-        using var reader = Connections.To(PathOf("log"));
+        using var reader = Connections.Create(PathOf("log"));
         using (var first = Open())
         {
             AssertRefused("log", "it is in use. Give each peer a file of its own");

@@ -36,14 +36,14 @@ public abstract class LogFileTest : IDisposable
         $"{entry.Stream.Low} {entry.First}-{entry.Last} {entry.At.Micros} {entry.IsChunked} {Convert.ToHexString(entry.Bytes.Span)}";
 
     private protected static void AssertIsSound(SqliteLog log) =>
-        Assert.Equal(1, log.Connection.Number("SELECT min(integrity_check = 'ok') FROM pragma_integrity_check"));
+        Assert.Equal(1, log.Connection.QueryInt64("SELECT min(integrity_check = 'ok') FROM pragma_integrity_check"));
 
     private protected string PathOf(string name) => Path.Combine(Folder, name);
 
     /// <summary>Runs statements as another program would.</summary>
     private protected void Run(string text, string name = "log")
     {
-        using var connection = Connections.To(PathOf(name));
+        using var connection = Connections.Create(PathOf(name));
         connection.Open();
         connection.Run(text);
     }

@@ -46,7 +46,7 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
     protected static async Task ExpectAsync(ChannelReader<string> heard, params string[] texts)
     {
         foreach (var text in texts)
-            Assert.Equal(text, await heard.ReadAsync().AsTask().WaitAsync(Patience.Limit));
+            Assert.Equal(text, await heard.ReadAsync().AsTask().WaitAsync(Poll.Timeout));
     }
 
     protected async Task<HyperTokenPeer> StartAsync(string? file, params HyperTokenPeer[] others)
@@ -65,7 +65,7 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
         var archive = await StartAsync(file);
         var publisher = await StartAsync(file: null, archive);
         foreach (var text in texts)
-            await publisher.BroadcastStoredAsync("line", Encoding.UTF8.GetBytes(text), copies: 1, Patience.Limit);
+            await publisher.BroadcastStoredAsync("line", Encoding.UTF8.GetBytes(text), copies: 1, Poll.Timeout);
 
         await StopAsync(publisher);
         await StopAsync(archive);
@@ -79,7 +79,7 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
     }
 
     protected Task UntilKeptAsync(string file, params string[] texts) =>
-        Patience.UntilAsync(async () => texts.SequenceEqual(await KeptInAsync(file)), $"the file '{file}' has all messages");
+        Poll.UntilAsync(async () => texts.SequenceEqual(await KeptInAsync(file)), $"the file '{file}' has all messages");
 
     protected sealed class LateClock(TimeSpan behind) : TimeProvider
     {

@@ -48,7 +48,7 @@ public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
     public void A_log_file_should_ask_macOS_to_flush_the_cache_of_the_disk()
     {
         using var log = Open();
-        Assert.Equal((1, 1), (log.Connection.Number("PRAGMA fullfsync"), log.Connection.Number("PRAGMA checkpoint_fullfsync")));
+        Assert.Equal((1, 1), (log.Connection.QueryInt64("PRAGMA fullfsync"), log.Connection.QueryInt64("PRAGMA checkpoint_fullfsync")));
     }
 
     private static int NumberIn(string text) => int.Parse(text.Split("<<")[1].Split(">>")[0], CultureInfo.InvariantCulture);
@@ -69,7 +69,7 @@ public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
         var moment = !hasStarted ? "start" : !disk.IsCut ? "stopped" : disk.HasUnsyncedWrites(Log) ? "checkpoint"
             : _isFull && isLarge ? "retention" : "commit";
         _moments[moment] = _moments.GetValueOrDefault(moment) + 1;
-        _files = disk.Remains((VolatileDisk.Fate)(cut % 3), _random);
+        _files = disk.FilesAfterPowerLoss((VolatileDisk.Fate)(cut % 3), _random);
         return await FindMissingAsync();
     }
 
@@ -110,7 +110,7 @@ public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
     {
         try
         {
-            await call.WaitAsync(Patience.Limit);
+            await call.WaitAsync(Poll.Timeout);
             _accepted.Add(number);
             _acceptedInAll++;
         }

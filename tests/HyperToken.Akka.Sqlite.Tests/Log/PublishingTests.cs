@@ -17,9 +17,9 @@ public sealed class PublishingTests : LogPeerTest
     {
         var subscriber = await StartAsync(file: null, await StartAsync(file: null));
         var heard = Channel.CreateUnbounded<string>();
-        await subscriber.SubscribeAsync(happened =>
+        await subscriber.SubscribeAsync(peerEvent =>
         {
-            if (happened is MessageReceived message)
+            if (peerEvent is MessageReceived message)
                 heard.Writer.TryWrite(TextOf(message.Body));
         });
 
@@ -38,9 +38,9 @@ public sealed class PublishingTests : LogPeerTest
         var publisher = await StartAsync("own", first, await StartAsync("second", first));
         var topics = await HyperTokenTopics.StartAsync(publisher);
 
-        await publisher.BroadcastStoredAsync("line", "one"u8.ToArray(), copies: 3, Patience.Limit);
+        await publisher.BroadcastStoredAsync("line", "one"u8.ToArray(), copies: 3, Poll.Timeout);
         await AssertAllEndWithAsync("one");
-        await topics.PublishStoredAsync("orders", "two", copies: 3, Patience.Limit);
+        await topics.PublishStoredAsync("orders", "two", copies: 3, Poll.Timeout);
         await AssertAllEndWithAsync("two");
 
         var late = await Assert.ThrowsAsync<TimeoutException>(() => topics.PublishStoredAsync("orders", "three", copies: 4, TimeSpan.FromMilliseconds(300)));
@@ -60,7 +60,7 @@ public sealed class PublishingTests : LogPeerTest
         Assert.Contains($"{PathOf("log")} cannot be used: the disk is full", failure.Message);
 
         file.Run("PRAGMA max_page_count = 1000");
-        await Patience.UntilAsync(async () => await Record.ExceptionAsync(() => topics.PublishAsync("orders", "later")) is null, "publishing works again");
+        await Poll.UntilAsync(async () => await Record.ExceptionAsync(() => topics.PublishAsync("orders", "later")) is null, "publishing works again");
         Assert.Contains("later", (await KeptInAsync("log"))[^1]);
     }
 

@@ -45,7 +45,7 @@ public sealed class ReplayTests : LogPeerTest
         await PublishAsync(back, "three");
 
         // The handler had "two" a moment before it confirmed it.
-        Assert.Contains(await again.ReadAsync().AsTask().WaitAsync(Patience.Limit), (string[])["two again", "three"]);
+        Assert.Contains(await again.ReadAsync().AsTask().WaitAsync(Poll.Timeout), (string[])["two again", "three"]);
     }
 
     [Fact]
@@ -53,9 +53,9 @@ public sealed class ReplayTests : LogPeerTest
     {
         // Peers tell each other ages, which are off by a message's way. So the time lies far from every message.
         var clock = Actors.HyperToken().Clock;
-        clock.Calendar = new LateClock(TimeSpan.FromHours(2));
+        clock.WallClock = new LateClock(TimeSpan.FromHours(2));
         await ArchiveAsync("archive", "one");
-        clock.Calendar = TimeProvider.System;
+        clock.WallClock = TimeProvider.System;
         await ArchiveAsync("archive", "two", "three");
 
         var late = await StartAsync(file: null, await StartAsync("archive"));

@@ -170,7 +170,7 @@ public sealed class SmallDiskTests : LogPeerTest
     {
         using var disk = new SmallDisk(PathOf("disk"));
         FillAsEarlierVersion(bytes: 1000, checkpointPages: 100);
-        using var reader = Connections.To(PathOf(Log), SqliteOpenMode.ReadOnly);
+        using var reader = Connections.Create(PathOf(Log), SqliteOpenMode.ReadOnly);
         reader.Open();
         reader.Run("SELECT count(*) FROM entries");
 
@@ -183,12 +183,12 @@ public sealed class SmallDiskTests : LogPeerTest
     private void FillAsEarlierVersion(int bytes, int checkpointPages)
     {
         CreateOldFile(Log);
-        using var connection = Connections.To(PathOf(Log));
+        using var connection = Connections.Create(PathOf(Log));
         using var sql = new Statements(connection);
         connection.Open();
         connection.Run($"PRAGMA page_size = 8192; VACUUM; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = {checkpointPages}");
         var entries = new EntryTable(sql, Warnings.Add);
-        entries.BeginIds(Instant.Zero);
+        entries.SeedIds(Instant.Zero);
         Assert.Throws<SqliteException>(void () =>
         {
             for (_last = 4; ; _last++)

@@ -47,7 +47,7 @@ public sealed class SqliteLogTests : LogFileTest
     public void Sync_should_choose_between_full_and_normal(bool sync, long synchronous)
     {
         using var log = Open(settings: new LogSettings { Sync = sync });
-        Assert.Equal(synchronous, log.Connection.Number("PRAGMA synchronous"));
+        Assert.Equal(synchronous, log.Connection.QueryInt64("PRAGMA synchronous"));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class TopicFileTests : LogPeerTest
 
         await topics.RouteAsync(TopicRoute.Topic, "orders", "tea", sender: null);
 
-        await Patience.UntilAsync(async () => (await KeptInAsync("log")).Any(kept => kept.Contains("tea", StringComparison.Ordinal)), "the file has the object");
+        await Poll.UntilAsync(async () => (await KeptInAsync("log")).Any(kept => kept.Contains("tea", StringComparison.Ordinal)), "the file has the object");
     }
 
     [Fact]

@@ -17,7 +17,7 @@ internal sealed class SmallDisk : IDisposable
     }
 
     /// <summary>Why there can be none here; null if there can.</summary>
-    public static string? Obstacle { get; } = FindObstacle();
+    public static string? SkipReason { get; } = FindSkipReason();
 
     private string Filler => Path.Combine(_folder, "filler");
 
@@ -33,7 +33,7 @@ internal sealed class SmallDisk : IDisposable
     /// <summary>Detaches it even if a failed test has left a file open.</summary>
     public void Dispose() => Assert.Null(Try("umount", "--lazy", _folder));
 
-    private static string? FindObstacle()
+    private static string? FindSkipReason()
     {
         if (!OperatingSystem.IsLinux())
             return "It needs Linux.";
@@ -66,11 +66,11 @@ internal sealed class SmallDisk : IDisposable
 /// <summary>A test that is skipped unless it can mount a <see cref="SmallDisk"/>.</summary>
 internal sealed class SmallDiskFactAttribute : FactAttribute
 {
-    public SmallDiskFactAttribute() => Skip = SmallDisk.Obstacle;
+    public SmallDiskFactAttribute() => Skip = SmallDisk.SkipReason;
 }
 
 /// <inheritdoc cref="SmallDiskFactAttribute"/>
 internal sealed class SmallDiskTheoryAttribute : TheoryAttribute
 {
-    public SmallDiskTheoryAttribute() => Skip = SmallDisk.Obstacle;
+    public SmallDiskTheoryAttribute() => Skip = SmallDisk.SkipReason;
 }

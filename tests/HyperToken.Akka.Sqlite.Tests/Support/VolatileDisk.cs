@@ -2,7 +2,7 @@ namespace HyperToken.Sqlite.Tests;
 
 /// <summary>
 /// A disk with a write cache under one folder. It knows which of SQLite's changes are synced. After the power cut every change fails, so
-/// the process is as good as dead, and <see cref="Remains"/> returns the files that a restarted machine might find.
+/// the process is as good as dead, and <see cref="FilesAfterPowerLoss"/> returns the files that a restarted machine might find.
 /// </summary>
 internal sealed class VolatileDisk : IDisposable
 {
@@ -61,7 +61,7 @@ internal sealed class VolatileDisk : IDisposable
     public bool HasUnsyncedWrites(string name) => _cached.Exists(change => change.Name == name && change.Kind == Kind.Write);
 
     /// <summary>Call it once, after the files are closed.</summary>
-    public Dictionary<string, byte[]> Remains(Fate fate, Random random)
+    public Dictionary<string, byte[]> FilesAfterPowerLoss(Fate fate, Random random)
     {
         var survival = fate == Fate.AllLost ? 0 : random.GetItems([0.5, 0.9, 0.99], 1)[0];
         foreach (var change in _cached.SelectMany(change => fate == Fate.SomeTorn && change.Kind == Kind.Write ? Tear(change) : [change]))

@@ -17,7 +17,7 @@ public sealed class ShopJudgeTests
     [InlineData(SubscriptionChecker.NoSilentLoss, Bill)]
     [InlineData(SubscriptionChecker.NoSilentLoss, Record)]
     [InlineData(SubscriptionChecker.Marks, Bill, Bill, Record)]
-    [InlineData(ShopJudge.NoGap, Bill, Record, "SubscriptionGap { Topic = orders }")]
+    [InlineData(ShopChecker.NoGap, Bill, Record, "SubscriptionGap { Topic = orders }")]
     public void An_accepted_order_should_be_billed_and_recorded_once_or_with_a_mark(string? broken, params string[] printed)
     {
         LogLine[] container =
@@ -27,7 +27,7 @@ public sealed class ShopJudgeTests
         ];
         var order = LogLine.Parse($$"""2026-01-01T00:01:00Z {"id":"{{Id}}","customer":"Ada","takenBy":"one"}""");
 
-        var judge = new ShopJudge(new ShopLogs([container], [order], Events: []), LogLine.TimeOf("2026-01-01T00:02:00Z"));
+        var judge = new ShopChecker(new ShopLogs([container], [order], Events: []), LogLine.TimeOf("2026-01-01T00:02:00Z"));
 
         Assert.Equal(broken, judge.History.Violations.Keys.FirstOrDefault());
     }

@@ -49,7 +49,7 @@ internal sealed class FaultRun(FaultPlan plan, string logs)
         }
     }
 
-    private bool IsCalm(Replay replay) => plan.Nodes.All(node => node.IsReady) && replay.IsCalm(Now);
+    private bool IsCalm(Replay replay) => plan.Nodes.All(node => node.IsReady) && replay.IsHealthy(Now);
 
     /// <summary>Returns the first replay that fulfils a condition, or the one at which nothing has moved for too long.</summary>
     private async Task<Replay> JudgeUntilAsync(Func<Replay, bool> isReached)
@@ -60,7 +60,7 @@ internal sealed class FaultRun(FaultPlan plan, string logs)
             var next = Now + JudgeInterval;
             await UntilAsync(() => Now >= next);
             var replay = new Replay(Reports(), plan);
-            var movedAt = _publishAt == Instant.Never && replay.MovedAt > begin ? replay.MovedAt : begin;
+            var movedAt = _publishAt == Instant.Never && replay.LastProgressAt > begin ? replay.LastProgressAt : begin;
             if (isReached(replay) || Now > movedAt + StallLimit)
                 return replay;
         }

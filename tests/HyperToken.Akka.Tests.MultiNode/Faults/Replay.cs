@@ -39,22 +39,22 @@ internal sealed class Replay
 
     public ServiceHistory History { get; } = new();
 
-    public Instant MovedAt => History.Subscriptions.Max(subscription => subscription.MovedAt);
+    public Instant LastProgressAt => History.Subscriptions.Max(subscription => subscription.LastProgressAt);
 
     /// <summary>Whether each missing message has an excuse, and no gap is to be expected for it any more.</summary>
     public bool IsSettled(Instant at) => History.Subscriptions.SelectMany(subscription => subscription.Missing()).All(each =>
-        each.Excuse is Excuse.CursorLost || (each.Excuse is not null && each.Message.Publisher.EndedAt + GapDelay < at));
+        each.Excuse is Exemption.CursorLost || (each.Excuse is not null && each.Message.Publisher.EndedAt + GapDelay < at));
 
     /// <summary>Whether all processes that have not ended have been calm for somewhat longer than they need to find each other.</summary>
-    public bool IsCalm(Instant at) =>
-        History.Processes.TrueForAll(each => each.EndedAt != Instant.Never || each.IsCalm(at + -(1.2 * History.SettleTime), at));
+    public bool IsHealthy(Instant at) =>
+        History.Processes.TrueForAll(each => each.EndedAt != Instant.Never || each.IsHealthy(at + -(1.2 * History.SettleTime), at));
 
     /// <summary>Lists the figures of the run.</summary>
     public override string ToString() =>
         $"{History.Processes.Count} processes, {Count("accepted")} messages accepted and {Count("refused")} refused, " +
         $"{Count("named", "member", "plain")} unmarked and {Count("named-marked", "member-marked")} marked deliveries, " +
         $"{Count("named-gap", "member-gap")} gaps, {Count("anew", "anew-warned")} new cursors, {_stalls} stalls, excuses: " +
-        (History.Excuses.Count == 0 ? "none" : string.Join(", ", History.Excuses.Select(each => $"{each.Value} {each.Key}")));
+        (History.Exemptions.Count == 0 ? "none" : string.Join(", ", History.Exemptions.Select(each => $"{each.Value} {each.Key}")));
 
     private int Count(params string[] kinds) => _reports.Count(report => kinds.Contains(report.Kind));
 
@@ -71,7 +71,7 @@ internal sealed class Replay
             case { Kind: "started" }:
                 // A process counts from the start of its peer, as in the simulator. Until then the node is away.
                 var process = new ProcessHistory(report.Process, report.Node, report.At, _files.GetValueOrDefault(report.Node));
-                process.Troubles.Add((report.At, Next("up", report)));
+                process.Outages.Add((report.At, Next("up", report)));
                 History.Processes.Add(process);
                 foreach (var key in report.Text.Split(' ').Append(report.Process))
                     _processes[key] = process;
@@ -85,12 +85,12 @@ internal sealed class Replay
         switch (report.Kind)
         {
             case "paused":
-                process.Troubles.Add((report.At, Next("resumed", report)));
+                process.Outages.Add((report.At, Next("resumed", report)));
                 break;
             case "stalled":
                 var end = report.At + TimeSpan.FromMicroseconds(long.Parse(report.Text));
                 _stalls += Next("resumed", report) <= end + TimeSpan.FromSeconds(1) ? 0 : 1;
-                process.Troubles.Add((report.At, end));
+                process.Outages.Add((report.At, end));
                 break;
             case "sees-downed":
                 OnDowned(_processes.GetValueOrDefault(report.Text), report.At);
@@ -102,7 +102,7 @@ internal sealed class Replay
 
                 break;
             case "stopped" or "ended" when process.EndedAt == Instant.Never:
-                (process.EndedAt, process.HasStoppedInOrder) = (report.At, report.Kind == "stopped");
+                (process.EndedAt, process.HasStoppedGracefully) = (report.At, report.Kind == "stopped");
                 break;
             default:
                 return report.Kind is "up" or "joins" or "resumed" or "stopped" or "ended";
@@ -114,7 +114,7 @@ internal sealed class Replay
     private static void OnDowned(ProcessHistory? process, Instant at)
     {
         if (process?.EndedAt == Instant.Never)
-            process.Troubles.Add((at, Instant.Never));
+            process.Outages.Add((at, Instant.Never));
     }
 
     private void OnMessageReport(ProcessHistory process, Report report)
@@ -135,14 +135,14 @@ internal sealed class Replay
                 _subscribedAt[report.Process] = at;
                 break;
             case ["anew", ..]:
-                Subscription(text).OnBegunAnew(process, at, hasWarned: kind == "anew-warned");
+                Subscription(text).OnStartedWithoutCursor(process, at, hasWarned: kind == "anew-warned");
                 break;
             case ["begun"]:
                 Begun(text);
                 break;
             case ["not", "begun"]:
                 if (Instant.Min(Next("stops", report), Next("ended", report)) == Instant.Never && process.StoppingAt == Instant.Never)
-                    History.Violate(SubscriptionChecker.Progress, at, $"{process} cannot subscribe: {text}");
+                    History.RecordViolation(SubscriptionChecker.Progress, at, $"{process} cannot subscribe: {text}");
 
                 break;
             case [var subscriber, "confirmed"]:

@@ -24,10 +24,10 @@ internal sealed class ReplayedSubscription(SubscriptionChecker checker, IEnumera
             checker.OnBegun(process, since, at);
     }
 
-    public void OnBegunAnew(ProcessHistory process, Instant at, bool hasWarned)
+    public void OnStartedWithoutCursor(ProcessHistory process, Instant at, bool hasWarned)
     {
         _positions.Clear();
-        checker.OnBegunAnew(process, at, hasWarned);
+        checker.OnStartedWithoutCursor(process, at, hasWarned);
     }
 
     public void OnReceived(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)

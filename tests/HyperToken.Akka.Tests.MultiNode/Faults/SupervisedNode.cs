@@ -170,7 +170,7 @@ internal sealed class SupervisedNode
         if (Moves)
             Node.Move();
 
-        Node.Command = [.. PresetClock.WordsFor(ClockOffset), .. NodeProcess.Command];
+        Node.Command = [.. PresetClock.CommandPrefixFor(ClockOffset), .. NodeProcess.Command];
         Node.Start(seedNodes: [], $"""
             {CommonSettings}
             {Settings}

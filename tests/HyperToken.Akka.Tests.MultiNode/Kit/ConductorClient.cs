@@ -19,7 +19,7 @@ internal sealed class ConductorClient
     public int Index { get; }
 
     /// <summary>Does what another node wants this one to do.</summary>
-    public Func<string, Task> Obey { get; set; } = _ => Task.CompletedTask;
+    public Func<string, Task> CommandHandler { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Runs a node to its end.</summary>
     /// <returns>The exit code: 0 if everything was as it should.</returns>
@@ -89,7 +89,7 @@ internal sealed class ConductorClient
     {
         try
         {
-            await Obey(command).ConfigureAwait(false);
+            await CommandHandler(command).ConfigureAwait(false);
             Say("did", request);
         }
         catch (Exception failure)

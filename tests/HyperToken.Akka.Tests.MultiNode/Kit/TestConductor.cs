@@ -40,7 +40,7 @@ public sealed class TestConductor
     /// <summary>Tells the other nodes where this one is, and waits until all have.</summary>
     internal IReadOnlyList<Address> Start()
     {
-        _client.Obey = ObeyAsync;
+        _client.CommandHandler = ObeyAsync;
         var addresses = _client.StartAsync(((ExtendedActorSystem)System).Provider.DefaultAddress.ToString()).GetAwaiter().GetResult();
         return _addresses = [.. addresses.Select(Address.Parse)];
     }

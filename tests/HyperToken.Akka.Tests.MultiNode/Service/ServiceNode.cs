@@ -48,11 +48,11 @@ internal sealed class ServiceNode(string name, string logs)
     /// <summary>The messages that it has handled for its group.</summary>
     public List<(Number Number, bool IsMarked)> AsMember { get; } = [];
 
-    public Hearing Named { get; } = new();
+    public ReceivedMessages Named { get; } = new();
 
-    public Hearing Plain { get; } = new();
+    public ReceivedMessages Plain { get; } = new();
 
-    public Hearing PubSub { get; } = new();
+    public ReceivedMessages PubSub { get; } = new();
 
     public void Start(IEnumerable<ServiceNode> seedNodes, string settings)
     {

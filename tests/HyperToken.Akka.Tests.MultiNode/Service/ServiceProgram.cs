@@ -52,7 +52,7 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
         var peer = await ClusterPeer.StartAsync(system);
         var program = new ServiceProgram(system, peer.Topics, mediator, reports, new Number(node, life, Value: 0));
         if (program._isObserved)
-            LifeReporter.Start(system, peer.Peer, reports);
+            LifecycleReporter.Start(system, peer.Peer, reports);
 
         // Reading the console blocks, which would take one of the few threads that run the actors.
         new Thread(program.Obey) { IsBackground = true }.Start();

@@ -10,7 +10,7 @@ namespace HyperToken.MultiNode.Service;
 /// <param name="nodes">The number of nodes, up to five.</param>
 internal abstract class ServiceSpec(string logs, TextWriter output, int nodes = 3)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
 
     public static IReadOnlyList<string> Names { get; } = ["first", "second", "third", "fourth", "fifth"];
@@ -54,7 +54,7 @@ internal abstract class ServiceSpec(string logs, TextWriter output, int nodes = 
     }
 
     /// <summary>Waits until the named subscription of every node has heard some messages.</summary>
-    protected async Task HearAsync(IReadOnlyList<Number> numbers)
+    protected async Task UntilReceivedAsync(IReadOnlyList<Number> numbers)
     {
         foreach (var node in Nodes)
         {
@@ -65,7 +65,7 @@ internal abstract class ServiceSpec(string logs, TextWriter output, int nodes = 
 
     protected async Task UntilAsync(string goal, Func<bool> isReached)
     {
-        for (var waited = TimeSpan.Zero; waited < Patience; waited += Tick)
+        for (var waited = TimeSpan.Zero; waited < WaitTimeout; waited += Tick)
         {
             ReadReports();
             OnTick();
@@ -75,7 +75,7 @@ internal abstract class ServiceSpec(string logs, TextWriter output, int nodes = 
             await Task.Delay(Tick);
         }
 
-        Assert.Fail($"Not within {Patience.TotalMinutes} minutes: {goal}.");
+        Assert.Fail($"Not within {WaitTimeout.TotalMinutes} minutes: {goal}.");
     }
 
     protected void ReadReports()

@@ -29,7 +29,7 @@ internal sealed class AllKilledSpec(string logs, TextWriter output) : ServiceSpe
         }
 
         await StartAllAsync(SettingsOf);
-        await HearAsync([.. Nodes.SelectMany(node => node.Accepted)]);
+        await UntilReceivedAsync([.. Nodes.SelectMany(node => node.Accepted)]);
         Print($"all nodes have heard all {Accepted} accepted messages. {Totals()}");
     }
 

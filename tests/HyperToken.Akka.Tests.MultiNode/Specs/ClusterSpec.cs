@@ -21,7 +21,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
         hypertoken { link.keep-alive = 3 s, publish.max-wait = 50 s }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>A restarted node comes back with the same id.</summary>
     private readonly KeyPair _keys = KeyPair.Generate();
@@ -37,7 +37,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
     protected async Task JoinClusterAsync(ActorSystem? restarted = null)
     {
         var system = restarted ?? Sys;
-        await Cluster.Get(system).JoinAsync(Node(Roles[0]).Address).WaitAsync(Patience);
+        await Cluster.Get(system).JoinAsync(Node(Roles[0]).Address).WaitAsync(WaitTimeout);
         Peer = await ClusterPeer.StartAsync(system, new ClusterPeerOptions { Keys = _keys });
         _heard = new Notebook();
         Peer.Topics.Subscribe("numbers", system.ActorOf(Props.Create(() => new Listener(_heard))));
@@ -87,7 +87,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
     protected Task PublishLastAsync() => Peer.Topics.PublishAsync("numbers", new Number(Myself.Name, ++_published, [], IsLast: true));
 
     /// <summary>Waits until this node has heard the numbers of others up to one, and checks that each came once and in order.</summary>
-    protected async Task HearAsync(int upTo, params IEnumerable<RoleName> publishers)
+    protected async Task UntilReceivedAsync(int upTo, params IEnumerable<RoleName> publishers)
     {
         foreach (var publisher in publishers)
         {
@@ -121,7 +121,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
 
     protected static async Task EventuallyAsync(Func<Task> assertion)
     {
-        var deadline = DateTime.UtcNow + Patience;
+        var deadline = DateTime.UtcNow + WaitTimeout;
         while (true)
         {
             try

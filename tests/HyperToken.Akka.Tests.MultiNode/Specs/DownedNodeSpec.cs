@@ -20,7 +20,7 @@ public sealed class DownedNodeSpec : ClusterSpec
     {
         await JoinAllAsync();
         await PublishAsync(50);
-        await HearAsync(50, Roles);
+        await UntilReceivedAsync(50, Roles);
         await EnterBarrierAsync("all have heard each other");
 
         await RunOnAsync(() => ForEachLinkAsync((node, other) => TestConductor.Blackhole(node, other, ThrottleTransportAdapter.Direction.Both)), _nodes.First);

@@ -28,7 +28,7 @@ public sealed class FullRestartSpec : ClusterSpec
         await GreetAsync();
 
         await PublishAsync(50);
-        await HearAsync(50, Roles);
+        await UntilReceivedAsync(50, Roles);
         await EnterBarrierAsync("all have heard each other");
 
         await TestConductor.System.Terminate();

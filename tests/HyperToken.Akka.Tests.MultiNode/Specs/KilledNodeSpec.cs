@@ -18,14 +18,14 @@ public sealed class KilledNodeSpec : ClusterSpec
     {
         await JoinAllAsync();
         await PublishAsync(50);
-        await HearAsync(50, Roles);
+        await UntilReceivedAsync(50, Roles);
         await EnterBarrierAsync("all have heard each other");
 
         await RunOnAsync(() => PublishAsync(int.MaxValue), _nodes.Victim);
         await RunOnAsync(() => PublishAsync(50), _nodes.Survivors);
         await RunOnAsync(KillVictimAsync, _nodes.First);
         await RunOnAsync(() => PublishAsync(100), _nodes.Survivors);
-        await HearAsync(200, _nodes.Survivors);
+        await UntilReceivedAsync(200, _nodes.Survivors);
         await KnowAsync(_nodes.Survivors.Length - 1);
     }
 

@@ -24,7 +24,7 @@ public class MinorityCutOffSpec : ClusterSpec
     {
         await JoinAllAsync();
         await PublishAsync(50);
-        await HearAsync(50, Roles);
+        await UntilReceivedAsync(50, Roles);
         await EnterBarrierAsync("all have heard each other");
 
         await RunOnAsync(() => ForEachLinkBetweenAsync((node, other) => TestConductor.Blackhole(node, other, _direction)), _nodes.First);
@@ -33,12 +33,12 @@ public class MinorityCutOffSpec : ClusterSpec
         var (mySide, otherSide) = _nodes.Minority.Contains(Myself) ? (_nodes.Minority, _nodes.Majority) : (_nodes.Majority, _nodes.Minority);
         await HaveLinksAsync(mySide.Except([Myself]));
         await PublishAsync(50);
-        await HearAsync(100, mySide);
-        await HearAsync(50, otherSide);
+        await UntilReceivedAsync(100, mySide);
+        await UntilReceivedAsync(50, otherSide);
         await EnterBarrierAsync("both sides went on");
 
         await RunOnAsync(() => ForEachLinkBetweenAsync((node, other) => TestConductor.PassThrough(node, other, _direction)), _nodes.First);
-        await HearAsync(100, Roles);
+        await UntilReceivedAsync(100, Roles);
     }
 
     private async Task ForEachLinkBetweenAsync(Func<RoleName, RoleName, Task> change)

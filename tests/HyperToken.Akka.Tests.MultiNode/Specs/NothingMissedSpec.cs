@@ -101,7 +101,7 @@ internal sealed class NothingMissedSpec(string logs, TextWriter output) : Servic
         foreach (var node in Nodes)
             node.Accepted.Clear();
 
-        await HearAsync(accepted);
+        await UntilReceivedAsync(accepted);
         await HearNextAsync();
         Print($"""
             {step}. Of {accepted.Length} messages, the first/second/third node missed
@@ -116,6 +116,6 @@ internal sealed class NothingMissedSpec(string logs, TextWriter output) : Servic
             node.Named.ResetCounts();
         }
 
-        string Missed(Func<ServiceNode, Hearing> hearing) => PerNode(node => accepted.Count(hearing(node).Lacks));
+        string Missed(Func<ServiceNode, ReceivedMessages> hearing) => PerNode(node => accepted.Count(hearing(node).Lacks));
     }
 }

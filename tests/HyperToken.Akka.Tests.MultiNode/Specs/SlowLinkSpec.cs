@@ -25,14 +25,14 @@ public sealed class SlowLinkSpec : ClusterSpec
         await EnterBarrierAsync("one node has a slow line");
 
         await RunOnAsync(() => PublishAsync(Messages, Bytes), _nodes.First);
-        await RunOnAsync(() => HearAsync(Messages, _nodes.First), _nodes.Others);
+        await RunOnAsync(() => UntilReceivedAsync(Messages, _nodes.First), _nodes.Others);
         await EnterBarrierAsync("the others have everything");
 
         RunOn(() => Assert.InRange(HeardOf(_nodes.First).Count, 0, Messages - 1), _nodes.Slow);
         await EnterBarrierAsync("the slow one has not");
 
         await RunOnAsync(() => ForEachLinkAsync(other => TestConductor.PassThrough(other, _nodes.Slow, ThrottleTransportAdapter.Direction.Send)), _nodes.First);
-        await RunOnAsync(() => HearAsync(Messages, _nodes.First), _nodes.Slow);
+        await RunOnAsync(() => UntilReceivedAsync(Messages, _nodes.First), _nodes.Slow);
     }
 
     private async Task ForEachLinkAsync(Func<RoleName, Task> change)

@@ -28,13 +28,13 @@ public sealed class SupernodeCrashSpec : ClusterSpec
         await GreetAsync();
 
         await PublishAsync(50);
-        await HearAsync(50, Roles);
+        await UntilReceivedAsync(50, Roles);
         await EnterBarrierAsync("all have heard each other");
 
         await RunOnAsync(() => PublishAsync(50), _nodes.Leaves);
         await RunOnAsync(KillOwnSupernodeAsync, _nodes.First);
         await RunOnAsync(() => PublishAsync(100), _nodes.Leaves);
-        await HearAsync(200, _nodes.Leaves);
+        await UntilReceivedAsync(200, _nodes.Leaves);
         await RunOnAsync(async () => Assert.Equal(PeerRole.Leaf, (await RoleAsync())?.Role), _nodes.Leaves);
     }
 

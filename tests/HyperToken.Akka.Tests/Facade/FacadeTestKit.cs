@@ -44,7 +44,7 @@ public abstract class FacadeTestKit : LiveTestKit
         {
             try
             {
-                await Sys.ActorSelection($"/user/hypertoken/peer-{PeerId.Derive(1, (ulong)index).ShortId}").ResolveOne(Patience);
+                await Sys.ActorSelection($"/user/hypertoken/peer-{PeerId.Derive(1, (ulong)index).ShortId}").ResolveOne(WaitTimeout);
                 return true;
             }
             catch (Akka.Actor.ActorNotFoundException)

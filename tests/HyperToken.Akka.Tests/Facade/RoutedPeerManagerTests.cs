@@ -19,7 +19,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
         await managers[0].BroadcastAsync("sync", Payload);
         await managers[3].BroadcastAsync("sync", Payload);
 
-        await AwaitAssertAsync(() => Assert.Equal([1, 2, 2, 1, 2], heard.Select(messages => messages.Count)), Patience);
+        await AwaitAssertAsync(() => Assert.Equal([1, 2, 2, 1, 2], heard.Select(messages => messages.Count)), WaitTimeout);
         Assert.All(heard.SelectMany(messages => messages), message => Assert.Equal("sync", message.Body.Type));
         Assert.All(heard.SelectMany(messages => messages), message => Assert.Equal(Payload, message.Body.Payload.ToArray()));
         Assert.Equal(managers[3].LocalId, Assert.Single(heard[0]).Body.Origin);
@@ -36,7 +36,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
 
         // A broadcast of the same origin over the same links: what was to come has come by then.
         await managers[1].BroadcastAsync("end", Payload);
-        await AwaitAssertAsync(() => Assert.Equal([1, 0, 1, 1, 2], heard.Select(messages => messages.Count)), Patience);
+        await AwaitAssertAsync(() => Assert.Equal([1, 0, 1, 1, 2], heard.Select(messages => messages.Count)), WaitTimeout);
         var note = Assert.Single(heard[4], message => message.Body.Type == "note");
         Assert.Equal(managers[4].LocalId, note.Body.Target);
     }
@@ -52,11 +52,11 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
         await first.ConnectAsync();
         var second = Manager(1);
         await second.ConnectAsync(first.Peer!.Contact);
-        await AwaitAssertAsync(() => Assert.Equal([second.LocalId], connected), Patience);
+        await AwaitAssertAsync(() => Assert.Equal([second.LocalId], connected), WaitTimeout);
         Assert.Empty(disconnected);
 
         await second.DisconnectAsync();
-        await AwaitAssertAsync(() => Assert.Equal([second.LocalId], disconnected), Patience);
+        await AwaitAssertAsync(() => Assert.Equal([second.LocalId], disconnected), WaitTimeout);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
             await managers[0].BroadcastAsync("line", Payload);
             await managers[0].BroadcastAsync("line", Payload);
         });
-        await AwaitAssertAsync(() => Assert.Equal(2, heard.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(2, heard.Count), WaitTimeout);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
             Interlocked.Increment(ref raised);
         };
         await Task.WhenAll(Enumerable.Range(0, messages).Select(i => managers[1 + (i % 4)].BroadcastAsync("line", Payload)));
-        await AwaitAssertAsync(() => Assert.Equal(messages, Volatile.Read(ref raised)), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(messages, Volatile.Read(ref raised)), WaitTimeout);
         Assert.Equal(1, most);
     }
 
@@ -97,7 +97,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
         var managers = await ConnectAsync(2);
         var heard = Listen(managers[0]);
         managers[1].MessageReceived += (sender, message) =>
-            ((RoutedPeerManager)sender!).SendToPeerAsync(message.Body.Origin, "answer", message.Body.Payload).Wait(Patience);
+            ((RoutedPeerManager)sender!).SendToPeerAsync(message.Body.Origin, "answer", message.Body.Payload).Wait(WaitTimeout);
         var closed = new TaskCompletionSource();
         managers[1].MessageReceived += async (sender, _) =>
         {
@@ -105,8 +105,8 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
             closed.SetResult();
         };
         await managers[0].BroadcastAsync("question", Payload);
-        await closed.Task.WaitAsync(Patience);
-        await AwaitAssertAsync(() => Assert.Equal("answer", Assert.Single(heard).Body.Type), Patience);
+        await closed.Task.WaitAsync(WaitTimeout);
+        await AwaitAssertAsync(() => Assert.Equal("answer", Assert.Single(heard).Body.Type), WaitTimeout);
         Assert.Null(managers[1].Peer);
     }
 
@@ -120,13 +120,13 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
 
         await managers[2].SwitchStrategyAsync(RoutingStrategy.Naive);
         Assert.Equal(RoutingStrategy.Naive, managers[2].CurrentStrategy);
-        await AwaitAssertAsync(() => Assert.Equal([(RoutingStrategy.Kademlia, RoutingStrategy.Naive)], changes), Patience);
+        await AwaitAssertAsync(() => Assert.Equal([(RoutingStrategy.Kademlia, RoutingStrategy.Naive)], changes), WaitTimeout);
 
         var stats = await managers[2].GetRoutingStatsAsync();
         Assert.Equal((RoutingStrategy.Naive, 1L), (stats.Strategy, stats.StrategyChanges));
         var heard = Listen(managers[2]);
         await managers[0].BroadcastAsync("line", Payload);
-        await AwaitAssertAsync(() => Assert.Single(heard), Patience);
+        await AwaitAssertAsync(() => Assert.Single(heard), WaitTimeout);
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => managers[2].SwitchStrategyAsync((RoutingStrategy)7));
     }
 
@@ -137,7 +137,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
         var heard = managers.Select(Listen).ToArray();
         await managers[0].BroadcastAsync("line", Payload);
         await managers[0].SendToPeerAsync(managers[1].LocalId, "note", Payload);
-        await AwaitAssertAsync(() => Assert.Equal([0, 2, 1, 1, 1], heard.Select(messages => messages.Count)), Patience);
+        await AwaitAssertAsync(() => Assert.Equal([0, 2, 1, 1, 1], heard.Select(messages => messages.Count)), WaitTimeout);
 
         var sender = await managers[0].GetRoutingStatsAsync();
         Assert.Equal(RoutingStrategy.Kademlia, sender.Strategy);
@@ -166,7 +166,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
             Assert.Equal(managers[2].LocalId, managers[2].Peer!.Id);
             await managers[2].SwitchStrategyAsync(RoutingStrategy.Naive);
             var receipt = await managers[1].BroadcastAsync("line", Payload);
-            await AwaitAssertAsync(() => Assert.Single(heard, message => message.Id == receipt.Id), Patience);
+            await AwaitAssertAsync(() => Assert.Single(heard, message => message.Id == receipt.Id), WaitTimeout);
         }
 
         await managers[2].DisconnectAsync();
@@ -273,8 +273,8 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
         await manager.ConnectAsync();
         await other.ConnectAsync(manager.Peer!.Contact);
 
-        await AwaitAssertAsync(() => Assert.Equal(RoutingStrategy.Naive, manager.CurrentStrategy), Patience);
-        await AwaitAssertAsync(() => Assert.Equal([RoutingStrategy.Naive], chosen), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(RoutingStrategy.Naive, manager.CurrentStrategy), WaitTimeout);
+        await AwaitAssertAsync(() => Assert.Equal([RoutingStrategy.Naive], chosen), WaitTimeout);
         Assert.Equal(0, (await manager.GetRoutingStatsAsync()).StrategyChanges);
     }
 }
@@ -291,7 +291,7 @@ public sealed class RoutedPeerManagerRoleTests() : FacadeTestKit(
         first.RoleChanged += (_, change) => roles.Enqueue(change.Role);
         await first.ConnectAsync();
 
-        await AwaitAssertAsync(() => Assert.Equal(PeerRole.Supernode, roles.LastOrDefault()), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(PeerRole.Supernode, roles.LastOrDefault()), WaitTimeout);
         Assert.Equal(PeerRole.Supernode, (await first.GetRoutingStatsAsync()).Role);
     }
 }

@@ -26,21 +26,21 @@ public sealed class ArrivingMessageTests : FaultTestKit
         var (receiver, probe) = await StartReceiverAsync();
         var link = Dial(receiver);
         Send(link, parts[1]);
-        var arriving = await probe.FishForMessageAsync<MessageArriving>(_ => true, Patience);
+        var arriving = await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout);
         Assert.Equal(("film", Film.Length), (arriving.Type, arriving.Length));
 
         var start = new byte[20_000];
         var reading = arriving.Content.ReadExactlyAsync(start).AsTask();
         Assert.False(reading.IsCompleted);
         Send(link, parts[0]);
-        await reading.WaitAsync(Patience);
+        await reading.WaitAsync(WaitTimeout);
         Assert.Equal(Film[..20_000], start);
 
         var rest = ReadToEndAsync(arriving);
         Assert.False(rest.IsCompleted);
         Send(link, parts[2]);
         Assert.Equal(Film[20_000..], await rest);
-        var received = await probe.FishForMessageAsync<MessageReceived>(_ => true, Patience);
+        var received = await probe.FishForMessageAsync<MessageReceived>(_ => true, WaitTimeout);
         Assert.Equal(arriving.Id, received.Id);
         Assert.Equal(Film, received.Body.Payload.ToArray());
     }
@@ -54,13 +54,13 @@ public sealed class ArrivingMessageTests : FaultTestKit
         await receiver.SubscribeAsync(other.Ref);
         var link = Dial(receiver);
         Send(link, parts[0]);
-        var reading = ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, Patience));
+        var reading = ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout));
         Send(link, parts[1]);
         Send(link, parts[2]);
         Assert.Equal(Film, await reading);
 
-        var later = await other.FishForMessageAsync<MessageArriving>(_ => true, Patience);
-        await other.FishForMessageAsync<MessageReceived>(_ => true, Patience);
+        var later = await other.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout);
+        await other.FishForMessageAsync<MessageReceived>(_ => true, WaitTimeout);
         using var copy = new MemoryStream();
         later.Content.CopyTo(copy);
         Assert.Equal(Film, copy.ToArray());
@@ -72,7 +72,7 @@ public sealed class ArrivingMessageTests : FaultTestKit
         var parts = await PublishAsync("film");
         var (receiver, probe) = await StartReceiverAsync("hypertoken.broadcast.repair { window = 1 s, retention = 2 s }");
         Send(Dial(receiver), parts[0]);
-        await Assert.ThrowsAsync<IOException>(async () => await ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, Patience)));
+        await Assert.ThrowsAsync<IOException>(async () => await ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout)));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class ArrivingMessageTests : FaultTestKit
         var parts = await PublishAsync("film");
         var (receiver, probe) = await StartReceiverAsync();
         Send(Dial(receiver), parts[0]);
-        var reading = ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, Patience));
+        var reading = ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout));
         await receiver.KillAsync();
         await Assert.ThrowsAsync<IOException>(() => reading);
     }
@@ -92,7 +92,7 @@ public sealed class ArrivingMessageTests : FaultTestKit
         var parts = await PublishAsync("film");
         var (receiver, probe) = await StartReceiverAsync();
         Send(Dial(receiver), parts[0]);
-        var cutShort = ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, Patience));
+        var cutShort = ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout));
         receiver.Actor.Tell(Kill.Instance);
         await Assert.ThrowsAsync<IOException>(() => cutShort);
         await receiver.InspectAsync();
@@ -100,7 +100,7 @@ public sealed class ArrivingMessageTests : FaultTestKit
         var link = Dial(receiver);
         Send(link, parts[1]);
         Send(link, parts[2]);
-        Assert.Equal(Film, await ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, Patience)));
+        Assert.Equal(Film, await ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout)));
     }
 
     [Fact]
@@ -112,8 +112,8 @@ public sealed class ArrivingMessageTests : FaultTestKit
         foreach (var part in ofTopics.Concat(film))
             Send(link, part);
 
-        Assert.Equal("film", (await probe.FishForMessageAsync<MessageArriving>(_ => true, Patience)).Type);
-        Assert.Equal("film", (await probe.FishForMessageAsync<MessageReceived>(_ => true, Patience)).Body.Type);
+        Assert.Equal("film", (await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout)).Type);
+        Assert.Equal("film", (await probe.FishForMessageAsync<MessageReceived>(_ => true, WaitTimeout)).Body.Type);
     }
 
     /// <summary>Has a peer publish the film to the silent one, and returns what that gets.</summary>
@@ -132,7 +132,7 @@ public sealed class ArrivingMessageTests : FaultTestKit
 
     private async Task<(HyperTokenPeer Peer, TestProbe Subscriber)> StartReceiverAsync(string hocon = "")
     {
-        var receiver = await StartPeerAsync(1, settings: PatientSettings(hocon));
+        var receiver = await StartPeerAsync(1, settings: LongTimeoutSettings(hocon));
         var probe = CreateTestProbe();
         await receiver.SubscribeAsync(probe.Ref);
         return (receiver, probe);
@@ -144,7 +144,7 @@ public sealed class ArrivingMessageTests : FaultTestKit
     private static async Task<byte[]> ReadToEndAsync(MessageArriving message)
     {
         using var copy = new MemoryStream();
-        await message.Content.CopyToAsync(copy).WaitAsync(Patience);
+        await message.Content.CopyToAsync(copy).WaitAsync(WaitTimeout);
         return copy.ToArray();
     }
 }

@@ -31,7 +31,7 @@ public sealed class BroadcastProgressTests : FaultTestKit
             Assert.Equal(new BroadcastProgress(bytes, Film.Length), await reports.NextAsync());
         }
 
-        Assert.Equal(1, (await broadcast.WaitAsync(Patience)).SentTo);
+        Assert.Equal(1, (await broadcast.WaitAsync(WaitTimeout)).SentTo);
     }
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class BroadcastProgressTests : FaultTestKit
         var peer = await StartPeerAsync(0);
         await IntroduceSilentAsync(peer);
         var reports = new Reports();
-        await peer.BroadcastAsync("line", new byte[length], reports).WaitAsync(Patience);
+        await peer.BroadcastAsync("line", new byte[length], reports).WaitAsync(WaitTimeout);
         Assert.Equal([new BroadcastProgress(length, length)], reports.All);
     }
 
@@ -62,7 +62,7 @@ public sealed class BroadcastProgressTests : FaultTestKit
         else
             await peer.KillAsync();
 
-        await Assert.ThrowsAsync<PeerUnavailableException>(() => broadcast.WaitAsync(Patience));
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => broadcast.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class BroadcastProgressTests : FaultTestKit
         using var mayGoOn = new ManualResetEventSlim();
         var broadcast = peer.BroadcastAsync("film", Film, new Reports(() =>
         {
-            mayGoOn.Wait(Patience);
+            mayGoOn.Wait(WaitTimeout);
             throw new InvalidOperationException("The window is closed.");
         }));
         for (var chunk = 0; chunk < 3; chunk++)
@@ -82,7 +82,7 @@ public sealed class BroadcastProgressTests : FaultTestKit
         await peer.InspectAsync();
         Assert.False(broadcast.IsCompleted);
         mayGoOn.Set();
-        await broadcast.WaitAsync(Patience);
+        await broadcast.WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class BroadcastProgressTests : FaultTestKit
         var broadcast = peer.BroadcastAsync("film", Film, new Reports(), stop.Token);
         await TakeOverAsync(link);
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broadcast.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broadcast.WaitAsync(WaitTimeout));
 
         await TakeOverAsync(link);
         await TakeOverAsync(link);
@@ -128,6 +128,6 @@ public sealed class BroadcastProgressTests : FaultTestKit
             then?.Invoke();
         }
 
-        public Task<BroadcastProgress> NextAsync() => _reports.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        public Task<BroadcastProgress> NextAsync() => _reports.Reader.ReadAsync().AsTask().WaitAsync(WaitTimeout);
     }
 }

@@ -38,7 +38,7 @@ public sealed class ChildCrashTests : FaultTestKit
     [Fact]
     public async Task A_join_should_end_when_its_lookup_crashes()
     {
-        var peer = await StartPeerAsync(0, settings: PatientSettings("hypertoken.maintenance.rejoin-interval = 10 ms"));
+        var peer = await StartPeerAsync(0, settings: LongTimeoutSettings("hypertoken.maintenance.rejoin-interval = 10 ms"));
         Dial(peer);
         var joined = peer.JoinAsync(Silent);
         for (var attempt = 1; attempt <= 3; attempt++)
@@ -76,10 +76,10 @@ public sealed class ChildCrashTests : FaultTestKit
         var blueprint = new PeerBlueprint(self, null, [], settings, 1, null, Extension.Network, new PeerClock(), Sys.Materializer(), memory);
         var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));
         parent.Tell(new SignalMessage(new ContactSeen(Silent)));
-        await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, Patience);
+        await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, WaitTimeout);
 
         Sys.ActorSelection(parent.Path / "table").Tell(Kill.Instance);
-        var again = (SnapshotPublished)((SignalMessage)await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, Patience)).Signal;
+        var again = (SnapshotPublished)((SignalMessage)await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, WaitTimeout)).Signal;
         Assert.NotNull(again.Neighbours.Find(Silent.Id));
     }
 
@@ -92,7 +92,7 @@ public sealed class ChildCrashTests : FaultTestKit
         var before = await ContactsOf(peers[4]);
         await EventFilter.Exception<InvalidOperationException>(contains: $"{child} has crashed too often").ExpectAsync(
             1,
-            Patience,
+            WaitTimeout,
             async () =>
             {
                 var actor = await ChildOf(peers[4], child);
@@ -101,8 +101,8 @@ public sealed class ChildCrashTests : FaultTestKit
             });
 
         Assert.Equal(peers[4].Id, (await peers[4].InspectAsync()).Self.Id);
-        await AwaitAssertAsync(async () => Assert.True((await ContactsOf(peers[4])).Count >= before.Count), Patience);
-        await AwaitAssertAsync(async () => Assert.True((await peers[7].FindNodeAsync(peers[4].Id)).Found), Patience);
+        await AwaitAssertAsync(async () => Assert.True((await ContactsOf(peers[4])).Count >= before.Count), WaitTimeout);
+        await AwaitAssertAsync(async () => Assert.True((await peers[7].FindNodeAsync(peers[4].Id)).Found), WaitTimeout);
     }
 
     /// <summary>The table's parent passes on what it is told, and never reads it.</summary>

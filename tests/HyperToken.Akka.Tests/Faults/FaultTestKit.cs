@@ -13,14 +13,14 @@ namespace HyperToken.Tests.Faults;
 public abstract class FaultTestKit : LiveTestKit
 {
     /// <summary>What waits for the silent peer waits for longer than a busy machine takes for a test's next step.</summary>
-    private const string Patient = "hypertoken { kademlia.query-give-up = 20 s, kademlia.ping-timeout = 20 s, route.timeout = 20 s }\n";
+    private const string LongTimeoutHocon = "hypertoken { kademlia.query-give-up = 20 s, kademlia.ping-timeout = 20 s, route.timeout = 20 s }\n";
 
     protected FaultTestKit(string hocon = "")
-        : base(Patient + hocon)
+        : base(LongTimeoutHocon + hocon)
     {
     }
 
-    protected static HyperTokenSettings PatientSettings(string hocon) => Settings(Patient + hocon);
+    protected static HyperTokenSettings LongTimeoutSettings(string hocon) => Settings(LongTimeoutHocon + hocon);
 
     protected static Contact Silent { get; } = new(PeerId.Derive(9, 9));
 
@@ -36,7 +36,7 @@ public abstract class FaultTestKit : LiveTestKit
     {
         var link = Dial(peer);
         link.TrySend(FrameCodec.Encode(new PongFrame(1)), Instant.Zero);
-        await AwaitAssertAsync(async () => Assert.NotNull((await peer.InspectAsync()).Table.Find(Silent.Id)), Patience);
+        await AwaitAssertAsync(async () => Assert.NotNull((await peer.InspectAsync()).Table.Find(Silent.Id)), WaitTimeout);
         return link;
     }
 
@@ -46,7 +46,7 @@ public abstract class FaultTestKit : LiveTestKit
     {
         while (true)
         {
-            var arrived = (PeerActor.FrameArrived)await FishForMessageAsync(message => message is PeerActor.FrameArrived, Patience);
+            var arrived = (PeerActor.FrameArrived)await FishForMessageAsync(message => message is PeerActor.FrameArrived, WaitTimeout);
             Assert.Equal(FrameError.None, FrameCodec.TryDecode(arrived.Bytes, 1 << 20, out var frame));
             if (frame is TFrame asked)
                 return asked;

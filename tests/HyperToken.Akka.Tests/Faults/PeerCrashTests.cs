@@ -28,9 +28,9 @@ public sealed class PeerCrashTests : FaultTestKit
         await peers[1].SubscribeAsync(probe.Ref);
         await CrashAsync(peers[1]);
 
-        await AwaitAssertAsync(async () => Assert.True((await peers[0].FindNodeAsync(peers[1].Id)).Found), Patience);
+        await AwaitAssertAsync(async () => Assert.True((await peers[0].FindNodeAsync(peers[1].Id)).Found), WaitTimeout);
         var receipt = await peers[0].BroadcastAsync("after", new byte[1]);
-        await probe.FishForMessageAsync(happened => happened is MessageReceived message && message.Id == receipt.Id, Patience);
+        await probe.FishForMessageAsync(notification => notification is MessageReceived message && message.Id == receipt.Id, WaitTimeout);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class PeerCrashTests : FaultTestKit
         Assert.Equal(2UL, (await ReceivedAsync()).Sequence);
 
         async Task<EnvelopeBody> ReceivedAsync() =>
-            ((MessageReceived)await probe.FishForMessageAsync(happened => happened is MessageReceived, Patience)).Body;
+            ((MessageReceived)await probe.FishForMessageAsync(notification => notification is MessageReceived, WaitTimeout)).Body;
     }
 
     [Fact]
@@ -75,10 +75,10 @@ public sealed class PeerCrashTests : FaultTestKit
 
         // Received by the other peer alone, from one that is not there any more.
         Dial(peers[0]).TrySend(Message(1), Instant.Zero);
-        await AwaitAssertAsync(async () => Assert.Equal(1, (await peers[0].InspectAsync()).Counters.Delivered), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(1, (await peers[0].InspectAsync()).Counters.Delivered), WaitTimeout);
         await CrashAsync(peers[1]);
 
-        var received = (MessageReceived)await probe.FishForMessageAsync(happened => happened is MessageReceived, Patience);
+        var received = (MessageReceived)await probe.FishForMessageAsync(notification => notification is MessageReceived, WaitTimeout);
         Assert.Equal(1UL, received.Body.Sequence);
         Assert.Equal(1, (await peers[1].InspectAsync()).Counters.Repaired);
     }
@@ -101,7 +101,7 @@ public sealed class PeerCrashTests : FaultTestKit
             await peer.KillAsync();
 
         foreach (var request in waiting)
-            await Assert.ThrowsAsync<PeerUnavailableException>(() => request.WaitAsync(Patience));
+            await Assert.ThrowsAsync<PeerUnavailableException>(() => request.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -109,9 +109,9 @@ public sealed class PeerCrashTests : FaultTestKit
     {
         var peers = new[] { await StartPeerAsync(0, new CrashingObserver()), await StartPeerAsync(1) };
         await peers[1].JoinAsync(peers[0].Contact);
-        await AwaitAssertAsync(async () => Assert.Single(await ContactsOf(peers[0])), Patience);
+        await AwaitAssertAsync(async () => Assert.Single(await ContactsOf(peers[0])), WaitTimeout);
 
-        var failure = await Assert.ThrowsAsync<PeerUnavailableException>(() => peers[0].BroadcastAsync("line", new byte[1]).WaitAsync(Patience));
+        var failure = await Assert.ThrowsAsync<PeerUnavailableException>(() => peers[0].BroadcastAsync("line", new byte[1]).WaitAsync(WaitTimeout));
         Assert.IsType<NotSupportedException>(failure.InnerException);
         Assert.Single(await ContactsOf(peers[0]));
     }
@@ -123,7 +123,7 @@ public sealed class PeerCrashTests : FaultTestKit
         var others = await StartNetworkAsync(19);
         var peer = await StartPeerAsync(19, settings: SystemSettingsWith(LongTimeouts.Lossless));
         await peer.JoinAsync(others[0].Contact);
-        await AwaitAssertAsync(async () => Assert.Equal(19, (await ContactsOf(peer)).Count), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(19, (await ContactsOf(peer)).Count), WaitTimeout);
         for (var crash = 0; crash < 5; crash++)
         {
             peer.Actor.Tell(Kill.Instance);
@@ -143,7 +143,7 @@ public sealed class PeerCrashTests : FaultTestKit
                 foreach (var peer in peers[1..])
                     Assert.Contains(peers[0].Id, (await ContactsOf(peer)).Select(contact => contact.Id));
             },
-            Patience);
+            WaitTimeout);
     }
 
     [Fact]
@@ -179,8 +179,8 @@ public sealed class PeerCrashTests : FaultTestKit
         for (var crash = 0; crash <= 10; crash++)
             peer.Actor.Tell(Kill.Instance);
 
-        await ExpectTerminatedAsync(peer.Actor, Patience);
-        await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.InspectAsync().WaitAsync(Patience));
+        await ExpectTerminatedAsync(peer.Actor, WaitTimeout);
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.InspectAsync().WaitAsync(WaitTimeout));
         Assert.Equal(peer.Id, (await StartPeerAsync(0)).Id);
     }
 

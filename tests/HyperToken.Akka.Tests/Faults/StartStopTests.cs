@@ -39,7 +39,7 @@ public sealed class StartStopTests : LiveTestKit
                 Assert.InRange(GC.GetTotalMemory(forceFullCollection: true), 0, memory + Slack);
                 Assert.Equal(0, observers.Count(observer => observer.IsAlive));
             },
-            Patience,
+            WaitTimeout,
             TimeSpan.FromMilliseconds(200));
         Assert.InRange(Threads(), 0, threads + Handles);
         Assert.InRange(Timer.ActiveCount, 0, timers + Handles);

@@ -38,7 +38,7 @@ public sealed class StopTests : FaultTestKit
                 foreach (var peer in peers.Where(peer => peer != peers[2]))
                     Assert.DoesNotContain((await peer.InspectAsync()).Links, contact => contact.Id == peers[2].Id);
             },
-            Patience);
+            WaitTimeout);
     }
 
     [Fact]
@@ -46,8 +46,8 @@ public sealed class StopTests : FaultTestKit
     {
         var peer = await StartPeerAsync(0);
         await peer.KillAsync();
-        await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.JoinAsync().WaitAsync(Patience));
-        await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.LeaveAsync().WaitAsync(Patience));
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.JoinAsync().WaitAsync(WaitTimeout));
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.LeaveAsync().WaitAsync(WaitTimeout));
         await peer.DisposeAsync();
     }
 
@@ -77,9 +77,9 @@ public sealed class StopTests : FaultTestKit
     {
         var peers = await StartNetworkAsync(10);
         var network = Extension.Network;
-        await Sys.Terminate().WaitAsync(Patience);
+        await Sys.Terminate().WaitAsync(WaitTimeout);
         Assert.Equal(0, network.Count);
-        await Assert.ThrowsAsync<PeerUnavailableException>(() => peers[3].InspectAsync().WaitAsync(Patience));
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => peers[3].InspectAsync().WaitAsync(WaitTimeout));
     }
 
     /// <summary>A link whose opening a crash, or the peer's end, kept from its transport.</summary>
@@ -99,7 +99,7 @@ public sealed class StopTests : FaultTestKit
         var link = await OpenUnheardOfAsync(peer);
         Assert.Single((await peer.InspectAsync()).Links);
         link.Close(LinkCloseReason.Excess);
-        await AwaitAssertAsync(async () => Assert.Empty((await peer.InspectAsync()).Links), Patience);
+        await AwaitAssertAsync(async () => Assert.Empty((await peer.InspectAsync()).Links), WaitTimeout);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class StopTests : FaultTestKit
         Assert.True(Extension.Network.TryFind(peer.Id, out var endpoint));
         Assert.True(InProcessLink.TryOpen(new InProcessEndpoint(Silent, TestActor), endpoint, Extension.Settings.Link, out var near));
         near.TrySend(FrameCodec.Encode(new PongFrame(1)), Instant.Zero);
-        await AwaitAssertAsync(async () => Assert.Single((await peer.InspectAsync()).Links), Patience);
+        await AwaitAssertAsync(async () => Assert.Single((await peer.InspectAsync()).Links), WaitTimeout);
         return near;
     }
 
@@ -124,6 +124,6 @@ public sealed class StopTests : FaultTestKit
     {
         var waiting = actors.ToHashSet();
         while (waiting.Count > 0)
-            waiting.Remove(((Terminated)await FishForMessageAsync(message => message is Terminated, Patience)).ActorRef);
+            waiting.Remove(((Terminated)await FishForMessageAsync(message => message is Terminated, WaitTimeout)).ActorRef);
     }
 }

@@ -33,7 +33,7 @@ public sealed class StormTests : LiveTestKit
         Sys.EventStream.Subscribe(errors.Ref, typeof(Error));
         var peers = await StartNetworkAsync(Peers);
         foreach (var peer in peers)
-            await peer.SubscribeAsync(happened => Count(peer, happened));
+            await peer.SubscribeAsync(peerEvent => Count(peer, peerEvent));
 
         var underWay = new Queue<Task>();
         for (var step = 0; step < Steps; step++)
@@ -54,9 +54,9 @@ public sealed class StormTests : LiveTestKit
         Assert.DoesNotContain(_received, received => received.Value > 1);
     }
 
-    private void Count(HyperTokenPeer peer, IPeerEvent happened)
+    private void Count(HyperTokenPeer peer, IPeerEvent peerEvent)
     {
-        if (happened is MessageReceived message)
+        if (peerEvent is MessageReceived message)
             _received.AddOrUpdate((peer.Id, message.Id), 1, (_, times) => times + 1);
     }
 
@@ -127,7 +127,7 @@ public sealed class StormTests : LiveTestKit
     {
         var crashes = 0;
         while (errors.HasMessages)
-            crashes += errors.ExpectMsg<Error>(Patience).Cause is null ? 0 : 1;
+            crashes += errors.ExpectMsg<Error>(WaitTimeout).Cause is null ? 0 : 1;
 
         return crashes;
     }
@@ -143,7 +143,7 @@ public sealed class StormTests : LiveTestKit
                     var lookups = await Task.WhenAll(peers.Where(target => target != peer).Select(target => peer.FindNodeAsync(target.Id)));
                     Assert.All(lookups, result => Assert.True(result.Found, $"{peer.Id.ShortId} did not find {result.Target.ShortId}."));
                 },
-                Patience);
+                WaitTimeout);
         }
     }
 
@@ -154,7 +154,7 @@ public sealed class StormTests : LiveTestKit
             var receipt = await origin.BroadcastAsync("after", new byte[16]);
             await AwaitAssertAsync(
                 () => Assert.All(peers.Where(peer => peer != origin), peer => Assert.Contains((peer.Id, receipt.Id), (IDictionary<(PeerId, MessageId), int>)_received)),
-                Patience);
+                WaitTimeout);
         }
     }
 

@@ -22,9 +22,9 @@ public sealed class SubscriberTests : FaultTestKit
     {
         var peer = await StartPeerAsync(0);
         await peer.SubscribeAsync(_ => { });
-        var subscriber = Watch(await Sys.ActorSelection(peer.Actor.Path.Parent / "$a").ResolveOne(Patience));
+        var subscriber = Watch(await Sys.ActorSelection(peer.Actor.Path.Parent / "$a").ResolveOne(WaitTimeout));
         await peer.KillAsync();
-        await ExpectTerminatedAsync(subscriber, Patience);
+        await ExpectTerminatedAsync(subscriber, WaitTimeout);
     }
 
     [Fact]
@@ -32,11 +32,11 @@ public sealed class SubscriberTests : FaultTestKit
     {
         var peer = await StartPeerAsync(0);
         await peer.KillAsync();
-        await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.SubscribeAsync(_ => { }).WaitAsync(Patience));
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.SubscribeAsync(_ => { }).WaitAsync(WaitTimeout));
         await AwaitAssertAsync(
             () => Assert.ThrowsAsync<ActorNotFoundException>(
-                () => Sys.ActorSelection(peer.Actor.Path.Parent / "$a").ResolveOne(Patience)),
-            Patience);
+                () => Sys.ActorSelection(peer.Actor.Path.Parent / "$a").ResolveOne(WaitTimeout)),
+            WaitTimeout);
     }
 
     /// <summary>Waits until a message that reached the peer was told to nobody who is dead.</summary>
@@ -50,7 +50,7 @@ public sealed class SubscriberTests : FaultTestKit
             async () =>
             {
                 var receipt = await publisher.BroadcastAsync("line", new byte[1]);
-                await alive.FishForMessageAsync(happened => happened is MessageReceived message && message.Id == receipt.Id, TimeSpan.FromSeconds(10));
+                await alive.FishForMessageAsync(notification => notification is MessageReceived message && message.Id == receipt.Id, TimeSpan.FromSeconds(10));
 
                 // Told after the message, and so in the dead letters after it, if the message is there at all.
                 var marker = new object();

@@ -26,7 +26,7 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
 
         await UntilAsync(() => Assert.Equal(Enumerable.Range(0, 300).Except([1]), Numbers.Where(number => number != 1).Order()));
         await UntilAsync(() => Assert.Equal([false, true], _begun.Where(each => each.Number == 1).Select(each => each.IsMarked).Take(2)));
-        await WarnedAsync($"'{Billing}'", "has failed in attempt 1, and comes again in 1 s");
+        await WarnedAsync($"'{Billing}'", "has failed in attempt 1, and will be redelivered in 1 s");
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
         await UntilAsync(() => Assert.Contains((0, true), _begun));
 
         await PublishAsync(topics, 1, 50);
-        await afterwards.Task.WaitAsync(Patience);
+        await afterwards.Task.WaitAsync(WaitTimeout);
     }
 
     [Theory]
@@ -128,10 +128,10 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
         await topics.SubscribeGroupAsync(Orders, Billing, actor);
         await PublishAsync(topics, 0, 70);
 
-        var first = await ReceiveNAsync(64, Patience).Cast<Confirmable<int>>().ToArrayAsync();
+        var first = await ReceiveNAsync(64, WaitTimeout).Cast<Confirmable<int>>().ToArrayAsync();
         await ExpectNoMsgAsync(TimeSpan.Zero);
         Array.ForEach(first, order => order.Confirm());
-        var rest = await ReceiveNAsync(6, Patience).Cast<Confirmable<int>>().ToArrayAsync();
+        var rest = await ReceiveNAsync(6, WaitTimeout).Cast<Confirmable<int>>().ToArrayAsync();
         Assert.Equal(Enumerable.Range(0, 70), first.Concat(rest).Select(order => order.Message).Order());
     }
 
@@ -155,7 +155,7 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
         await topics.PublishAsync("orders.tea", 1);
         await topics.PublishAsync(topic, 2);
 
-        Assert.Equal(2, (await ExpectMsgAsync<Confirmable<int>>(Patience)).Message);
+        Assert.Equal(2, (await ExpectMsgAsync<Confirmable<int>>(WaitTimeout)).Message);
         await WarnedAsync(topic, "ReadAsync");
     }
 

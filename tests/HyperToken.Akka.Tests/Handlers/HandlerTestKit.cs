@@ -24,9 +24,9 @@ public abstract class HandlerTestKit : TopicsTestKit
     protected static Task PublishAsync(HyperTokenTopics topics, int first, int count) =>
         Task.WhenAll(Enumerable.Range(first, count).Select(number => topics.PublishAsync(Orders, number)));
 
-    protected Task UntilAsync(Action holds) => AwaitAssertAsync(holds, Patience, TimeSpan.FromMilliseconds(20));
+    protected Task UntilAsync(Action holds) => AwaitAssertAsync(holds, WaitTimeout, TimeSpan.FromMilliseconds(20));
 
-    protected Task UntilAsync(Func<Task> holds) => AwaitAssertAsync(holds, Patience, TimeSpan.FromMilliseconds(20));
+    protected Task UntilAsync(Func<Task> holds) => AwaitAssertAsync(holds, WaitTimeout, TimeSpan.FromMilliseconds(20));
 
     protected Task WarnedAsync(params string[] parts) => UntilAsync(() => Assert.Contains(_warnings, text => parts.All(text.Contains)));
 

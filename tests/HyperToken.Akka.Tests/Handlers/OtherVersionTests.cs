@@ -30,13 +30,13 @@ public sealed class OtherVersionTests() : HandlerTestKit($$"""
         for (byte number = 0; number < 50; number++)
             await topics.PublishAsync(Orders, new NewClass(number));
 
-        Assert.All(await renamed.ReceiveNAsync(50, Patience).ToArrayAsync(), gap => Assert.True(((SubscriptionGap)gap).IsUnreadable));
+        Assert.All(await renamed.ReceiveNAsync(50, WaitTimeout).ToArrayAsync(), gap => Assert.True(((SubscriptionGap)gap).IsUnreadable));
         await topics.UnsubscribeNamedAsync(Orders, Billing);
         await topics.SubscribeNamedAsync(Orders, Billing, TestActor);
         Assert.Equal(Enumerable.Range(0, 50), await ConfirmAsync(50));
     }
 
-    private ValueTask<int[]> ConfirmAsync(int count) => ReceiveNAsync(count, Patience).Select(received =>
+    private ValueTask<int[]> ConfirmAsync(int count) => ReceiveNAsync(count, WaitTimeout).Select(received =>
     {
         var message = Assert.IsType<Confirmable<NewClass>>(received);
         message.Confirm();

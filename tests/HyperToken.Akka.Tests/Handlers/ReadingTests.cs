@@ -55,7 +55,7 @@ public sealed class ReadingTests : HandlerTestKit
                 (order.Message < 2 ? order : throw new TimeoutException()).Confirm();
         });
 
-        var rest = await topics.ReadAsync(Orders, options).Select(Confirmed).Take(2).ToArrayAsync().AsTask().WaitAsync(Patience);
+        var rest = await topics.ReadAsync(Orders, options).Select(Confirmed).Take(2).ToArrayAsync().AsTask().WaitAsync(WaitTimeout);
         Assert.Equal([(2, 2, true), (3, 1, false)], rest.Select(each => (each.Message, each.Attempt, each.MayBeRepeated)));
     }
 
@@ -66,8 +66,8 @@ public sealed class ReadingTests : HandlerTestKit
         await PublishAsync(topics, 0, 200);
         var all = topics.ReadAsync<int>(Orders, new() { Start = SubscriptionStart.Beginning }).Select(each => each.Message).Take(200);
 
-        Assert.Equal(Enumerable.Range(0, 200), await all.ToArrayAsync().AsTask().WaitAsync(Patience));
-        Assert.Equal(Enumerable.Range(0, 200), await all.ToArrayAsync().AsTask().WaitAsync(Patience));
+        Assert.Equal(Enumerable.Range(0, 200), await all.ToArrayAsync().AsTask().WaitAsync(WaitTimeout));
+        Assert.Equal(Enumerable.Range(0, 200), await all.ToArrayAsync().AsTask().WaitAsync(WaitTimeout));
         Assert.Empty(await topics.Subscriptions.ListAsync());
     }
 
@@ -80,11 +80,11 @@ public sealed class ReadingTests : HandlerTestKit
         var ended = topics.ReadAsync<int>(Orders, new() { Group = Billing }).ToArrayAsync().AsTask();
 
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.WaitAsync(WaitTimeout));
         Assert.Equal(Billing, Assert.Single(await topics.SubscribersAsync(Orders)).Group);
 
         await topics.Peer.LeaveAsync();
-        Assert.Empty(await ended.WaitAsync(Patience));
+        Assert.Empty(await ended.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class ReadingTests : HandlerTestKit
         await PublishAsync(topics, 0, 30);
         var sums = await topics.AsSource<int>(Orders, new() { Group = Billing, Start = SubscriptionStart.Beginning, Concurrency = 10 })
             .Grouped(10).Select(batch => batch.Sum(each => Confirmed(each).Message)).Take(3)
-            .RunWith(Sink.Seq<int>(), Sys.Materializer()).WaitAsync(Patience);
+            .RunWith(Sink.Seq<int>(), Sys.Materializer()).WaitAsync(WaitTimeout);
 
         Assert.Equal(Enumerable.Range(0, 30).Sum(), sums.Sum());
         await UntilAsync(async () => Assert.Empty(await topics.SubscribersAsync(Orders)));
@@ -313,7 +313,7 @@ public sealed class ReadingTests : HandlerTestKit
     }
 
     private static Task<Confirmable<T>[]> TakeAsync<T>(ChannelReader<Confirmable<T>> got, int count) =>
-        got.ReadAllAsync().Take(count).ToArrayAsync().AsTask().WaitAsync(Patience);
+        got.ReadAllAsync().Take(count).ToArrayAsync().AsTask().WaitAsync(WaitTimeout);
 
     private static async Task<ChannelReader<Confirmable<T>>> CollectAsync<T>(
         ITopics topics, string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task>? then = null)

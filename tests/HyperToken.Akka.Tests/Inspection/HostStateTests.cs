@@ -14,7 +14,7 @@ public sealed class HostStateTests
     {
         var end = DateTimeOffset.UnixEpoch.AddDays(daysLeft);
 
-        var trouble = HostState.TroubleOf(new CertificateDates("cert.pem", end.AddDays(-validDays), end), DateTimeOffset.UnixEpoch);
+        var trouble = HostState.ProblemOf(new CertificateDates("cert.pem", end.AddDays(-validDays), end), DateTimeOffset.UnixEpoch);
 
         Assert.Equal(said, trouble?.Substring("Its certificate ".Length, said?.Length ?? 1));
     }

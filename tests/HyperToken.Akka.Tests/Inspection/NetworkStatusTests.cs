@@ -11,7 +11,7 @@ public sealed class NetworkStatusTests : LiveTestKit
     {
         var peers = await StartNetworkAsync(5);
         var statuses = await Task.WhenAll(peers.Select((peer, i) => StartPatientAsync(peer, $"node-{i}")));
-        await peers[4].BroadcastAcknowledgedAsync("line", "hello"u8.ToArray(), Patience);
+        await peers[4].BroadcastAcknowledgedAsync("line", "hello"u8.ToArray(), WaitTimeout);
 
         var network = await statuses[2].AskAsync();
 
@@ -27,7 +27,7 @@ public sealed class NetworkStatusTests : LiveTestKit
     {
         var peers = await StartNetworkAsync(2);
         var status = await NetworkStatus.StartAsync(peers[0], "node-0");
-        status.CountLimit = Patience;
+        status.CountTimeout = WaitTimeout;
 
         var network = await status.AskAsync();
 
@@ -46,14 +46,14 @@ public sealed class NetworkStatusTests : LiveTestKit
 
         // Callers within a second share an answer.
         NetworkView network = null!;
-        await AwaitConditionAsync(async () => (network = await statuses[0].AskAsync()).Missing.Count > 0, Patience);
+        await AwaitConditionAsync(async () => (network = await statuses[0].AskAsync()).Missing.Count > 0, WaitTimeout);
         Assert.Equal(("node-3", false), (Assert.Single(network.Missing).Name, network.IsWhole));
         Assert.Equal(3, network.Nodes.Count);
 
         var successor = await StartPeerAsync(4);
         await successor.JoinAsync(peers[0].Contact);
         await StartPatientAsync(successor, "node-3");
-        await AwaitConditionAsync(async () => (network = await statuses[0].AskAsync()).Missing.Count == 0, Patience);
+        await AwaitConditionAsync(async () => (network = await statuses[0].AskAsync()).Missing.Count == 0, WaitTimeout);
         Assert.Equal(4, network.Nodes.Count);
     }
 
@@ -66,19 +66,19 @@ public sealed class NetworkStatusTests : LiveTestKit
 
         // A peer counts its clients when it describes itself. The asker does that when it has stopped waiting, and only then may the other answer.
         var mayAnswer = new TaskCompletionSource();
-        statuses[0].AnswerLimit = TimeSpan.Zero;
-        peers[1].CountClients = () => mayAnswer.Task.Wait(Patience) ? 0 : -1;
+        statuses[0].ResponseTimeout = TimeSpan.Zero;
+        peers[1].CountClients = () => mayAnswer.Task.Wait(WaitTimeout) ? 0 : -1;
         peers[0].CountClients = () =>
         {
             var before = Delivered();
             mayAnswer.SetResult();
-            Assert.True(SpinWait.SpinUntil(() => Delivered() > before, Patience));
+            Assert.True(SpinWait.SpinUntil(() => Delivered() > before, WaitTimeout));
             return 0;
         };
 
         // Callers within a second share an answer.
         var first = network;
-        await AwaitConditionAsync(async () => !ReferenceEquals(first, network = await statuses[0].AskAsync()), Patience);
+        await AwaitConditionAsync(async () => !ReferenceEquals(first, network = await statuses[0].AskAsync()), WaitTimeout);
 
         Assert.Single(network.Nodes.Select(node => node.Name).Concat(network.Missing.Select(node => node.Name)), "node-1");
 
@@ -114,7 +114,7 @@ public sealed class NetworkStatusTests : LiveTestKit
     private static async Task<NetworkStatus> StartPatientAsync(HyperTokenPeer peer, string? name = null)
     {
         var status = await NetworkStatus.StartAsync(peer, name);
-        status.CountLimit = status.AnswerLimit = Patience;
+        status.CountTimeout = status.ResponseTimeout = WaitTimeout;
         return status;
     }
 }

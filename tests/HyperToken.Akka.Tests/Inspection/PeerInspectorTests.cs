@@ -39,7 +39,7 @@ public sealed class PeerInspectorTests : LiveTestKit
             Assert.Equal(peers[3].Id.DistanceTo(id).BucketIndex, entry.Bucket);
             Assert.Null(entry.Address);
             Assert.Equal(0, entry.Failures);
-            Assert.InRange(entry.SeenMs, 0, Patience.TotalMilliseconds);
+            Assert.InRange(entry.SeenMs, 0, WaitTimeout.TotalMilliseconds);
         });
         Assert.Null(table.Supernodes);
     }

@@ -37,6 +37,6 @@ public sealed class RoleViewTests : LiveTestKit
                 var table = await new PeerInspector(peers.First(peer => peer.Id.ToString() == leaves[0].Id)).TableAsync();
                 Assert.Equal(leaves[0].Supernodes, table.Supernodes);
             },
-            Patience);
+            WaitTimeout);
     }
 }

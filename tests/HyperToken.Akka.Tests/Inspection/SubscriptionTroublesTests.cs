@@ -58,7 +58,7 @@ public sealed class SubscriptionTroublesTests
     [InlineData("--json", "NAME")]
     [InlineData("billing\n", "NAME")]
     public void Only_a_harmless_name_should_be_part_of_a_command(string name, string typed) =>
-        Assert.Equal(typed, SubscriptionTroubles.ToType(name));
+        Assert.Equal(typed, SubscriptionTroubles.ShellSafeName(name));
 
     private static SubscriptionReport Failing(int attempts) =>
         Billing with { Failing = 1, OldestFailure = new Failure(0xAB, attempts, "No customer.", default, default, IsParked: false) };

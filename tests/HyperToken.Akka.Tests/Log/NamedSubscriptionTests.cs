@@ -31,7 +31,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
         Assert.Equal(sender.Ref, LastSender);
 
         await here.PublishAsync(Orders, "own");
-        Assert.Equal("own", (await ExpectMsgAsync<Confirmable<string>>(Patience)).Message);
+        Assert.Equal("own", (await ExpectMsgAsync<Confirmable<string>>(WaitTimeout)).Message);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
         await there.Peer.BroadcastAsync(TopicMessage.MessageType, new TopicMessage(Orders, SerializerId: 987_654, "", new byte[1], "").ToPayload());
         await PublishAsync(there, 1, 4);
 
-        await ExpectMsgAsync(new SubscriptionGap(Orders, Billing, there.Peer.Id, Count: 1) { IsUnreadable = true }, Patience);
+        await ExpectMsgAsync(new SubscriptionGap(Orders, Billing, there.Peer.Id, Count: 1) { IsUnreadable = true }, WaitTimeout);
         Assert.Equal(["1", "2", "3", "4"], (await NextAsync(this, 4)).Select(each => each.Message));
         await ReportAsync(here, report => report.Gaps == 1);
     }
@@ -126,7 +126,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
 
         var got = await late.NamedSource<string>(Orders, Billing, SubscriptionStart.Beginning, gap => Assert.Fail($"{gap}"))
             .Take(201).AlsoTo(NamedStreams.ConfirmingSink<string>()).Select(each => each.Message)
-            .RunWith(Sink.Seq<string>(), Sys.Materializer()).WaitAsync(Patience);
+            .RunWith(Sink.Seq<string>(), Sys.Materializer()).WaitAsync(WaitTimeout);
 
         Assert.Equal([.. Numbers(1, 100), large, .. Numbers(101, 100)], got);
     }
@@ -139,7 +139,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
             .Select(each => each.Message.Type).ToMaterialized(Sink.Seq<string>(), Keep.Both).Run(Sys.Materializer());
         await begun;
         await peer.KillAsync();
-        Assert.Empty(await all.WaitAsync(Patience));
+        Assert.Empty(await all.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -158,7 +158,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
         await there.Peer.BroadcastAsync("first", new byte[1]);
         await there.Peer.BroadcastAsync("second", new byte[1]);
 
-        Assert.Equal([("first", false), ("first", true), ("second", false)], await calls.Reader.ReadAllAsync().Take(3).ToListAsync().AsTask().WaitAsync(Patience));
+        Assert.Equal([("first", false), ("first", true), ("second", false)], await calls.Reader.ReadAllAsync().Take(3).ToListAsync().AsTask().WaitAsync(WaitTimeout));
         await ReportAsync(here, report => report is { Behind: 0, Unconfirmed: 0 });
     }
 
@@ -169,7 +169,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
         var (calls, mayEnd) = (Channel.CreateUnbounded<string>(), new TaskCompletionSource());
         var subscription = await peer.SubscribeNamedAsync(Billing, SubscriptionStart.Now, HandleAsync, gap => calls.Writer.TryWrite($"{gap}"));
         await Task.WhenAll(Numbers(1, 3).Select(number => peer.BroadcastAsync(number, new byte[1])));
-        await AwaitConditionAsync(async () => calls.Reader.Count == 1 && (await peer.InspectAsync()).Log.Subscriptions is [{ Unconfirmed: 3 }], Patience);
+        await AwaitConditionAsync(async () => calls.Reader.Count == 1 && (await peer.InspectAsync()).Log.Subscriptions is [{ Unconfirmed: 3 }], WaitTimeout);
 
         // The log handles the two requests in this order.
         var stopped = subscription.DisposeAsync();
@@ -215,12 +215,12 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
         Task.WhenAll(Numbers(first, count).Select(number => topics.PublishAsync(Orders, number)));
 
     private static ValueTask<Confirmable[]> NextAsync(TestKitBase subscriber, int count) =>
-        subscriber.ReceiveNAsync(count, Patience).Cast<Confirmable>().ToArrayAsync();
+        subscriber.ReceiveNAsync(count, WaitTimeout).Cast<Confirmable>().ToArrayAsync();
 
     private static IEnumerable<(string, bool)> Contents(Confirmable[] messages) => messages.Select(each => ((string)each.Message, each.MayBeRepeated));
 
     private Task ReportAsync(HyperTokenTopics topics, Func<SubscriptionReport, bool> holds) =>
-        AwaitConditionAsync(async () => (await topics.Peer.InspectAsync()).Log.Subscriptions is [var report] && holds(report), Patience, TimeSpan.FromMilliseconds(20));
+        AwaitConditionAsync(async () => (await topics.Peer.InspectAsync()).Log.Subscriptions is [var report] && holds(report), WaitTimeout, TimeSpan.FromMilliseconds(20));
 
     private async Task<(HyperTokenTopics Here, HyperTokenTopics There)> StartTwoAsync(string? hoconOfHere = null)
     {

@@ -14,7 +14,7 @@ public sealed class MessageTracesTests : LiveTestKit
         var spans = new ConcurrentQueue<Activity>();
         using var listener = Listen(spans);
 
-        var id = (await peers[1].BroadcastAcknowledgedAsync("note", new byte[10], Patience)).Id.ToString();
+        var id = (await peers[1].BroadcastAcknowledgedAsync("note", new byte[10], WaitTimeout)).Id.ToString();
 
         // Other tests may publish meanwhile.
         var trace = spans.Where(span => span.TraceId.ToHexString() == id).ToArray();
@@ -37,7 +37,7 @@ public sealed class MessageTracesTests : LiveTestKit
 
         await topics[0].PublishAsync("prices", "tea");
 
-        await AwaitAssertAsync(() => Assert.Equal(2, spans.Count(span => span.TraceId == request.TraceId)), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(2, spans.Count(span => span.TraceId == request.TraceId)), WaitTimeout);
         var trace = spans.Where(span => span.TraceId == request.TraceId).OrderBy(span => span.OperationName).ToArray();
         Assert.Equal([("publish prices", request.SpanId), ("receive prices", trace[0].SpanId)], trace.Select(span => (span.DisplayName, span.ParentSpanId)));
         Assert.All(trace, span => Assert.Equal("prices", span.GetTagItem("messaging.destination.name")));

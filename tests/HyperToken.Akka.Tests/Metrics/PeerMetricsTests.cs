@@ -54,7 +54,7 @@ public sealed class PeerMetricsTests : LiveTestKit
         using var observer = new Observer(peer);
         await peer.BroadcastAsync("note", new byte[1]);
 
-        await AwaitAssertAsync(() => Assert.Equal(1, Published(observer)), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(1, Published(observer)), WaitTimeout);
     }
 
     [Fact]

@@ -28,6 +28,6 @@ public sealed class RoleMetricsTests : LiveTestKit
                 Assert.Equal(0, seen.Single(each => each.Name == "hypertoken.role.supernodes").Value);
                 Assert.InRange(seen.Single(each => each.Name == "hypertoken.role.score").Value, 0, 1);
             },
-            Patience);
+            WaitTimeout);
     }
 }

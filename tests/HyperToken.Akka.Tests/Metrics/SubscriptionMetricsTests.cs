@@ -17,11 +17,11 @@ public sealed class SubscriptionMetricsTests : LiveTestKit
         using var observer = new Observer(peer);
 
         await topics.PublishAsync("orders", "tea");
-        var order = await ExpectMsgAsync<Confirmable>(Patience);
-        await AwaitConditionAsync(async () => await ReadAsync("behind") == 1 && await ReadAsync("delay") > 0, Patience);
+        var order = await ExpectMsgAsync<Confirmable>(WaitTimeout);
+        await AwaitConditionAsync(async () => await ReadAsync("behind") == 1 && await ReadAsync("delay") > 0, WaitTimeout);
 
         order.Confirm();
-        await AwaitConditionAsync(async () => await ReadAsync("behind") == 0 && await ReadAsync("delay") == 0 && await ReadAsync("gaps") == 0, Patience);
+        await AwaitConditionAsync(async () => await ReadAsync("behind") == 0 && await ReadAsync("delay") == 0 && await ReadAsync("gaps") == 0, WaitTimeout);
 
         async Task<double?> ReadAsync(string name)
         {

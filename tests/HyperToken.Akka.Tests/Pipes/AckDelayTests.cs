@@ -18,8 +18,8 @@ public sealed class AckDelayTests : IDisposable
     [Fact]
     public void A_quiet_link_should_acknowledge_at_once()
     {
-        _delay.Queued(isFirst: true, Instant.Zero);
-        _delay.Queued(isFirst: true, Instant.Zero + TimeSpan.FromSeconds(1));
+        _delay.OnQueued(isFirst: true, Instant.Zero);
+        _delay.OnQueued(isFirst: true, Instant.Zero + TimeSpan.FromSeconds(1));
 
         Assert.Equal(2, _wakes);
     }
@@ -38,7 +38,7 @@ public sealed class AckDelayTests : IDisposable
     {
         Hold();
         for (var i = 1; i < AckPolicy.MaxDelayed; i++)
-            _delay.Queued(isFirst: false, Instant.Zero);
+            _delay.OnQueued(isFirst: false, Instant.Zero);
 
         Assert.Equal(2, _wakes);
     }
@@ -48,7 +48,7 @@ public sealed class AckDelayTests : IDisposable
     {
         Hold();
         _delay.Release();
-        _delay.Queued(isFirst: false, Instant.Zero);
+        _delay.OnQueued(isFirst: false, Instant.Zero);
         _delay.Release();
         _time.Advance(TimeSpan.FromSeconds(1));
 
@@ -57,8 +57,8 @@ public sealed class AckDelayTests : IDisposable
 
     private void Hold()
     {
-        _delay.Queued(isFirst: true, Instant.Zero);
-        _delay.Queued(isFirst: true, Instant.Zero);
+        _delay.OnQueued(isFirst: true, Instant.Zero);
+        _delay.OnQueued(isFirst: true, Instant.Zero);
         Assert.Equal(1, _wakes);
     }
 }

@@ -9,7 +9,7 @@ namespace HyperToken.Tests.Pipes;
 internal sealed class FarEnd
 {
     public static readonly Contact Self = new(PeerId.Derive(9, 9));
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private readonly PipeChannel _channel;
     private readonly FrameReader _reader;
     private readonly FrameWriter _writer;
@@ -24,7 +24,7 @@ internal sealed class FarEnd
     /// <summary>Never returns false but at the end of the stream.</summary>
     public ValueTask<bool> WriteAsync(Frame frame) => _writer.WriteAsync([FrameCodec.Encode(frame)], null);
 
-    public ValueTask<bool> WriteLastWordAsync(LinkCloseReason reason) => _writer.WriteAsync([], reason);
+    public ValueTask<bool> WriteCloseReasonAsync(LinkCloseReason reason) => _writer.WriteAsync([], reason);
 
     public ValueTask<bool> HelloAsync() => WriteAsync(new HelloFrame(Self));
 
@@ -34,9 +34,9 @@ internal sealed class FarEnd
     public void Cut() => _channel.Output.Complete();
 
     /// <summary>As when the process at the other end dies.</summary>
-    public void Vanish() => _channel.Close(LinkCloseReason.Gone);
+    public void Crash() => _channel.Close(LinkCloseReason.Gone);
 
-    public async Task<FrameRead> ReadAsync() => await _reader.NextAsync().AsTask().WaitAsync(Patience);
+    public async Task<FrameRead> ReadAsync() => await _reader.NextAsync().AsTask().WaitAsync(WaitTimeout);
 
     /// <summary>Reads frames until one of this kind comes.</summary>
     public async Task<TFrame> ReadAsync<TFrame>()

@@ -9,7 +9,7 @@ namespace HyperToken.Tests.Pipes;
 public sealed class FrameStreamTests
 {
     private const int MaxFrame = 100_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: 1024, resumeWriterThreshold: 512, useSynchronizationContext: false));
 
     [Theory]
@@ -32,7 +32,7 @@ public sealed class FrameStreamTests
 
         Assert.Equal(LinkCloseReason.Excess, (await reader.NextAsync()).End!.Reason);
         reader.Complete();
-        await feeding.WaitAsync(Patience);
+        await feeding.WaitAsync(WaitTimeout);
         Assert.Equal((4, 3 + 520 + 2 + 5024), (reader.Frames, reader.Bytes));
     }
 
@@ -67,7 +67,7 @@ public sealed class FrameStreamTests
 
         var read = await new FrameReader(_pipe.Reader, MaxFrame).NextAsync();
         Assert.Equal(50_024, read.Frame.Length);
-        Assert.True(await writing.WaitAsync(Patience));
+        Assert.True(await writing.WaitAsync(WaitTimeout));
         Assert.Equal((1, 50_024), (writer.Frames, writer.Bytes));
     }
 
@@ -77,7 +77,7 @@ public sealed class FrameStreamTests
         var writer = new FrameWriter(_pipe.Writer, 256);
         var writing = writer.WriteAsync([Frame(2, 0), Frame(24, 50_000)], null).AsTask();
         writer.Abort();
-        Assert.False(await writing.WaitAsync(Patience));
+        Assert.False(await writing.WaitAsync(WaitTimeout));
         Assert.False(await writer.WriteAsync([Frame(2, 0)], null));
         Assert.Equal(1, writer.Frames);
         Assert.Null((await new FrameReader(_pipe.Reader, MaxFrame).NextAsync()).End);
@@ -90,7 +90,7 @@ public sealed class FrameStreamTests
         var reading = reader.NextAsync().AsTask();
         Assert.False(reading.IsCompleted);
         reader.Abort();
-        Assert.Equal(StreamEnd.Aborted, (await reading.WaitAsync(Patience)).End);
+        Assert.Equal(StreamEnd.Aborted, (await reading.WaitAsync(WaitTimeout)).End);
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class IdleLinkTests : PipeTestKit
         await HasNoLinkAsync(second);
 
         // It was no verdict: both know each other still.
-        await AwaitAssertAsync(async () => Assert.Equal(1, (await first.InspectAsync()).Table.Count), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(1, (await first.InspectAsync()).Table.Count), WaitTimeout);
         Assert.Equal(1, (await second.InspectAsync()).Table.Count);
         Assert.Equal(SendOutcome.Delivered, await first.SendAsync(second.Id, "note", new byte[1]));
         await HasNoLinkAsync(first);
@@ -42,7 +42,7 @@ public sealed class IdleLinkTests : PipeTestKit
         var peer = await StartPeerAsync(0, settings: PipeSettings(Quiet + "hypertoken.link { idle-timeout = 100 ms, handshake-timeout = 2 s }"));
         Extension.Network.Listen(FarEnd.Self, TestActor);
         var joining = peer.JoinAsync(FarEnd.Self);
-        var dialled = await ExpectMsgAsync<TransportActor.InboundChannel>(Patience);
+        var dialled = await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout);
         var far = new FarEnd(Assert.IsType<PipeChannel>(dialled.Channel));
         var end = await far.ReadToEndAsync();
 

@@ -25,7 +25,7 @@ public sealed class LinkChoiceTests : PipeTestKit
         var (kept, surplus) = isPeerSmaller ? (own, inbound) : (inbound, own);
 
         await first.WriteAsync(new HelloFrame(other));
-        await AwaitAssertAsync(async () => Assert.NotNull(await LinkToAsync(peer, other.Id)), Patience);
+        await AwaitAssertAsync(async () => Assert.NotNull(await LinkToAsync(peer, other.Id)), WaitTimeout);
         await second.WriteAsync(new HelloFrame(other));
 
         Assert.Equal(LinkCloseReason.Surplus, (await surplus.ReadToEndAsync()).Reason);
@@ -52,7 +52,7 @@ public sealed class LinkChoiceTests : PipeTestKit
         var unanswered = await LetDialAsync(peer, FarEnd.Self);
         var far = await IntroduceAsync(peer);
 
-        unanswered.Vanish();
+        unanswered.Crash();
 
         await far.ReadAsync<ConfirmFrame>();
     }
@@ -71,7 +71,7 @@ public sealed class LinkChoiceTests : PipeTestKit
 
         // An event about a link would arrive ahead of this answer.
         peer.Actor.Tell(PeerRequests.AwaitStart.Instance, TestActor);
-        Assert.IsType<PeerRequests.Done>(await FishForMessageAsync(message => message is not MembershipChanged { Change: MembershipChange.ContactAdded }, Patience));
+        Assert.IsType<PeerRequests.Done>(await FishForMessageAsync(message => message is not MembershipChanged { Change: MembershipChange.ContactAdded }, WaitTimeout));
     }
 
     [Fact]
@@ -104,6 +104,6 @@ public sealed class LinkChoiceTests : PipeTestKit
     {
         Extension.Network.Listen(other, TestActor);
         peer.Actor.Tell(new PeerActor.SendFrame(other, new ConfirmFrame(true)));
-        return new FarEnd((PipeChannel)(await ExpectMsgAsync<TransportActor.InboundChannel>(Patience)).Channel);
+        return new FarEnd((PipeChannel)(await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout)).Channel);
     }
 }

@@ -43,7 +43,7 @@ public sealed class LinkQueueTests
     public void Too_much_payload_should_drop_the_oldest_and_count_it()
     {
         for (byte i = 0; i < 20; i++)
-            Assert.NotEqual(LinkQueue.Offer.Overflow, _queue.Add(Payload(i)));
+            Assert.NotEqual(LinkQueue.AddResult.Overflow, _queue.Add(Payload(i)));
 
         Assert.Equal(8, _queue.Frames);
         Assert.Equal(12, _queue.Dropped);
@@ -78,9 +78,9 @@ public sealed class LinkQueueTests
     {
         _queue.Add(Payload(99));
         for (byte i = 0; i < fit; i++)
-            Assert.NotEqual(LinkQueue.Offer.Overflow, _queue.Add(Control(i, bytes)));
+            Assert.NotEqual(LinkQueue.AddResult.Overflow, _queue.Add(Control(i, bytes)));
 
-        Assert.Equal(LinkQueue.Offer.Overflow, _queue.Add(Control(100, bytes)));
+        Assert.Equal(LinkQueue.AddResult.Overflow, _queue.Add(Control(100, bytes)));
         Assert.Equal(fit + 1, _queue.Frames);
         Assert.Empty(_dropped);
     }
@@ -101,14 +101,14 @@ public sealed class LinkQueueTests
     [Fact]
     public void Only_the_first_frame_after_a_rest_should_wake_the_writer()
     {
-        Assert.Equal(LinkQueue.Offer.Queued, _queue.Add(Payload(1)));
+        Assert.Equal(LinkQueue.AddResult.Queued, _queue.Add(Payload(1)));
         _queue.Take();
-        Assert.Equal(LinkQueue.Offer.Queued, _queue.Add(Payload(2)));
+        Assert.Equal(LinkQueue.AddResult.Queued, _queue.Add(Payload(2)));
         Assert.True(_queue.StaysAwake());
         _queue.Take();
         Assert.False(_queue.StaysAwake());
-        Assert.Equal(LinkQueue.Offer.Wake, _queue.Add(Payload(3)));
-        Assert.Equal(LinkQueue.Offer.Queued, _queue.Add(Payload(4)));
+        Assert.Equal(LinkQueue.AddResult.Wake, _queue.Add(Payload(3)));
+        Assert.Equal(LinkQueue.AddResult.Queued, _queue.Add(Payload(4)));
     }
 
     [Fact]
@@ -118,12 +118,12 @@ public sealed class LinkQueueTests
             _queue.Add(Payload(i, 400));
 
         Assert.False(_queue.Complete(LinkCloseReason.Surplus));
-        Assert.Equal(LinkQueue.Offer.Closed, _queue.Add(Control(9)));
-        Assert.Null(_queue.Take().LastWord);
+        Assert.Equal(LinkQueue.AddResult.Closed, _queue.Add(Control(9)));
+        Assert.Null(_queue.Take().CloseReason);
         Assert.True(_queue.StaysAwake());
         var last = _queue.Take();
         Assert.Equal([3], Numbers(last));
-        Assert.Equal(LinkCloseReason.Surplus, last.LastWord);
+        Assert.Equal(LinkCloseReason.Surplus, last.CloseReason);
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class LinkQueueTests
         _queue.Abort();
         Assert.Equal([1, 3], _dropped.Select(Number));
         Assert.Equal(0, _queue.Frames + _queue.Bytes);
-        Assert.Equal(LinkQueue.Offer.Closed, _queue.Add(Payload(4)));
+        Assert.Equal(LinkQueue.AddResult.Closed, _queue.Add(Payload(4)));
         Assert.False(_queue.StaysAwake());
     }
 
@@ -144,16 +144,16 @@ public sealed class LinkQueueTests
     {
         for (byte i = 0; i < 3; i++)
         {
-            Assert.True(_queue.HasRoom());
+            Assert.True(_queue.HasCapacity());
             _queue.Add(Payload(i, 1000));
         }
 
-        Assert.False(_queue.HasRoom());
+        Assert.False(_queue.HasCapacity());
         _queue.Add(Payload(3, 1000));
-        Assert.False(_queue.Take().MakesRoom);
-        Assert.True(_queue.Take().MakesRoom);
-        Assert.True(_queue.HasRoom());
-        Assert.False(_queue.Take().MakesRoom);
+        Assert.False(_queue.Take().FreesCapacity);
+        Assert.True(_queue.Take().FreesCapacity);
+        Assert.True(_queue.HasCapacity());
+        Assert.False(_queue.Take().FreesCapacity);
     }
 
     internal static EncodedFrame Payload(byte number, int bytes = 100) => Frame(FrameKind.Broadcast, number, bytes);

@@ -16,9 +16,9 @@ public sealed class PipeNetworkTests : PipeTestKit
         var received = new ConcurrentQueue<(PeerId Receiver, MessageId Message)>();
         foreach (var peer in peers)
         {
-            await peer.SubscribeAsync(happened =>
+            await peer.SubscribeAsync(peerEvent =>
             {
-                if (happened is MessageReceived message)
+                if (peerEvent is MessageReceived message)
                     received.Enqueue((peer.Id, message.Id));
             });
         }
@@ -26,7 +26,7 @@ public sealed class PipeNetworkTests : PipeTestKit
         for (var i = 0; i < 20; i++)
             await peers[i].BroadcastAsync("line", BitConverter.GetBytes(i));
 
-        await AwaitAssertAsync(() => Assert.Equal(20 * 39, received.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(20 * 39, received.Count), WaitTimeout);
         Assert.Equal(received.Count, received.Distinct().Count());
     }
 
@@ -38,9 +38,9 @@ public sealed class PipeNetworkTests : PipeTestKit
         var received = new ConcurrentQueue<(PeerId Receiver, string Type)>();
         foreach (var peer in peers)
         {
-            await peer.SubscribeAsync(happened =>
+            await peer.SubscribeAsync(peerEvent =>
             {
-                if (happened is MessageReceived { Body: var body } && body.Payload.Length == large && !body.Payload.Span.ContainsAnyExcept(byte.Parse(body.Type, null)))
+                if (peerEvent is MessageReceived { Body: var body } && body.Payload.Length == large && !body.Payload.Span.ContainsAnyExcept(byte.Parse(body.Type, null)))
                     received.Enqueue((peer.Id, body.Type));
             });
         }
@@ -48,7 +48,7 @@ public sealed class PipeNetworkTests : PipeTestKit
         await Task.WhenAll(Enumerable.Range(1, 10).Select(number =>
             peers[number].BroadcastAsync($"{number}", Enumerable.Repeat((byte)number, large).ToArray())));
 
-        await AwaitAssertAsync(() => Assert.Equal(10 * 19, received.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(10 * 19, received.Count), WaitTimeout);
         Assert.Equal(received.Count, received.Distinct().Count());
         Assert.Equal(0, (await Task.WhenAll(peers.Select(peer => peer.InspectAsync()))).Sum(report => report.Traffic.Dropped));
     }
@@ -58,15 +58,15 @@ public sealed class PipeNetworkTests : PipeTestKit
     {
         var peers = await StartNetworkAsync(2);
         var received = new TaskCompletionSource<byte[]>();
-        await peers[1].SubscribeAsync(happened =>
+        await peers[1].SubscribeAsync(peerEvent =>
         {
-            if (happened is MessageReceived message)
+            if (peerEvent is MessageReceived message)
                 received.TrySetResult(message.Body.Payload.ToArray());
         });
         var payload = new byte[1 << 20];
         new Random(1).NextBytes(payload);
         Assert.Equal(SendOutcome.Delivered, await peers[0].SendAsync(peers[1].Id, "large", payload));
-        Assert.Equal(payload, await received.Task.WaitAsync(Patience));
+        Assert.Equal(payload, await received.Task.WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class PipeNetworkTests : PipeTestKit
         var peers = await StartNetworkAsync(2);
         var link = Watch(await LinkActorAsync(peers[0], peers[1].Id));
         await peers[1].KillAsync();
-        await ExpectTerminatedAsync(link, Patience);
-        await AwaitAssertAsync(async () => Assert.Empty((await peers[0].InspectAsync()).Links), Patience);
+        await ExpectTerminatedAsync(link, WaitTimeout);
+        await AwaitAssertAsync(async () => Assert.Empty((await peers[0].InspectAsync()).Links), WaitTimeout);
     }
 }

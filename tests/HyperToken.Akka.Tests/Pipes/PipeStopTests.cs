@@ -21,7 +21,7 @@ public sealed class PipeStopTests : PipeTestKit
                 GC.WaitForPendingFinalizers();
                 Assert.DoesNotContain(links, link => link.IsAlive);
             },
-            Patience);
+            WaitTimeout);
     }
 
     [Fact]
@@ -37,11 +37,11 @@ public sealed class PipeStopTests : PipeTestKit
         var actor = Watch(await LinkActorAsync(peer, FarEnd.Self.Id));
         await peer.KillAsync();
 
-        await ExpectTerminatedAsync(actor, Patience);
+        await ExpectTerminatedAsync(actor, WaitTimeout);
         Assert.True(link.IsEnded);
         Assert.Empty(endpoint.Open);
         Assert.Equal(LinkCloseReason.Gone, (await far.ReadToEndAsync()).Reason);
-        await link.Stopped.WaitAsync(Patience);
+        await link.Stopped.WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -50,8 +50,8 @@ public sealed class PipeStopTests : PipeTestKit
         var peers = await StartNetworkAsync(2);
         var actor = Watch(await LinkActorAsync(peers[0], peers[1].Id));
         actor.Tell(Kill.Instance);
-        await ExpectTerminatedAsync(actor, Patience);
-        await AwaitAssertAsync(async () => Assert.True((await peers[0].FindNodeAsync(peers[1].Id)).Found), Patience);
+        await ExpectTerminatedAsync(actor, WaitTimeout);
+        await AwaitAssertAsync(async () => Assert.True((await peers[0].FindNodeAsync(peers[1].Id)).Found), WaitTimeout);
     }
 
     [Fact]
@@ -72,8 +72,8 @@ public sealed class PipeStopTests : PipeTestKit
 
         await far.WriteAsync(new HaveFrame(last.Id, ((OfferFrame)frame).Height));
         await far.ReadAsync<GoodbyeFrame>();
-        await far.WriteLastWordAsync(LinkCloseReason.Excess);
-        await leaving.WaitAsync(Patience);
+        await far.WriteCloseReasonAsync(LinkCloseReason.Excess);
+        await leaving.WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -87,8 +87,8 @@ public sealed class PipeStopTests : PipeTestKit
         var leaving = peer.LeaveAsync();
         await far.ReadAsync<GoodbyeFrame>();
         Assert.Equal(LinkCloseReason.Leaving, (await far.ReadToEndAsync()).Reason);
-        await far.WriteLastWordAsync(LinkCloseReason.Excess);
-        await leaving.WaitAsync(Patience);
+        await far.WriteCloseReasonAsync(LinkCloseReason.Excess);
+        await leaving.WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -100,15 +100,15 @@ public sealed class PipeStopTests : PipeTestKit
         var peer = await Extension.StartPeerAsync(new PeerOptions { Keys = keys, Address = "ws://127.0.0.1:1/overlay", Settings = settings });
         var far = Connect(peer);
         await far.HelloAsync();
-        await AwaitAssertAsync(async () => Assert.NotNull(await LinkToFarEndAsync(peer)), Patience);
+        await AwaitAssertAsync(async () => Assert.NotNull(await LinkToFarEndAsync(peer)), WaitTimeout);
         var published = Enumerable.Range(0, Messages).Select(i => peer.BroadcastAsync("line", BitConverter.GetBytes(i))).ToArray();
         var leaving = peer.LeaveAsync();
         for (var i = 0; i < Messages; i++)
             await far.ReadAsync<BroadcastFrame>();
 
         await far.ReadToEndAsync();
-        await far.WriteLastWordAsync(LinkCloseReason.Excess);
-        await Task.WhenAll([leaving, .. published]).WaitAsync(Patience);
+        await far.WriteCloseReasonAsync(LinkCloseReason.Excess);
+        await Task.WhenAll([leaving, .. published]).WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class PipeStopTests : PipeTestKit
         for (var i = 0; i < 20; i++)
             await peer.BroadcastAsync("line", new byte[1000]);
 
-        await peer.LeaveAsync().WaitAsync(Patience);
+        await peer.LeaveAsync().WaitAsync(WaitTimeout);
     }
 
     /// <summary>Apart, so that nothing is kept alive by the test's own variables.</summary>
@@ -136,7 +136,7 @@ public sealed class PipeStopTests : PipeTestKit
                 foreach (var peer in peers.Where(peer => peer != peers[3]))
                     Assert.DoesNotContain((await peer.InspectAsync()).LinkReports, link => link.Contact.Id == peers[3].Id);
             },
-            Patience);
+            WaitTimeout);
         Assert.Empty(endpoint.Open);
         return links;
     }

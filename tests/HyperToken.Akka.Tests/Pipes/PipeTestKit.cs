@@ -41,7 +41,7 @@ public abstract class PipeTestKit : LiveTestKit
         await far.HelloAsync();
         await far.WriteAsync(new PongFrame(1));
         Assert.Equal(peer.Id, (await far.ReadAsync<HelloFrame>()).Contact.Id);
-        await AwaitAssertAsync(async () => Assert.NotNull((await peer.InspectAsync()).Table.Find(FarEnd.Self.Id)), Patience);
+        await AwaitAssertAsync(async () => Assert.NotNull((await peer.InspectAsync()).Table.Find(FarEnd.Self.Id)), WaitTimeout);
         return far;
     }
 
@@ -52,7 +52,7 @@ public abstract class PipeTestKit : LiveTestKit
 
     /// <summary>The actor of a peer's link.</summary>
     protected async Task<IActorRef> LinkActorAsync(HyperTokenPeer peer, PeerId other) =>
-        await Sys.ActorSelection(peer.Actor.Path / "transport" / $"link-{other.ShortId}").ResolveOne(Patience);
+        await Sys.ActorSelection(peer.Actor.Path / "transport" / $"link-{other.ShortId}").ResolveOne(WaitTimeout);
 
     /// <summary>Waits until nothing is open at a peer to anybody.</summary>
     protected Task HasNoLinkAsync(HyperTokenPeer peer) => AwaitAssertAsync(
@@ -62,5 +62,5 @@ public abstract class PipeTestKit : LiveTestKit
             Assert.Empty(endpoint.Open);
             Assert.Empty((await peer.InspectAsync()).LinkReports);
         },
-        Patience);
+        WaitTimeout);
 }

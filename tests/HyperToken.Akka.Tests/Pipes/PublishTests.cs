@@ -37,7 +37,7 @@ public sealed class PublishTests : PipeTestKit
         var far = await IntroduceAsync(peer);
         var waiting = await FillAsync(peer);
 
-        var busy = await Assert.ThrowsAsync<PeerBusyException>(() => peer.BroadcastAsync("line", Line).WaitAsync(Patience));
+        var busy = await Assert.ThrowsAsync<PeerBusyException>(() => peer.BroadcastAsync("line", Line).WaitAsync(WaitTimeout));
         Assert.Contains("busy", busy.Message, StringComparison.Ordinal);
         var report = await peer.InspectAsync();
         Assert.Equal(MaxWaiting, report.WaitingBroadcasts);
@@ -50,7 +50,7 @@ public sealed class PublishTests : PipeTestKit
             await far.WriteAsync(new AckFrame(header.Id, header.Height, 0, 1));
         }
 
-        Assert.All(await Task.WhenAll(waiting).WaitAsync(Patience), receipt => Assert.Equal(1, receipt.SentTo));
+        Assert.All(await Task.WhenAll(waiting).WaitAsync(WaitTimeout), receipt => Assert.Equal(1, receipt.SentTo));
         Assert.Equal(0, (await peer.InspectAsync()).WaitingBroadcasts);
     }
 
@@ -59,14 +59,14 @@ public sealed class PublishTests : PipeTestKit
     {
         var peer = await StartPeerAsync(0);
         await IntroduceAsync(peer);
-        await peer.BroadcastAsync("line", Line).WaitAsync(Patience);
+        await peer.BroadcastAsync("line", Line).WaitAsync(WaitTimeout);
         await peer.InspectAsync();
 
         for (var i = 0; i < 2 * QueueFrames; i++)
             _ = peer.BroadcastAsync("line", Line);
 
         await AwaitAssertAsync(
-            async () => Assert.InRange((await LinkToFarEndAsync(peer))!.QueuedFrames, QueueFrames / 2, QueueFrames), Patience);
+            async () => Assert.InRange((await LinkToFarEndAsync(peer))!.QueuedFrames, QueueFrames / 2, QueueFrames), WaitTimeout);
         Assert.Equal(0, (await peer.InspectAsync()).Traffic.Dropped);
     }
 
@@ -76,8 +76,8 @@ public sealed class PublishTests : PipeTestKit
         var peer = await StartPeerAsync(0);
         var far = await IntroduceAsync(peer);
         var waiting = await FillAsync(peer);
-        far.Vanish();
-        await Task.WhenAll(waiting).WaitAsync(Patience);
+        far.Crash();
+        await Task.WhenAll(waiting).WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class PublishTests : PipeTestKit
         await Assert.ThrowsAsync<PeerBusyException>(async () =>
         {
             for (var i = 0; i < 1000; i++)
-                await peer.BroadcastAsync("line", Line).WaitAsync(Patience);
+                await peer.BroadcastAsync("line", Line).WaitAsync(WaitTimeout);
         });
     }
 
@@ -101,22 +101,22 @@ public sealed class PublishTests : PipeTestKit
         var waiting = await FillAsync(peer);
         await peer.KillAsync();
         foreach (var broadcast in waiting)
-            await Assert.ThrowsAsync<PeerUnavailableException>(() => broadcast.WaitAsync(Patience));
+            await Assert.ThrowsAsync<PeerUnavailableException>(() => broadcast.WaitAsync(WaitTimeout));
     }
 
     /// <summary>Publishes until as many wait as may; the far end reads nothing.</summary>
     private async Task<Task<BroadcastReceipt>[]> FillAsync(HyperTokenPeer peer)
     {
         // Once the writer is stuck in the first message, nothing leaves the queue.
-        await peer.BroadcastAsync("line", Line).WaitAsync(Patience);
-        await AwaitAssertAsync(async () => Assert.True((await LinkToFarEndAsync(peer))!.QueuedBytes < Line.Length), Patience);
+        await peer.BroadcastAsync("line", Line).WaitAsync(WaitTimeout);
+        await AwaitAssertAsync(async () => Assert.True((await LinkToFarEndAsync(peer))!.QueuedBytes < Line.Length), WaitTimeout);
         for (var i = 1; i < Accepted; i++)
         {
-            await peer.BroadcastAsync("line", Line).WaitAsync(Patience);
-            await AwaitAssertAsync(async () => Assert.Equal(i, (await LinkToFarEndAsync(peer))!.QueuedBytes / Line.Length), Patience);
+            await peer.BroadcastAsync("line", Line).WaitAsync(WaitTimeout);
+            await AwaitAssertAsync(async () => Assert.Equal(i, (await LinkToFarEndAsync(peer))!.QueuedBytes / Line.Length), WaitTimeout);
         }
 
-        await AwaitAssertAsync(() => Assert.True(peer.Memory.Publications.IsHeldBack), Patience);
+        await AwaitAssertAsync(() => Assert.True(peer.Memory.Publications.IsBackPressured), WaitTimeout);
         var waiting = Enumerable.Range(0, MaxWaiting).Select(_ => peer.BroadcastAsync("line", Line)).ToArray();
         Assert.Equal(MaxWaiting, (await peer.InspectAsync()).WaitingBroadcasts);
         return waiting;

@@ -5,7 +5,7 @@ namespace HyperToken.Tests.Pipes;
 /// <summary>How much of one link may lie in a peer's mailbox.</summary>
 public sealed class ReadCreditTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_reader_should_wait_at_the_limit_until_half_has_been_taken()
@@ -18,7 +18,7 @@ public sealed class ReadCreditTests
         credit.Release(10);
         Assert.False(waiting.IsCompleted);
         credit.Release(10);
-        await waiting.WaitAsync(Patience);
+        await waiting.WaitAsync(WaitTimeout);
         Assert.Equal(3, credit.Frames);
     }
 
@@ -30,7 +30,7 @@ public sealed class ReadCreditTests
         var waiting = credit.AcquireAsync(5000).AsTask();
         Assert.False(waiting.IsCompleted);
         credit.Release(10);
-        await waiting.WaitAsync(Patience);
+        await waiting.WaitAsync(WaitTimeout);
         Assert.False(credit.AcquireAsync(1).IsCompleted);
     }
 
@@ -41,7 +41,7 @@ public sealed class ReadCreditTests
         Assert.True(credit.AcquireAsync(1).IsCompleted);
         var waiting = credit.AcquireAsync(1).AsTask();
         credit.Abort();
-        await waiting.WaitAsync(Patience);
+        await waiting.WaitAsync(WaitTimeout);
         Assert.True(credit.AcquireAsync(1).IsCompleted);
     }
 }

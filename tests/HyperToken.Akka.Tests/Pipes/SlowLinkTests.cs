@@ -70,7 +70,7 @@ public sealed class SlowLinkTests : PipeTestKit
         for (; read < Messages - slow.Traffic.Dropped; read++)
             await far.ReadAsync<BroadcastFrame>();
 
-        await AwaitAssertAsync(async () => Assert.Equal(0, (await LinkToFarEndAsync(peers[0]))!.QueuedFrames), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(0, (await LinkToFarEndAsync(peers[0]))!.QueuedFrames), WaitTimeout);
     }
 
     [Fact]
@@ -84,11 +84,11 @@ public sealed class SlowLinkTests : PipeTestKit
                 return;
 
             await far.WriteBytesAsync(0, 0, 1, 0, 1, 6, 2, 3);
-            far.Vanish();
+            far.Crash();
         });
 
         await AllOthersHaveEverythingAsync(peers);
-        await AwaitAssertAsync(async () => Assert.Null(await LinkToFarEndAsync(peers[0])), Patience);
+        await AwaitAssertAsync(async () => Assert.Null(await LinkToFarEndAsync(peers[0])), WaitTimeout);
         var report = await peers[0].InspectAsync();
 
         // What the lost link had dropped, and what it took with it, stays on the account of the peer.
@@ -109,7 +109,7 @@ public sealed class SlowLinkTests : PipeTestKit
         {
         }
 
-        await probe.FishForMessageAsync(happened => happened is MembershipChanged { Change: MembershipChange.LinkClosed }, Patience);
+        await probe.FishForMessageAsync(notification => notification is MembershipChanged { Change: MembershipChange.LinkClosed }, WaitTimeout);
         Assert.Equal(LinkCloseReason.Gone, (await far.ReadToEndAsync()).Reason);
     }
 
@@ -118,9 +118,9 @@ public sealed class SlowLinkTests : PipeTestKit
         var peers = await StartNetworkAsync(Peers);
         foreach (var peer in peers[1..])
         {
-            await peer.SubscribeAsync(happened =>
+            await peer.SubscribeAsync(peerEvent =>
             {
-                if (happened is MessageReceived message)
+                if (peerEvent is MessageReceived message)
                     _received.Enqueue((peer.Id, message.Id));
             });
         }
@@ -135,7 +135,7 @@ public sealed class SlowLinkTests : PipeTestKit
         {
             await peer.BroadcastAsync("line", new byte[1000]);
             await meanwhile(i);
-            await AwaitConditionAsync(() => _received.Count >= (i + 1) * (Peers - 1), Patience, TimeSpan.FromMilliseconds(1));
+            await AwaitConditionAsync(() => _received.Count >= (i + 1) * (Peers - 1), WaitTimeout, TimeSpan.FromMilliseconds(1));
         }
     }
 
@@ -145,7 +145,7 @@ public sealed class SlowLinkTests : PipeTestKit
             Assert.Equal(Messages * (peers.Length - 1), _received.Count);
             Assert.Equal(_received.Count, _received.Distinct().Count());
         },
-        Patience);
+        WaitTimeout);
 
     /// <summary>Nothing dropped and nothing left on any link but the slow one.</summary>
     private Task OthersAreAtRestAsync(HyperTokenPeer peer) => AwaitAssertAsync(
@@ -155,7 +155,7 @@ public sealed class SlowLinkTests : PipeTestKit
             Assert.Equal(Peers - 1, others.Length);
             Assert.All(others, link => Assert.Equal((0L, 0), (link.Traffic.Dropped, link.QueuedFrames)));
         },
-        Patience,
+        WaitTimeout,
         TimeSpan.FromMilliseconds(1));
 
     private static void AssertBounded(LinkReport link)

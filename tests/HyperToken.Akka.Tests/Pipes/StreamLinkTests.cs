@@ -21,7 +21,7 @@ public sealed class StreamLinkTests : PipeTestKit
         Assert.Empty((await peer.InspectAsync()).Links);
 
         await far.HelloAsync();
-        await AwaitAssertAsync(async () => Assert.Equal(FarEnd.Self.Id, Assert.Single((await peer.InspectAsync()).Links).Id), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(FarEnd.Self.Id, Assert.Single((await peer.InspectAsync()).Links).Id), WaitTimeout);
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class StreamLinkTests : PipeTestKit
         await far.WriteAsync(new HelloFrame(new Contact(FarEnd.Self.Id, mode: ContactMode.Server, sequence: 2)));
         await far.WriteAsync(new PingFrame(8));
         Assert.Equal(8u, (await far.ReadAsync<PongFrame>()).Request);
-        await AwaitAssertAsync(async () => Assert.Equal(2u, (await peer.InspectAsync()).Table.Find(FarEnd.Self.Id)?.Sequence), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(2u, (await peer.InspectAsync()).Table.Find(FarEnd.Self.Id)?.Sequence), WaitTimeout);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class StreamLinkTests : PipeTestKit
         await far.WriteBytesAsync(0, 0, 0, 50, 1, 6, 2);
         far.Cut();
 
-        await probe.FishForMessageAsync(happened => happened is MembershipChanged { Change: MembershipChange.LinkClosed }, Patience);
+        await probe.FishForMessageAsync(notification => notification is MembershipChanged { Change: MembershipChange.LinkClosed }, WaitTimeout);
         Assert.Equal(LinkCloseReason.Gone, (await far.ReadToEndAsync()).Reason);
         Assert.Empty((await peer.InspectAsync()).FrameErrors);
     }
@@ -126,7 +126,7 @@ public sealed class StreamLinkTests : PipeTestKit
         for (ulong i = 0; i < 10; i++)
             await far.WriteAsync(new PongFrame(i));
 
-        await far.WriteLastWordAsync(LinkCloseReason.Excess);
+        await far.WriteCloseReasonAsync(LinkCloseReason.Excess);
         Assert.NotEqual(LinkCloseReason.Gone, (await far.ReadToEndAsync()).Reason);
         await HasNoLinkAsync(peer);
         Assert.Equal(before + 10, (await peer.InspectAsync()).Counters.FramesReceived);
@@ -151,15 +151,15 @@ public sealed class StreamLinkTests : PipeTestKit
         var joining = peer.JoinAsync(FarEnd.Self);
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            var far = new FarEnd((PipeChannel)(await ExpectMsgAsync<TransportActor.InboundChannel>(Patience)).Channel);
+            var far = new FarEnd((PipeChannel)(await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout)).Channel);
             Assert.IsType<HelloFrame>(Decode(await far.ReadAsync()));
             if (answersAsAnother)
                 await far.WriteAsync(new HelloFrame(new Contact(PeerId.Derive(9, 1))));
             else
-                far.Vanish();
+                far.Crash();
         }
 
-        Assert.Equal(0, (await joining.WaitAsync(Patience)).Contacts);
+        Assert.Equal(0, (await joining.WaitAsync(WaitTimeout)).Contacts);
         var report = await peer.InspectAsync();
         Assert.Empty(report.Links);
         Assert.Equal(answersAsAnother ? 3 : 0, report.FrameErrors.GetValueOrDefault(FrameError.Malformed));
@@ -174,11 +174,11 @@ public sealed class StreamLinkTests : PipeTestKit
         var stuck = CreateTestProbe();
         var far = Extension.Network.Listen(new Contact(PeerId.Derive(9, 2)), stuck.Ref);
         Assert.True(Extension.Network.TryConnect(near, far.Contact.Id, settings.Link, out var channel));
-        var other = (PipeChannel)(await stuck.ExpectMsgAsync<TransportActor.InboundChannel>(Patience)).Channel;
+        var other = (PipeChannel)(await stuck.ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout)).Channel;
         var sender = StartLink(channel, near, settings, far.Contact);
         var receiver = StartLink(other, far, settings, null);
 
-        await stuck.ExpectMsgAsync<PeerActor.LinkUp>(Patience);
+        await stuck.ExpectMsgAsync<PeerActor.LinkUp>(WaitTimeout);
         var sent = 0;
         await AwaitAssertAsync(
             () =>
@@ -189,7 +189,7 @@ public sealed class StreamLinkTests : PipeTestKit
                 Assert.True(sender.Report().Traffic.Dropped >= 100);
                 Assert.Equal(11, receiver.InFlight);
             },
-            Patience);
+            WaitTimeout);
 
         // In the mailbox 10, in the reader's hand one; in the pipe 4 KiB and the batch that filled it; in the queue 20.
         var report = sender.Report();
@@ -199,12 +199,12 @@ public sealed class StreamLinkTests : PipeTestKit
         // As it drains, the rest comes.
         for (var left = sent - report.Traffic.Dropped; left > 0;)
         {
-            var arrived = await stuck.ExpectMsgAsync<PeerActor.FramesArrived>(Patience);
-            Array.ForEach(arrived.Frames, frame => receiver.Consumed(frame, Instant.Zero));
+            var arrived = await stuck.ExpectMsgAsync<PeerActor.FramesArrived>(WaitTimeout);
+            Array.ForEach(arrived.Frames, frame => receiver.OnConsumed(frame, Instant.Zero));
             left -= arrived.Frames.Length;
         }
 
-        await AwaitAssertAsync(() => Assert.Equal(0, sender.Report().QueuedFrames), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(0, sender.Report().QueuedFrames), WaitTimeout);
     }
 
     private StreamLink StartLink(PipeChannel channel, InProcessEndpoint self, HyperTokenSettings settings, Contact? dialled)

@@ -36,7 +36,7 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
         await publisher.PublishAsync(topic, "last");
         await publisher.Peer.DisposeAsync();
 
-        await FishForMessageAsync<string>(text => text == "last", Patience);
+        await FishForMessageAsync<string>(text => text == "last", WaitTimeout);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
             await publisher.Peer.BroadcastAsync("all", default);
             await publisher.Peer.SendAsync(listener.Peer.Id, "one", default);
             foreach (var type in (string[])["all", "one"])
-                Assert.Equal(type, ((MessageReceived)await FishForMessageAsync(each => each is MessageReceived, Patience)).Body.Type);
+                Assert.Equal(type, ((MessageReceived)await FishForMessageAsync(each => each is MessageReceived, WaitTimeout)).Body.Type);
         }
     }
 
@@ -61,12 +61,12 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
         await listener.SubscribeAsync("plain", TestActor);
         await UntilAdmittedAsync(() => publisher.PublishAsync("other", "first"));
         await listener.Peer.BroadcastAsync(nameof(Trap), default);
-        await trap.Entered.WaitAsync(Patience);
+        await trap.Entered.WaitAsync(WaitTimeout);
 
         Assert.All(Numbers.Take(100), number => Assert.True(publisher.PublishAsync("plain", number).IsCompletedSuccessfully));
-        await EventFilter.Exception<NotSupportedException>().ExpectOneAsync(Patience, () => Task.Run(trap.Spring));
+        await EventFilter.Exception<NotSupportedException>().ExpectOneAsync(WaitTimeout, () => Task.Run(trap.Spring));
 
-        Assert.Equal(Numbers.Take(100), ReceiveN(100, Patience));
+        Assert.Equal(Numbers.Take(100), ReceiveN(100, WaitTimeout));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
 
         foreach (var (number, receipt) in receipts.Index())
         {
-            var heard = await FishForMessageAsync<IPeerEvent>(each => each is MessageReceived { Body.Type: "line" }, Patience);
+            var heard = await FishForMessageAsync<IPeerEvent>(each => each is MessageReceived { Body.Type: "line" }, WaitTimeout);
             Assert.Equal(
                 (receipt.Id, number, 1), (((MessageReceived)heard).Id, ((MessageReceived)heard).Body.Payload.Span[0], receipt.SentTo));
         }
@@ -103,7 +103,7 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
         }
 
         for (var number = 0; number < 200; number++)
-            await ExpectMsgAsync($"{number}", Patience);
+            await ExpectMsgAsync($"{number}", WaitTimeout);
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
             await publisher.PublishAsync("plain", $"{number}");
         }
 
-        Assert.All(probes, probe => Assert.Equal(Numbers, probe.ReceiveN(Messages, Patience)));
+        Assert.All(probes, probe => Assert.Equal(Numbers, probe.ReceiveN(Messages, WaitTimeout)));
     }
 
     private static IEnumerable<object> Numbers => Enumerable.Range(0, Messages).Select(number => $"{number}");
@@ -132,8 +132,8 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
 
     private async Task ExpectAllAsync()
     {
-        await FishForMessageAsync<string>(text => text != "first", Patience);
-        Assert.Equal(Numbers.Skip(1), ReceiveN(Messages - 1, Patience));
+        await FishForMessageAsync<string>(text => text != "first", WaitTimeout);
+        Assert.Equal(Numbers.Skip(1), ReceiveN(Messages - 1, WaitTimeout));
     }
 
     /// <summary>The first calls wait until the actor has said that it has room.</summary>
@@ -145,7 +145,7 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
             await task;
             return isAdmitted;
         },
-        Patience);
+        WaitTimeout);
 
     private async Task<(HyperTokenTopics Publisher, HyperTokenTopics Listener)> StartPairAsync(IPeerObserver? observer = null)
     {

@@ -50,7 +50,7 @@ internal sealed class FakeLink(int number) : ILink
         return IsOpen;
     }
 
-    public bool HasRoom(Action onRoom)
+    public bool HasCapacity(Action onRoom)
     {
         lock (_lock)
         {
@@ -59,9 +59,9 @@ internal sealed class FakeLink(int number) : ILink
         }
     }
 
-    public void Used(Instant now) => LastUsed = now;
+    public void MarkUsed(Instant now) => LastUsed = now;
 
-    public void Consumed(in EncodedFrame frame, Instant now) => Used(now);
+    public void OnConsumed(in EncodedFrame frame, Instant now) => MarkUsed(now);
 
     public void RemoteChanged(Contact contact) => throw new NotSupportedException();
 

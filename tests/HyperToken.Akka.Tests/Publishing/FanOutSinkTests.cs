@@ -45,7 +45,7 @@ public sealed class FanOutSinkTests : LiveTestKit
         await _packs.SendNextAsync(NewPack());
         (await ExpectMsgAsync<Action<ILink>>())(new FakeLink(3));
 
-        await AwaitAssertAsync(() => Assert.Equal(2, _links[2].Packs.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(2, _links[2].Packs.Count), WaitTimeout);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class FanOutSinkTests : LiveTestKit
         for (var i = 0; i < 100; i++)
             await _packs.SendNextAsync(NewPack());
 
-        await AwaitAssertAsync(() => Assert.Equal(100, _links[2].Packs.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(100, _links[2].Packs.Count), WaitTimeout);
     }
 
     [Fact]

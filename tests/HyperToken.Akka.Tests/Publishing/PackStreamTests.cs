@@ -18,13 +18,13 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
     {
         var peer = await StartWithFullLinkAsync();
         var calls = Enumerable.Range(0, 101).Select(_ => peer.BroadcastAsync("line", default)).ToArray();
-        await Assert.ThrowsAsync<PeerBusyException>(() => calls[^1].WaitAsync(Patience));
+        await Assert.ThrowsAsync<PeerBusyException>(() => calls[^1].WaitAsync(WaitTimeout));
         Assert.Equal(100, (await peer.InspectAsync()).WaitingBroadcasts);
 
         _link.IsFull = false;
-        var receipts = await Task.WhenAll(calls[..^1]).WaitAsync(Patience);
+        var receipts = await Task.WhenAll(calls[..^1]).WaitAsync(WaitTimeout);
 
-        await AwaitAssertAsync(() => Assert.Equal([1, 64, 36], _link.Packs), Patience);
+        await AwaitAssertAsync(() => Assert.Equal([1, 64, 36], _link.Packs), WaitTimeout);
         Assert.Equal(100, receipts.Where(receipt => receipt.SentTo == 1).Distinct().Count());
     }
 
@@ -38,7 +38,7 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
             .RunWith(this.SinkProbe<int>(), Sys.Materializer());
         taken.Request(10_000).ExpectNextN(Enumerable.Range(0, Pack.MaxMessages));
 
-        await AwaitAssertAsync(async () => Assert.Equal(Pack.MaxMessages, (await peer.InspectAsync()).WaitingBroadcasts), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(Pack.MaxMessages, (await peer.InspectAsync()).WaitingBroadcasts), WaitTimeout);
         await taken.ExpectNoMsgAsync(TimeSpan.FromMilliseconds(100));
         Assert.Equal(1, (await peer.InspectAsync()).Counters.Published);
 
@@ -54,8 +54,8 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
         await EventFilter.Exception<IOException>(contains: "broken").ExpectAsync(2, () => peer.BroadcastAsync("line", default));
 
         _link.Fault = null;
-        await peer.BroadcastAsync("line", default).WaitAsync(Patience);
-        await AwaitAssertAsync(() => Assert.Equal([1, 1], _link.Packs), Patience);
+        await peer.BroadcastAsync("line", default).WaitAsync(WaitTimeout);
+        await AwaitAssertAsync(() => Assert.Equal([1, 1], _link.Packs), WaitTimeout);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
         await peer.InspectAsync();
 
         _link.IsFull = false;
-        await Task.WhenAll(calls).WaitAsync(Patience);
+        await Task.WhenAll(calls).WaitAsync(WaitTimeout);
 
         Assert.Equal([1, 2], _link.Packs);
     }
@@ -83,12 +83,12 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
         await peer.InspectAsync();
 
         joined.SetResult();
-        await calls[0].WaitAsync(Patience);
+        await calls[0].WaitAsync(WaitTimeout);
         await peer.InspectAsync();
         _link.IsFull = false;
-        await Task.WhenAll(calls).WaitAsync(Patience);
+        await Task.WhenAll(calls).WaitAsync(WaitTimeout);
 
-        await AwaitAssertAsync(() => Assert.Equal(calls.Length, _link.Packs.Sum()), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(calls.Length, _link.Packs.Sum()), WaitTimeout);
     }
 
     private async Task<HyperTokenPeer> StartWithFullLinkAsync()
@@ -97,8 +97,8 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
         _link.IsFull = true;
         peer.Actor.Tell(new PeerActor.LinkUp(_link));
         await peer.InspectAsync();
-        await peer.BroadcastAsync("line", default).WaitAsync(Patience);
-        await AwaitAssertAsync(() => Assert.True(peer.Memory.Publications.IsHeldBack), Patience);
+        await peer.BroadcastAsync("line", default).WaitAsync(WaitTimeout);
+        await AwaitAssertAsync(() => Assert.True(peer.Memory.Publications.IsBackPressured), WaitTimeout);
         return peer;
     }
 }

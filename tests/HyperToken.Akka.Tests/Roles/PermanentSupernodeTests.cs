@@ -19,7 +19,7 @@ public sealed class PermanentSupernodeTests : RoleTestKit
             return peer;
         }));
         Assert.Equal((PeerRole.Supernode, ContactMode.Server), await RoleAsync(relay));
-        await AwaitAssertAsync(async () => Assert.All(await RolesAsync(others), role => Assert.True(!role.IsLeaf || role.Supernodes.Count > 0)), Patience);
+        await AwaitAssertAsync(async () => Assert.All(await RolesAsync(others), role => Assert.True(!role.IsLeaf || role.Supernodes.Count > 0)), WaitTimeout);
 
         (await ChildOf(relay, "supernode-role")).Tell(Kill.Instance);
         await AwaitSettledAsync([relay, .. others], supernodes: 5);
@@ -27,7 +27,7 @@ public sealed class PermanentSupernodeTests : RoleTestKit
         Assert.Equal((PeerRole.Supernode, ContactMode.Server), await RoleAsync(relay));
         var received = await CollectAsync(others);
         await relay.BroadcastAsync("line", new byte[1]);
-        await AwaitAssertAsync(() => Assert.Equal(others.Length, received.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(others.Length, received.Count), WaitTimeout);
     }
 
     private static async Task<(PeerRole Role, ContactMode Mode)> RoleAsync(HyperTokenPeer peer)

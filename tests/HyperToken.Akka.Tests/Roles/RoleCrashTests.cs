@@ -15,11 +15,11 @@ public sealed class RoleCrashTests : RoleTestKit
         var peers = await StartSettledAsync(Peers, supernodes: 5);
         var crashing = await MostLoadedAsync(peers);
         var received = await CollectAsync(peers);
-        await EventFilter.Exception<ActorKilledException>().ExpectAsync(1, Patience, async () => (await ChildOf(crashing, RoleActor)).Tell(Kill.Instance));
+        await EventFilter.Exception<ActorKilledException>().ExpectAsync(1, WaitTimeout, async () => (await ChildOf(crashing, RoleActor)).Tell(Kill.Instance));
         await crashing.BroadcastAsync("line", new byte[1]);
         await peers[0].BroadcastAsync("line", new byte[1]);
 
-        await AwaitAssertAsync(() => Assert.Equal(2 * (Peers - 1), received.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(2 * (Peers - 1), received.Count), WaitTimeout);
         var role = (await RolesAsync([crashing]))[0];
         Assert.Equal(PeerRole.Supernode, role.Role);
         Assert.NotEmpty(role.PrimaryLeaves);
@@ -35,7 +35,7 @@ public sealed class RoleCrashTests : RoleTestKit
         await AwaitSettledAsync(peers, supernodes: 5);
         await peers[0].BroadcastAsync("line", new byte[1]);
 
-        await AwaitAssertAsync(() => Assert.Single(received), Patience);
+        await AwaitAssertAsync(() => Assert.Single(received), WaitTimeout);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class RoleCrashTests : RoleTestKit
         var crashing = await MostLoadedAsync(peers);
         await EventFilter.Exception<InvalidOperationException>(contains: $"{RoleActor} has crashed too often").ExpectAsync(
             1,
-            Patience,
+            WaitTimeout,
             async () =>
             {
                 var role = await ChildOf(crashing, RoleActor);
@@ -56,7 +56,7 @@ public sealed class RoleCrashTests : RoleTestKit
         await AwaitSettledAsync(peers, supernodes: 5);
         var received = await CollectAsync([crashing]);
         await peers.First(peer => peer.Id != crashing.Id).BroadcastAsync("line", new byte[1]);
-        await AwaitAssertAsync(() => Assert.Single(received), Patience);
+        await AwaitAssertAsync(() => Assert.Single(received), WaitTimeout);
     }
 
     private static async Task<HyperTokenPeer> MostLoadedAsync(HyperTokenPeer[] peers) =>

@@ -42,7 +42,7 @@ public abstract class RoleTestKit : LiveTestKit
             Assert.InRange(roles.Count(role => !role.IsLeaf), supernodes, peers.Count);
             Assert.All(roles.Where(role => role.IsLeaf), leaf => Assert.Equal(3, leaf.Supernodes.Count));
         },
-        Patience);
+        WaitTimeout);
 
     protected static async Task<RoleSnapshot[]> RolesAsync(IEnumerable<HyperTokenPeer> peers) =>
         [.. (await Task.WhenAll(peers.Select(peer => peer.InspectAsync()))).Select(report => report.Role!.Snapshot)];
@@ -56,9 +56,9 @@ public abstract class RoleTestKit : LiveTestKit
         var received = new ConcurrentQueue<(PeerId, MessageId)>();
         foreach (var peer in peers)
         {
-            await peer.SubscribeAsync(happened =>
+            await peer.SubscribeAsync(peerEvent =>
             {
-                if (happened is MessageReceived message)
+                if (peerEvent is MessageReceived message)
                     received.Enqueue((peer.Id, message.Id));
             });
         }

@@ -24,7 +24,7 @@ public abstract class SupernodeNetworkTests : RoleTestKit
         foreach (var origin in (HyperTokenPeer[])[leaf, supernode, .. peers[..8]])
             await origin.BroadcastAsync("line", new byte[1]);
 
-        await AwaitAssertAsync(() => Assert.Equal(10 * (Peers - 1), received.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(10 * (Peers - 1), received.Count), WaitTimeout);
         Assert.Equal(received.Count, received.Distinct().Count());
     }
 
@@ -45,7 +45,7 @@ public abstract class SupernodeNetworkTests : RoleTestKit
                     reports.SelectMany(report => report.Table.Closest(report.Self.Id, report.Table.Count)),
                     contact => Assert.DoesNotContain(contact.Id, leaves));
             },
-            Patience);
+            WaitTimeout);
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public abstract class SupernodeNetworkTests : RoleTestKit
 
         await kills;
         var expected = sent.SelectMany(message => survivors.Where(peer => peer.Id != message.Origin).Select(peer => (peer.Id, message.Id))).ToHashSet();
-        await AwaitAssertAsync(() => Assert.Empty(expected.Except(received)), Patience);
+        await AwaitAssertAsync(() => Assert.Empty(expected.Except(received)), WaitTimeout);
         Assert.Equal(received.Count, received.Distinct().Count());
         await AwaitSettledAsync(survivors, supernodes: 5);
     }

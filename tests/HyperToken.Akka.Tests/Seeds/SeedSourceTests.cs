@@ -98,7 +98,7 @@ public sealed class SeedSourceTests : IDisposable
     public async Task A_file_of_contacts_should_not_replace_something_else(string text, bool isOfOthers)
     {
         File.WriteAllText(_path, text);
-        Assert.Equal(isOfOthers, (await AddressFile.ReadAsync(_path, default)).IsOfOthers);
+        Assert.Equal(isOfOthers, (await AddressFile.ReadAsync(_path, default)).HasUnrelatedContent);
     }
 
     [Fact]

@@ -39,13 +39,13 @@ public sealed class DialsTests
                 continue;
 
             _dials.End(peer, isReached: true, now);
-            _dials.OnBriefLink(peer.Address, now);
+            _dials.OnShortLivedLink(peer.Address, now);
             dials++;
         }
 
         Assert.InRange(dials, 6, 8);
         _dials.OnUsefulLink(peer.Address);
-        _dials.OnBriefLink(peer.Address, Instant.Zero);
+        _dials.OnShortLivedLink(peer.Address, Instant.Zero);
         Assert.Equal(Dials.Verdict.Begin, Add(1));
     }
 

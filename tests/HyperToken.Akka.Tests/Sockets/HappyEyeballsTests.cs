@@ -43,7 +43,7 @@ public sealed class HappyEyeballsTests
     public void Both_kinds_of_addresses_should_be_tried_in_turns()
     {
         string[] resolved = ["2001:db8::1", "2001:db8::2", "2001:db8::3", "192.0.2.1"];
-        Assert.Equal(["2001:db8::1", "192.0.2.1", "2001:db8::2", "2001:db8::3"], HappyEyeballs.InTurns([.. resolved.Select(IPAddress.Parse)]).Select(address => address.ToString()));
+        Assert.Equal(["2001:db8::1", "192.0.2.1", "2001:db8::2", "2001:db8::3"], HappyEyeballs.Interleave([.. resolved.Select(IPAddress.Parse)]).Select(address => address.ToString()));
     }
 
     private static async Task<MemoryStream> RaceAsync(TimeSpan headStart, params IPAddress[] addresses) =>

@@ -17,7 +17,7 @@ public sealed class OwnCertificateTests : LiveTestKit
         Assert.Equal(peer.Id, PeerCertificate.IdOf(certificate));
 
         await peer.LeaveAsync();
-        await AwaitConditionAsync(() => Task.FromResult(certificate.Handle == 0), Patience);
+        await AwaitConditionAsync(() => Task.FromResult(certificate.Handle == 0), WaitTimeout);
         Assert.Throws<AuthenticationException>(peer.Authentication.Tls.Certificate.Get);
     }
 

@@ -31,7 +31,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
         var second = _disk.Take();
         Assert.Equal([(Claim.KeyOf("b"), 2), (Claim.KeyOf("c"), 0)], second.Keys.Select(key => (key.Key, key.Claims.Count)));
         second.Succeed();
-        Assert.Empty(await _file.Ask<Claim[]>(new ClaimFileActor.Read(Peer), Patience));
+        Assert.Empty(await _file.Ask<Claim[]>(new ClaimFileActor.Read(Peer), WaitTimeout));
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
         _disk.Take().Fail();
 
         // A peer that starts does not wait until the next attempt, and gets the reason if that one fails, too.
-        var read = _file.Ask<Claim[]>(new ClaimFileActor.Read(Peer), Patience);
+        var read = _file.Ask<Claim[]>(new ClaimFileActor.Read(Peer), WaitTimeout);
         _disk.Take().Fail();
         Assert.Contains("claims.db cannot be used: the disk is full", (await Assert.ThrowsAsync<ClaimFileException>(() => read)).Message);
 
@@ -57,10 +57,10 @@ public sealed class ClaimFileActorTests : LiveTestKit
         Sys.EventStream.Subscribe(TestActor, typeof(Warning));
         _file.Tell(Keeps("a", 1));
         _disk.Take().Fail();
-        var read = _file.Ask<Claim[]>(new ClaimFileActor.Read(Peer), Patience);
+        var read = _file.Ask<Claim[]>(new ClaimFileActor.Read(Peer), WaitTimeout);
         _disk.Take().Fail();
         await Assert.ThrowsAsync<ClaimFileException>(() => read);
-        var stopped = _file.GracefulStop(Patience);
+        var stopped = _file.GracefulStop(WaitTimeout);
         TestActor.Tell("no more");
         _disk.Take().Succeed();
         await stopped;
@@ -77,7 +77,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
         _file.Tell(Keeps("a", 1));
         _disk.Take().Fail();
         _file.Tell(Keeps("b", 1));
-        var stopped = _file.GracefulStop(Patience);
+        var stopped = _file.GracefulStop(WaitTimeout);
         var last = _disk.Take();
         Assert.Equal(2, last.Keys.Count);
         last.Succeed();
@@ -95,7 +95,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
 
         public bool IsClosed { get; private set; }
 
-        public Batch Take() => _batches.TryTake(out var batch, Patience) ? batch : throw new TimeoutException("Nothing is written.");
+        public Batch Take() => _batches.TryTake(out var batch, WaitTimeout) ? batch : throw new TimeoutException("Nothing is written.");
 
         public IReadOnlyList<byte[]> Read(PeerId peer) => [];
 

@@ -16,7 +16,7 @@ public sealed class GroupTests : TopicsTestKit
             await topics[node].SubscribeGroupAsync("orders", member[..^2], NewMember(member));
 
         await PublishAsync(topics[2], 0, 200);
-        await AwaitAssertAsync(() => Assert.Equal(400, _handled.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(400, _handled.Count), WaitTimeout);
 
         Assert.All(_handled.GroupBy(each => each.Member[..^2]), group => Assert.Equal(Enumerable.Range(0, 200), group.Select(each => each.Number).Order()));
         Assert.Equal(4, _handled.DistinctBy(each => each.Member).Count());
@@ -30,12 +30,12 @@ public sealed class GroupTests : TopicsTestKit
         var stopping = CreateTestProbe();
         await topics[1].SubscribeGroupAsync("orders", "billing", stopping);
         await topics[0].PublishAsync("orders", 7);
-        Assert.False(stopping.ExpectMsg<Confirmable<int>>(Patience).MayBeRepeated);
+        Assert.False(stopping.ExpectMsg<Confirmable<int>>(WaitTimeout).MayBeRepeated);
 
         await topics[1].SubscribeGroupAsync("orders", "billing", NewMember("other"));
         Sys.Stop(stopping);
-        await AwaitAssertAsync(() => Assert.Equal([("other", 7, true)], _handled), Patience);
-        await AwaitAssertAsync(async () => Assert.Equal(1, (await topics[1].Peer.InspectAsync()).Topics.Counters.Repeated), Patience);
+        await AwaitAssertAsync(() => Assert.Equal([("other", 7, true)], _handled), WaitTimeout);
+        await AwaitAssertAsync(async () => Assert.Equal(1, (await topics[1].Peer.InspectAsync()).Topics.Counters.Repeated), WaitTimeout);
     }
 
     [Fact]
@@ -46,17 +46,17 @@ public sealed class GroupTests : TopicsTestKit
         await topics[0].SubscribeGroupAsync("orders", "billing", first);
         await topics[1].SubscribeGroupAsync("orders", "billing", second);
         await PublishAsync(topics[0], 0, 2);
-        var held = new[] { first, second }.Select(member => member.ExpectMsg<Confirmable<int>>(Patience)).ToArray();
+        var held = new[] { first, second }.Select(member => member.ExpectMsg<Confirmable<int>>(WaitTimeout)).ToArray();
         var dispatcher = -1;
         await AwaitAssertAsync(async () =>
         {
             var reports = await Task.WhenAll(topics.Select(each => each.Peer.InspectAsync()));
             dispatcher = Assert.Single(reports.Index(), each => each.Item.Log.Subscriptions.Count > 0).Index;
-        }, Patience);
+        }, WaitTimeout);
         Assert.False(held[1 - dispatcher].MayBeRepeated);
 
         await topics[dispatcher].Peer.KillAsync();
-        await AwaitAssertAsync(() => Assert.True(held[1 - dispatcher].MayBeRepeated), Patience);
+        await AwaitAssertAsync(() => Assert.True(held[1 - dispatcher].MayBeRepeated), WaitTimeout);
     }
 
     [Fact]
@@ -65,12 +65,12 @@ public sealed class GroupTests : TopicsTestKit
         var topics = await StartTopicsAsync(3);
         await topics[0].SubscribeGroupAsync("orders", "billing", NewMember("first"));
         await PublishAsync(topics[2], 0, 50);
-        await AwaitAssertAsync(() => Assert.Equal(50, _handled.Count), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(50, _handled.Count), WaitTimeout);
         await topics[0].Peer.LeaveAsync();
 
         await PublishAsync(topics[2], 50, 50);
         await topics[1].SubscribeGroupAsync("orders", "billing", NewMember("second"));
-        await AwaitAssertAsync(() => Assert.Equal(Enumerable.Range(0, 100).Select(i => (i < 50 ? "first" : "second", i, false)), _handled), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(Enumerable.Range(0, 100).Select(i => (i < 50 ? "first" : "second", i, false)), _handled), WaitTimeout);
     }
 
     private static Task PublishAsync(HyperTokenTopics topics, int first, int count) =>

@@ -54,8 +54,8 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
         var topics = Assert.Single(await StartTopicsAsync(1));
         await topics.SubscribeAsync("prices", TestActor);
         await Extension.Running.Single().KillAsync();
-        await topics.UnsubscribeAsync("prices", TestActor).WaitAsync(Patience);
-        await Assert.ThrowsAsync<PeerUnavailableException>(() => topics.SubscribeAsync("prices", TestActor).WaitAsync(Patience));
+        await topics.UnsubscribeAsync("prices", TestActor).WaitAsync(WaitTimeout);
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => topics.SubscribeAsync("prices", TestActor).WaitAsync(WaitTimeout));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
     public async Task A_late_subscription_that_is_awaited_should_have_the_recent_objects_by_then()
     {
         var topics = Assert.Single(await StartTopicsAsync(1));
-        await topics.PublishAcknowledgedAsync("topic", "earlier", Patience);
+        await topics.PublishAcknowledgedAsync("topic", "earlier", WaitTimeout);
         await topics.SubscribeAsync("topic", TestActor, withRecent: true);
         ExpectMsg("earlier");
     }
@@ -129,7 +129,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
             var payload = new Overlay.Topics.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
             var body = new EnvelopeBody(
                 PeerId.Derive(1, 9), Incarnation: 1, sequence, PublisherAge, Overlay.Topics.TopicMessage.MessageType, payload);
-            topics.Actor.Tell(new NodeMessage(new BroadcastsHeard([body])));
+            topics.Actor.Tell(new NodeMessage(new BroadcastsReceived([body])));
         }
     }
 

@@ -16,11 +16,11 @@ public sealed class LastBroadcastTests() : TopicsTestKit("""
         var leaving = topics.Peer.LeaveAsync();
         await AwaitAssertAsync(
             () => Assert.ThrowsAsync<PeerUnavailableException>(() => topics.PublishAsync("orders", "late")),
-            Patience,
+            WaitTimeout,
             TimeSpan.FromMilliseconds(10));
 
         await Assert.ThrowsAsync<PeerUnavailableException>(() => topics.Peer.BroadcastAsync("line", new byte[1]));
-        await leaving.WaitAsync(Patience);
+        await leaving.WaitAsync(WaitTimeout);
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class LastBroadcastTests() : TopicsTestKit("""
         await topics.Peer.BroadcastAsync("line", new byte[1]);
 
         var began = Extension.Clock.Now;
-        await topics.Peer.LeaveAsync().WaitAsync(Patience);
+        await topics.Peer.LeaveAsync().WaitAsync(WaitTimeout);
 
         Assert.InRange(Extension.Clock.Now - began, TimeSpan.FromMilliseconds(1500), TimeSpan.MaxValue);
     }

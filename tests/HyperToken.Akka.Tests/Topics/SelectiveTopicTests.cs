@@ -22,7 +22,7 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
 
         Assert.All([here, there], subscriber => Assert.Equal(Enumerable.Range(0, 500).Select(i => i == 250 ? large : $"{i}"), subscriber.ReceiveN(500)));
         Assert.Equal(TestActor, there.Sender);
-        await AwaitAssertAsync(async () => Assert.Equal(500, (await topics[0].Peer.InspectAsync()).Topics.Counters.Sent), Patience);
+        await AwaitAssertAsync(async () => Assert.Equal(500, (await topics[0].Peer.InspectAsync()).Topics.Counters.Sent), WaitTimeout);
         Assert.Equal(0, (await topics[0].Peer.InspectAsync()).Counters.Published);
     }
 
@@ -65,7 +65,7 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
         await topics[1].UnsubscribeNamedAsync("orders", "billing");
 
         await topics[0].PublishAsync("orders", "tea");
-        Assert.Equal(1, (await topics[0].PublishAcknowledgedAsync("orders", "cup", Patience)).Reached);
+        Assert.Equal(1, (await topics[0].PublishAcknowledgedAsync("orders", "cup", WaitTimeout)).Reached);
         await topics[0].PublishAsync("orders", "pot");
         await topics[1].SubscribeNamedAsync("orders", "billing", TestActor);
 
@@ -80,7 +80,7 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
         var topics = await StartTopicsAsync(2);
         await topics[0].SubscribeAsync("orders", TestActor);
         var published = Task.WhenAll(Enumerable.Range(0, 1000).Select(i => topics[1].PublishAsync("orders", i)));
-        await topics[1].Peer.LeaveAsync(Patience);
+        await topics[1].Peer.LeaveAsync(WaitTimeout);
 
         await published;
         Assert.Equal(Enumerable.Range(0, 1000), ReceiveN(1000).Cast<int>());
@@ -124,6 +124,6 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
         Assert.Equal(new Dictionary<string, int> { ["prices.tea"] = 2, ["other"] = 1 }, status.Nodes[0].Topics);
 
         Sys.Stop(stopping);
-        await AwaitConditionAsync(async () => (await second.SubscribersAsync("prices.tea")).Contains(one with { Count = 1 }), Patience);
+        await AwaitConditionAsync(async () => (await second.SubscribersAsync("prices.tea")).Contains(one with { Count = 1 }), WaitTimeout);
     }
 }

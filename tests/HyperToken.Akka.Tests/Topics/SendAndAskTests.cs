@@ -47,11 +47,11 @@ public sealed class SendAndAskTests : TopicsTestKit
         var topics = await StartTopicsAsync(2);
         var path = TestActor.Path.ToStringWithoutAddress();
         topics[1].Register(TestActor);
-        await AwaitConditionAsync(() => topics[0].SendAsync(path, "hello"), Patience);
+        await AwaitConditionAsync(() => topics[0].SendAsync(path, "hello"), WaitTimeout);
         ExpectMsg("hello");
 
         await topics[1].UnregisterAsync(path, TestActor);
-        await AwaitConditionAsync(async () => !await topics[0].SendAsync(path, "too late"), Patience);
+        await AwaitConditionAsync(async () => !await topics[0].SendAsync(path, "too late"), WaitTimeout);
         ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -62,8 +62,8 @@ public sealed class SendAndAskTests : TopicsTestKit
         foreach (var (node, answer) in topics.Zip<HyperTokenTopics, object>(["no number", 1, 2]))
             await node.SubscribeAsync("who-has", Sys.ActorOf(Props.Create(() => new Answering(answer))));
 
-        Assert.InRange(await topics[0].AskAsync<int>("who-has", "tea", Patience), 1, 2);
-        await AwaitAssertAsync(async () => Assert.Equal([1, 2], (await topics[0].AskAllAsync<int>("who-has", "tea", TimeSpan.FromMilliseconds(300))).Order()), Patience);
+        Assert.InRange(await topics[0].AskAsync<int>("who-has", "tea", WaitTimeout), 1, 2);
+        await AwaitAssertAsync(async () => Assert.Equal([1, 2], (await topics[0].AskAllAsync<int>("who-has", "tea", TimeSpan.FromMilliseconds(300))).Order()), WaitTimeout);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ internal sealed class BackplaneFleet(string benchmark, Contender system) : IDisp
 {
     public const int Nodes = 3;
 
-    private readonly string _boardFile = Board.CreateFile(Nodes);
+    private readonly string _countersFile = SharedCounters.CreateFile(Nodes);
     private readonly List<ChildProcess> _nodes = [];
     private RedisServer? _server;
 
@@ -16,23 +16,23 @@ internal sealed class BackplaneFleet(string benchmark, Contender system) : IDisp
 
     public ChildProcess First => _nodes[0];
 
-    /// <param name="wires">Proxies that can cut off the last node. They add a hop, so times are measured without them.</param>
-    public async Task StartAsync(Wires? wires)
+    /// <param name="proxies">Proxies that can cut off the last node. They add a hop, so times are measured without them.</param>
+    public async Task StartAsync(TcpProxies? proxies)
     {
-        var first = wires?.Add() ?? WirePorts.Direct();
+        var first = proxies?.Add() ?? NodePorts.Direct();
         if (system == BackplaneRun.Redis)
             _server = await RedisServer.StartAsync(first.Inside);
 
         for (var node = 0; node < Nodes; node++)
-            _nodes.Add(new ChildProcess([BackplaneProcess.Verb, benchmark, system.Name, $"{node}", _boardFile], Fleet.RuntimeDefaults));
+            _nodes.Add(new ChildProcess([BackplaneProcess.Verb, benchmark, system.Name, $"{node}", _countersFile], Fleet.RuntimeDefaults));
 
         for (var node = 0; node < Nodes; node++)
         {
             var isLast = node == Nodes - 1;
             if (isLast)
-                wires?.CutNodeComes();
+                proxies?.MakeNewConnectionsCuttable();
 
-            var own = node == 0 ? first : wires?.Add() ?? WirePorts.Direct();
+            var own = node == 0 ? first : proxies?.Add() ?? NodePorts.Direct();
             await _nodes[node].DoAsync($"start {own.Inside} {own.Outside} {(_server is null || isLast ? first.Outside : first.Inside)}");
         }
 
@@ -45,6 +45,6 @@ internal sealed class BackplaneFleet(string benchmark, Contender system) : IDisp
     {
         _nodes.ForEach(node => node.Dispose());
         _server?.Dispose();
-        File.Delete(_boardFile);
+        File.Delete(_countersFile);
     }
 }

@@ -16,19 +16,19 @@ internal abstract class BackplaneProcess
     public const int CutMessages = 1000;
 
     private readonly Contender _system;
-    private readonly Board _board;
+    private readonly SharedCounters _counters;
 
-    /// <param name="args">The system's name, the node's number, and the file of the <see cref="Board"/>.</param>
+    /// <param name="args">The system's name, the node's number, and the file of the <see cref="SharedCounters"/>.</param>
     protected BackplaneProcess(string[] args)
     {
         (_system, Node) = (BackplaneRun.Systems.Single(each => each.Name == args[0]), (int)Number(args[1]));
-        _board = new Board(args[2], BackplaneFleet.Nodes);
-        Inboxes = [.. Enumerable.Range(0, _board.Nodes).Select(other => new Inbox(_board, other, Node))];
+        _counters = new SharedCounters(args[2], BackplaneFleet.Nodes);
+        Inboxes = [.. Enumerable.Range(0, _counters.Nodes).Select(other => new Inbox(_counters, other, Node))];
     }
 
     protected int Node { get; }
 
-    protected IEnumerable<int> Others => _board.OthersThan(Node);
+    protected IEnumerable<int> Others => _counters.OthersThan(Node);
 
     protected Inbox[] Inboxes { get; }
 
@@ -60,10 +60,10 @@ internal abstract class BackplaneProcess
                     await ClusterPeer.Of(host.Services.GetRequiredService<Akka.Actor.ActorSystem>()).Tried;
                 return null;
             case ["greet"]:
-                await new Publisher(_board, Node, SendAsync).GreetAsync();
+                await new Publisher(_counters, Node, SendAsync).GreetAsync();
                 return null;
             case ["publish", var name, var seconds]:
-                return await new Publisher(_board, Node, SendAsync).RunAsync(Case.Named(name)!, TimeSpan.FromSeconds(Number(seconds)));
+                return await new Publisher(_counters, Node, SendAsync).RunAsync(Case.Named(name)!, TimeSpan.FromSeconds(Number(seconds)));
             case ["delays"]:
                 return Inboxes.SelectMany(inbox => inbox.TakeDelays()).ToArray();
             case ["before-cut"]:

@@ -29,7 +29,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
 
     private static readonly string[] Cases = ["awaited", "all", "delay"];
     private static readonly TimeSpan CutTime = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan RepairLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(30);
 
     /// <returns>1 if one of our nodes has missed a message.</returns>
     public async Task<int> RunAsync(string[] args)
@@ -57,7 +57,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
         try
         {
             foreach (var fleet in fleets)
-                await fleet.StartAsync(wires: null);
+                await fleet.StartAsync(proxies: null);
 
             for (var round = 0; round <= rounds; round++)
             {
@@ -104,12 +104,12 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
     /// <summary>Cuts one node off while all nodes send, and prints a row. Returns whether all messages arrived.</summary>
     private async Task<bool> CutAsync(Contender system)
     {
-        await using var wires = new Wires();
+        await using var proxies = new TcpProxies();
         using var fleet = new BackplaneFleet(Name, system);
-        await fleet.StartAsync(wires);
+        await fleet.StartAsync(proxies);
         await fleet.AskAllAsync<object?>("before-cut");
 
-        var mend = wires.Cut();
+        var heal = proxies.Cut();
         using var steps = new PeriodicTimer(CutTime / CutSteps);
         for (var step = 0; step < CutSteps; step++)
         {
@@ -117,7 +117,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
             await steps.WaitForNextTickAsync();
         }
 
-        mend(false);
+        heal(false);
         var (since, missed, repairedAfter) = (Stopwatch.StartNew(), CrossingMessages, (TimeSpan?)null);
         int[] counts;
         do
@@ -128,7 +128,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
             if (counts[0] < missed)
                 (missed, repairedAfter) = (counts[0], since.Elapsed);
         }
-        while (missed > 0 && since.Elapsed < RepairLimit);
+        while (missed > 0 && since.Elapsed < RepairTimeout);
 
         var cells = counts.Select(count => FormattableString.Invariant($"{count:#,0}"));
         Console.WriteLine(Table.Line([system.Title, .. cells, repairedAfter is { } time ? Table.Cell(time.TotalSeconds) : "–"]));

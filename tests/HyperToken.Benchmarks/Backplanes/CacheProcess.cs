@@ -61,6 +61,6 @@ internal sealed class CacheProcess(string[] args) : BackplaneProcess(args)
         if (key.StartsWith("cut:", StringComparison.Ordinal))
             _removedInCut[key] = true;
         else if (key[0] - '0' is var publisher && publisher != Node)
-            Inboxes[publisher].Heard(Inbox.Stamped(sizeof(long), Number(key.AsSpan(key.LastIndexOf(':') + 1))));
+            Inboxes[publisher].OnReceived(Inbox.Stamped(sizeof(long), Number(key.AsSpan(key.LastIndexOf(':') + 1))));
     }
 }

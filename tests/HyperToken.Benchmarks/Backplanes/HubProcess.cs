@@ -13,7 +13,7 @@ namespace HyperToken.Benchmarks.Backplanes;
 /// <summary>A web server with one hub, and one client with a WebSocket to it. That client is in the groups of the other nodes.</summary>
 internal sealed class HubProcess(string[] args) : BackplaneProcess(args)
 {
-    private readonly ConcurrentQueue<(int Sender, int Number)> _heardInCut = new();
+    private readonly ConcurrentQueue<(int Sender, int Number)> _receivedInCut = new();
     private IClientProxy _group = null!;
     private int _failedCalls;
 
@@ -32,8 +32,8 @@ internal sealed class HubProcess(string[] args) : BackplaneProcess(args)
         _group = app.Services.GetRequiredService<IHubContext<GroupHub>>().Clients.Group(Inbox.TopicOf(Node));
 
         var client = new HubConnectionBuilder().WithUrl($"{app.Urls.Single()}/hub").Build();
-        client.On<int, byte[]>("message", (sender, message) => Inboxes[sender].Heard(message));
-        client.On<int, int>("in-cut", (sender, number) => _heardInCut.Enqueue((sender, number)));
+        client.On<int, byte[]>("message", (sender, message) => Inboxes[sender].OnReceived(message));
+        client.On<int, int>("in-cut", (sender, number) => _receivedInCut.Enqueue((sender, number)));
         await client.StartAsync();
         foreach (var other in Others)
             await client.InvokeAsync(nameof(GroupHub.Join), Inbox.TopicOf(other));
@@ -53,9 +53,9 @@ internal sealed class HubProcess(string[] args) : BackplaneProcess(args)
 
     protected override int[] CountAfterCut()
     {
-        var heard = _heardInCut.ToArray();
-        var distinct = heard.Distinct().Count();
-        return [(Others.Count() * CutMessages) - distinct, heard.Length - distinct, _failedCalls];
+        var received = _receivedInCut.ToArray();
+        var distinct = received.Distinct().Count();
+        return [(Others.Count() * CutMessages) - distinct, received.Length - distinct, _failedCalls];
     }
 
     private sealed class GroupHub : Hub

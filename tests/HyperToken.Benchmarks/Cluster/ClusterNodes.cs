@@ -9,7 +9,7 @@ namespace HyperToken.Benchmarks.Cluster;
 /// <summary>The nodes of one cluster. Each subscription exists twice: to DistributedPubSub, and to HyperToken.</summary>
 internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
 {
-    private const int SubscribersOfEach = 3;
+    private const int SubscribersPerTopic = 3;
 
     private readonly string[] _topics = [.. Enumerable.Range(0, options.Topics).Select(number => $"talk.{number}")];
     private readonly List<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> _nodes = [];
@@ -17,7 +17,7 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
     public int Count => _nodes.Count;
 
     /// <summary>The number of nodes that receive each message. With a single topic, all nodes do.</summary>
-    public int Hearers => _topics.Length == 1 ? Count : Math.Min(Count, SubscribersOfEach);
+    public int SubscriberCount => _topics.Length == 1 ? Count : Math.Min(Count, SubscribersPerTopic);
 
     /// <summary>The number of bytes that the first node has written to its connections.</summary>
     public long SentByFirst => SentBytes.Of(_nodes[0].System);
@@ -84,23 +84,23 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
     private async Task SubscribeAsync(DeliveryCount deliveries)
     {
         var random = new Random(1);
-        var topicsOf = _topics.SelectMany(topic => Enumerable.Range(0, Count).OrderBy(_ => random.Next()).Take(Hearers), (topic, node) => (topic, node)).ToLookup(each => each.node, each => each.topic);
+        var topicsOf = _topics.SelectMany(topic => Enumerable.Range(0, Count).OrderBy(_ => random.Next()).Take(SubscriberCount), (topic, node) => (topic, node)).ToLookup(each => each.node, each => each.topic);
         await Task.WhenAll(_nodes.Select(async (node, index) =>
         {
             var (theirs, ours) = (node.System.ActorOf(Props.Create(() => new Subscriber(deliveries))), node.System.ActorOf(Props.Create(() => new Subscriber(deliveries))));
             await Task.WhenAll(topicsOf[index].SelectMany(topic => (Task[])[node.Mediator.Ask(new Subscribe(topic, theirs)), node.Peer.Topics.SubscribeAsync(topic, ours)]));
             await node.Mediator.Ask(new Subscribe($"last-{index}", theirs));
         }));
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         foreach (var node in _nodes)
         {
             while ((await node.Mediator.Ask<CurrentTopics>(GetTopics.Instance)).Topics.Count < _topics.Length + Count)
-                await Task.Delay(TimeSpan.FromSeconds(1), patience.Token);
+                await Task.Delay(TimeSpan.FromSeconds(1), timeout.Token);
         }
     }
 
     private sealed class Subscriber : ReceiveActor
     {
-        public Subscriber(DeliveryCount deliveries) => ReceiveAny(deliveries.Heard);
+        public Subscriber(DeliveryCount deliveries) => ReceiveAny(deliveries.OnReceived);
     }
 }

@@ -11,7 +11,7 @@ internal static class ClusterRun
     /// <summary>The JIT compiler keeps optimizing the code for about this much CPU time.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2);
 
     public static async Task<int> RunAsync(string[] args)
     {
@@ -43,7 +43,7 @@ internal static class ClusterRun
             var count = new DeliveryCount();
             await using var nodes = await ClusterNodes.StartAsync(size, options, count);
             foreach (var isHyperToken in (bool[])[false, true])
-                await GreetAsync(nodes, count, isHyperToken);
+                await WaitUntilConnectedAsync(nodes, count, isHyperToken);
 
             var loads = LoadsOf(options, nodes).ToList();
             for (var (began, i) = (Environment.CpuUsage.TotalTime, 0); Environment.CpuUsage.TotalTime - began < WarmUp; i++)
@@ -61,7 +61,7 @@ internal static class ClusterRun
     {
         Payload[] payloads = options.Records ? [Payload.Json, Payload.Hyperion] : [Payload.Bytes(options.Bytes)];
         return payloads.SelectMany(payload => options.InFlight
-            .SelectMany(_ => (int[])[1, nodes.Count], (inFlight, publishers) => new Load(publishers, inFlight, Math.Max(SingleMessages, options.Deliveries / nodes.Hearers), payload))
+            .SelectMany(_ => (int[])[1, nodes.Count], (inFlight, publishers) => new Load(publishers, inFlight, Math.Max(SingleMessages, options.Deliveries / nodes.SubscriberCount), payload))
             .Append(new Load(Publishers: 1, InFlight: 1, SingleMessages, payload)));
     }
 
@@ -78,9 +78,9 @@ internal static class ClusterRun
         return
         [
             RowOf("deliveries a second", figures => figures.PerSecond, moreIsBetter: true),
-            RowOf("µs of CPU time a delivery", figures => figures.Processor),
+            RowOf("µs of CPU time a delivery", figures => figures.CpuMicros),
             RowOf("bytes allocated a delivery", figures => figures.Allocated, isMain: false),
-            RowOf("µs of garbage collection a delivery", figures => figures.Paused, isMain: false),
+            RowOf("µs of garbage collection a delivery", figures => figures.GcPauseMicros, isMain: false),
         ];
 
         Row RowOf(string what, Func<Figures, double> figure, bool moreIsBetter = false, bool isMain = true) => new(
@@ -91,38 +91,38 @@ internal static class ClusterRun
     }
 
     /// <summary>Publishes from each node until all its subscribers receive a message, because a peer may still be joining.</summary>
-    private static async Task GreetAsync(ClusterNodes nodes, DeliveryCount count, bool isHyperToken)
+    private static async Task WaitUntilConnectedAsync(ClusterNodes nodes, DeliveryCount count, bool isHyperToken)
     {
         for (var node = 0; node < nodes.Count; node++)
         {
-            var isHeard = false;
-            while (!isHeard)
+            var isReceived = false;
+            while (!isReceived)
             {
-                count.Begin(messages: 1, nodes.Hearers, inFlight: 1);
+                count.Begin(messages: 1, nodes.SubscriberCount, inFlight: 1);
                 await nodes.PublishAsync(isHyperToken, node, number: 0, Payload.Bytes(4).Create(0));
-                isHeard = await count.AllAsync(TimeSpan.FromSeconds(1));
+                isReceived = await count.WaitForAllAsync(TimeSpan.FromSeconds(1));
             }
         }
     }
 
     private static async Task<Figures> PublishAsync(ClusterNodes nodes, DeliveryCount count, bool isHyperToken, Load load)
     {
-        count.Begin(load.Messages, nodes.Hearers, load.InFlight);
+        count.Begin(load.Messages, nodes.SubscriberCount, load.InFlight);
         var (allocated, paused) = (GC.GetTotalAllocatedBytes(), GC.GetTotalPauseDuration());
         var (began, processor, sent) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, nodes.SentByFirst);
         for (var number = 0; number < load.Messages; number++)
         {
-            if (!await count.RoomAsync(Patience))
+            if (!await count.WaitForCapacityAsync(DeliveryTimeout))
                 throw new TimeoutException($"{(isHyperToken ? "HyperToken" : "DistributedPubSub")} has lost messages.");
 
             _ = nodes.PublishAsync(isHyperToken, number % load.Publishers, number, load.Payload.Create(number));
         }
 
-        if (!await count.AllAsync(Patience))
+        if (!await count.WaitForAllAsync(DeliveryTimeout))
             throw new TimeoutException($"{(isHyperToken ? "HyperToken" : "DistributedPubSub")} has lost messages.");
 
         var time = Stopwatch.GetElapsedTime(began);
-        double deliveries = (long)load.Messages * nodes.Hearers;
+        double deliveries = (long)load.Messages * nodes.SubscriberCount;
         return new Figures(
             deliveries / time.TotalSeconds,
             (Environment.CpuUsage.TotalTime - processor).TotalMicroseconds / deliveries,
@@ -139,10 +139,10 @@ internal static class ClusterRun
 
     /// <summary>The results of one measurement.</summary>
     /// <param name="PerSecond">Deliveries per second.</param>
-    /// <param name="Processor">CPU time per delivery, in µs.</param>
+    /// <param name="CpuMicros">CPU time per delivery, in µs.</param>
     /// <param name="Milliseconds">Time per message. With one message in flight, this is the latency to the last subscriber.</param>
     /// <param name="SentBytes">Bytes that the first node sent per message.</param>
     /// <param name="Allocated">Bytes allocated per delivery.</param>
-    /// <param name="Paused">Garbage collection pauses per delivery, in µs.</param>
-    private sealed record Figures(double PerSecond, double Processor, double Milliseconds, double SentBytes, double Allocated, double Paused);
+    /// <param name="GcPauseMicros">Garbage collection pauses per delivery, in µs.</param>
+    private sealed record Figures(double PerSecond, double CpuMicros, double Milliseconds, double SentBytes, double Allocated, double GcPauseMicros);
 }

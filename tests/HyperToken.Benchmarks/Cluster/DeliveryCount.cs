@@ -4,9 +4,9 @@ namespace HyperToken.Benchmarks.Cluster;
 internal sealed class DeliveryCount
 {
     private int[] _missing = [];
-    private SemaphoreSlim _room = new(0);
+    private SemaphoreSlim _capacity = new(0);
     private TaskCompletionSource _all = new();
-    private int _open;
+    private int _pending;
 
     /// <summary>Resets the counts for a new measurement.</summary>
     /// <param name="messages">The number of messages that will be published.</param>
@@ -15,24 +15,24 @@ internal sealed class DeliveryCount
     public void Begin(int messages, int nodes, int inFlight)
     {
         _missing = [.. Enumerable.Repeat(nodes, messages)];
-        _room = new SemaphoreSlim(inFlight);
+        _capacity = new SemaphoreSlim(inFlight);
         _all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _open = messages;
+        _pending = messages;
     }
 
     /// <summary>Waits until one more message may be published.</summary>
-    public Task<bool> RoomAsync(TimeSpan limit) => _room.WaitAsync(limit);
+    public Task<bool> WaitForCapacityAsync(TimeSpan timeout) => _capacity.WaitAsync(timeout);
 
     /// <summary>Waits until all nodes have received all messages. Returns false after a time-out.</summary>
-    public async Task<bool> AllAsync(TimeSpan limit) => await Task.WhenAny(_all.Task, Task.Delay(limit)) == _all.Task;
+    public async Task<bool> WaitForAllAsync(TimeSpan timeout) => await Task.WhenAny(_all.Task, Task.Delay(timeout)) == _all.Task;
 
-    public void Heard(object message)
+    public void OnReceived(object message)
     {
         if (Interlocked.Decrement(ref _missing[Payload.NumberOf(message)]) != 0)
             return;
 
-        _room.Release();
-        if (Interlocked.Decrement(ref _open) == 0)
+        _capacity.Release();
+        if (Interlocked.Decrement(ref _pending) == 0)
             _all.SetResult();
     }
 }

@@ -10,7 +10,7 @@ internal static class CrowdedRun
 {
     public const int DefaultClients = 9_900;
     private const int Rounds = 3;
-    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(2);
 
     public static async Task<int> RunAsync(string[] args)
     {
@@ -49,13 +49,13 @@ internal static class CrowdedRun
         // Waits until the relay has stopped sending and its CPU is idle.
         async Task<double> SettleAsync(long began)
         {
-            var (bytes, worked, since) = (-1L, TimeSpan.Zero, Stopwatch.GetTimestamp());
-            while (Stopwatch.GetElapsedTime(since) < Quiet)
+            var (bytes, cpuTime, since) = (-1L, TimeSpan.Zero, Stopwatch.GetTimestamp());
+            while (Stopwatch.GetElapsedTime(since) < IdlePeriod)
             {
                 await Task.Delay(100);
                 relay.Refresh();
-                if (crowd.Bytes != bytes || relay.TotalProcessorTime - worked > Quiet / 10)
-                    (bytes, worked, since) = (crowd.Bytes, relay.TotalProcessorTime, Stopwatch.GetTimestamp());
+                if (crowd.Bytes != bytes || relay.TotalProcessorTime - cpuTime > IdlePeriod / 10)
+                    (bytes, cpuTime, since) = (crowd.Bytes, relay.TotalProcessorTime, Stopwatch.GetTimestamp());
             }
 
             return Stopwatch.GetElapsedTime(began, since).TotalSeconds;
@@ -64,10 +64,10 @@ internal static class CrowdedRun
         async Task PrintAsync(string what, double seconds)
         {
             using var health = JsonDocument.Parse(await http.GetStringAsync("/health"));
-            var there = health.RootElement.GetProperty("connections").GetInt32();
+            var connections = health.RootElement.GetProperty("connections").GetInt32();
             relay.Refresh();
             Console.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"| {what} | {there:N0} | {seconds:0.0} | {relay.WorkingSet64 >> 20:N0} MiB | {relay.PeakWorkingSet64 >> 20:N0} MiB |"));
+                CultureInfo.InvariantCulture, $"| {what} | {connections:N0} | {seconds:0.0} | {relay.WorkingSet64 >> 20:N0} MiB | {relay.PeakWorkingSet64 >> 20:N0} MiB |"));
         }
     }
 }

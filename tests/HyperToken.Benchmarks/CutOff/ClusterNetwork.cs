@@ -12,7 +12,7 @@ internal sealed class ClusterNetwork(bool isHyperToken) : INetwork
     private readonly List<(ActorSystem System, Func<byte[], Task> Publish)> _nodes = [];
     private int _firstPort;
 
-    public async Task AddNodeAsync(WirePorts ports, Action<byte[]> hear)
+    public async Task AddNodeAsync(NodePorts ports, Action<byte[]> onReceived)
     {
         if (_nodes.Count == 0)
             _firstPort = ports.Outside;
@@ -33,7 +33,7 @@ internal sealed class ClusterNetwork(bool isHyperToken) : INetwork
               }
             }
             """);
-        var subscriber = system.ActorOf(Props.Create(() => new Subscriber(hear)));
+        var subscriber = system.ActorOf(Props.Create(() => new Subscriber(onReceived)));
         if (isHyperToken)
         {
             var topics = (await ClusterPeer.StartAsync(system)).Topics;
@@ -52,12 +52,12 @@ internal sealed class ClusterNetwork(bool isHyperToken) : INetwork
         ));
     }
 
-    public Task SayAsync(int node, byte[] message) => _nodes[node].Publish(message);
+    public Task PublishAsync(int node, byte[] message) => _nodes[node].Publish(message);
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.System.Terminate()));
 
     private sealed class Subscriber : ReceiveActor
     {
-        public Subscriber(Action<byte[]> hear) => Receive(hear);
+        public Subscriber(Action<byte[]> onReceived) => Receive(onReceived);
     }
 }

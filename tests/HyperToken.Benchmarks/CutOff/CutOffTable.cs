@@ -23,12 +23,12 @@ internal static class CutOffTable
         Row("messages a second from one node to all", "N0", result => result.BurstPerSecond);
         return text.ToString();
 
-        void Add(string what, Func<TrialResult, Heard> heard)
+        void Add(string what, Func<TrialResult, DeliverySummary> deliveries)
         {
-            Row(what, "N0", result => heard(result).Expected);
-            Row("missing", "N0", result => heard(result).Missing);
-            Row("received twice", "N0", result => heard(result).Twice);
-            Row("the last late one came, after the end of the cut", "0.0 s", result => heard(result).CaughtUpSeconds);
+            Row(what, "N0", result => deliveries(result).Expected);
+            Row("missing", "N0", result => deliveries(result).Missing);
+            Row("received twice", "N0", result => deliveries(result).Twice);
+            Row("the last late one came, after the end of the cut", "0.0 s", result => deliveries(result).CaughtUpSeconds);
         }
 
         void Row(string name, string format, Func<TrialResult, double?> figure)

@@ -13,24 +13,24 @@ internal sealed class HyperTokenNetwork(string hocon = "") : INetwork
 
     public IEnumerable<HyperTokenPeer> Peers => _nodes.Select(node => node.Peer);
 
-    public async Task AddNodeAsync(WirePorts ports, Action<byte[]> hear)
+    public async Task AddNodeAsync(NodePorts ports, Action<byte[]> onReceived)
     {
         var system = ActorSystem.Create("peer", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\n{hocon}");
         var listener = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, ports.Inside));
         var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Address = $"ws://127.0.0.1:{ports.Outside}{OverlayListener.Path}" });
         listener.Serve(peer);
         _nodes.Add((system, listener, peer));
-        await peer.SubscribeAsync(happened =>
+        await peer.SubscribeAsync(peerEvent =>
         {
-            if (happened is MessageReceived message)
-                hear(message.Body.Payload.ToArray());
+            if (peerEvent is MessageReceived message)
+                onReceived(message.Body.Payload.ToArray());
         });
 
         // The first peer has no bootstrap peer. Later peers retry until the first one responds.
         await (_nodes.Count == 1 ? peer.JoinAsync() : peer.JoinAsync(_nodes[0].Peer.Contact));
     }
 
-    public Task SayAsync(int node, byte[] message) => _nodes[node].Peer.BroadcastAsync("talk", message);
+    public Task PublishAsync(int node, byte[] message) => _nodes[node].Peer.BroadcastAsync("talk", message);
 
     public async ValueTask DisposeAsync()
     {

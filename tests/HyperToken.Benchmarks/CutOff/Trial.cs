@@ -16,15 +16,15 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
 
     private const int BurstMessages = 2000;
     private const int BurstAtOnce = 200;
-    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// A message counts as lost if it is still missing this long after the last publication. HyperToken compares all retained messages
     /// every 15 seconds.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly Wires _wires = new();
+    private readonly TcpProxies _proxies = new();
     private readonly ConcurrentDictionary<int, Message> _messages = new();
     private readonly int _cutNode = options.Nodes - 1;
 
@@ -35,34 +35,34 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
         {
             if (node == _cutNode)
             {
-                await GreetAsync(nodes: _cutNode);
-                _wires.CutNodeComes();
+                await WaitUntilConnectedAsync(nodes: _cutNode);
+                _proxies.MakeNewConnectionsCuttable();
             }
 
             var listener = node;
-            await network.AddNodeAsync(_wires.Add(), bytes => _messages[Message.NumberOf(bytes)].Hear(listener));
+            await network.AddNodeAsync(_proxies.Add(), bytes => _messages[Message.NumberOf(bytes)].OnReceived(listener));
         }
 
-        await GreetAsync(options.Nodes);
+        await WaitUntilConnectedAsync(options.Nodes);
     }
 
     /// <summary>Publishes from all nodes before, during and after the partition, and then waits for late messages.</summary>
     public async Task<TrialResult> CutAsync()
     {
-        var before = await TalkAsync(SecondsBefore);
-        var endCut = _wires.Cut();
-        var during = await TalkAsync(options.Seconds);
+        var before = await PublishAtRateAsync(SecondsBefore);
+        var endCut = _proxies.Cut();
+        var during = await PublishAtRateAsync(options.Seconds);
         var cutEnded = Stopwatch.GetTimestamp();
         endCut(keepsConnections);
-        List<Message> all = [.. before, .. during, .. await TalkAsync(SecondsAfter)];
-        await HearAsync(all, options.Nodes, Patience);
+        List<Message> all = [.. before, .. during, .. await PublishAtRateAsync(SecondsAfter)];
+        await WaitForDeliveryAsync(all, options.Nodes, DeliveryTimeout);
 
         var others = Enumerable.Range(0, _cutNode).ToList();
-        var saidByOthers = all.Where(message => message.Speaker != _cutNode).ToList();
+        var publishedByOthers = all.Where(message => message.Publisher != _cutNode).ToList();
         return new TrialResult(
-            Heard.Of(saidByOthers, [_cutNode], cutEnded),
-            Heard.Of(all.Except(saidByOthers), others, cutEnded),
-            Heard.Of(saidByOthers, others, cutEnded));
+            DeliverySummary.Of(publishedByOthers, [_cutNode], cutEnded),
+            DeliverySummary.Of(all.Except(publishedByOthers), others, cutEnded),
+            DeliverySummary.Of(publishedByOthers, others, cutEnded));
     }
 
     /// <summary>Publishes from one node as fast as possible.</summary>
@@ -70,69 +70,69 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
     public async Task<double> BurstAsync()
     {
         var began = Stopwatch.GetTimestamp();
-        var said = new List<Message>();
-        while (said.Count < BurstMessages)
-            said.AddRange(await SayAsync(Enumerable.Repeat(0, BurstAtOnce)));
+        var published = new List<Message>();
+        while (published.Count < BurstMessages)
+            published.AddRange(await PublishFromAsync(Enumerable.Repeat(0, BurstAtOnce)));
 
-        return await HearAsync(said, options.Nodes, Patience) ? BurstMessages / Stopwatch.GetElapsedTime(began).TotalSeconds : 0;
+        return await WaitForDeliveryAsync(published, options.Nodes, DeliveryTimeout) ? BurstMessages / Stopwatch.GetElapsedTime(began).TotalSeconds : 0;
     }
 
     public async ValueTask DisposeAsync()
     {
         await network.DisposeAsync();
-        await _wires.DisposeAsync();
+        await _proxies.DisposeAsync();
     }
 
     /// <summary>Publishes from the first nodes until all of them receive each other's messages.</summary>
-    private async Task GreetAsync(int nodes)
+    private async Task WaitUntilConnectedAsync(int nodes)
     {
         var began = Stopwatch.GetTimestamp();
-        while (!await HearAsync(await SayAsync(Enumerable.Range(0, nodes)), nodes, TimeSpan.FromSeconds(1)))
+        while (!await WaitForDeliveryAsync(await PublishFromAsync(Enumerable.Range(0, nodes)), nodes, TimeSpan.FromSeconds(1)))
         {
-            if (Stopwatch.GetElapsedTime(began) > StartLimit)
-                throw new TimeoutException($"{nodes} nodes did not find each other within {StartLimit.TotalMinutes} minutes.");
+            if (Stopwatch.GetElapsedTime(began) > StartTimeout)
+                throw new TimeoutException($"{nodes} nodes did not find each other within {StartTimeout.TotalMinutes} minutes.");
         }
     }
 
     /// <summary>Publishes from all nodes in turn, at a constant rate.</summary>
-    private async Task<List<Message>> TalkAsync(int seconds)
+    private async Task<List<Message>> PublishAtRateAsync(int seconds)
     {
-        var said = new List<Message>();
+        var published = new List<Message>();
         var began = Stopwatch.GetTimestamp();
-        while (said.Count < seconds * options.Rate)
+        while (published.Count < seconds * options.Rate)
         {
             // Pace by the clock, so that a busy machine does not prolong the partition.
-            var early = TimeSpan.FromSeconds((said.Count + 1.0) / options.Rate) - Stopwatch.GetElapsedTime(began);
+            var early = TimeSpan.FromSeconds((published.Count + 1.0) / options.Rate) - Stopwatch.GetElapsedTime(began);
             if (early > TimeSpan.Zero)
                 await Task.Delay(early);
 
-            var message = NewMessage(speaker: said.Count % options.Nodes);
-            said.Add(message);
+            var message = NewMessage(publisher: published.Count % options.Nodes);
+            published.Add(message);
 
             // Do not await: a node that cannot send must not block the other nodes. A message that it rejects counts as missing.
-            _ = network.SayAsync(message.Speaker, message.ToBytes());
+            _ = network.PublishAsync(message.Publisher, message.ToBytes());
         }
 
-        return said;
+        return published;
     }
 
-    private async Task<List<Message>> SayAsync(IEnumerable<int> speakers)
+    private async Task<List<Message>> PublishFromAsync(IEnumerable<int> publishers)
     {
-        var messages = speakers.Select(NewMessage).ToList();
-        await Task.WhenAll(messages.Select(message => network.SayAsync(message.Speaker, message.ToBytes())));
+        var messages = publishers.Select(NewMessage).ToList();
+        await Task.WhenAll(messages.Select(message => network.PublishAsync(message.Publisher, message.ToBytes())));
         return messages;
     }
 
-    private Message NewMessage(int speaker)
+    private Message NewMessage(int publisher)
     {
         var number = _messages.Count;
-        return _messages[number] = new Message(number, speaker, options.Nodes);
+        return _messages[number] = new Message(number, publisher, options.Nodes);
     }
 
-    private static async Task<bool> HearAsync(List<Message> messages, int nodes, TimeSpan limit)
+    private static async Task<bool> WaitForDeliveryAsync(List<Message> messages, int nodes, TimeSpan limit)
     {
         var began = Stopwatch.GetTimestamp();
-        while (!messages.TrueForAll(message => message.IsHeardBy(nodes)))
+        while (!messages.TrueForAll(message => message.IsReceivedBy(nodes)))
         {
             if (Stopwatch.GetElapsedTime(began) > limit)
                 return false;
@@ -148,7 +148,7 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
 /// <param name="AtCutNode">Deliveries from the other nodes to the cut-off node.</param>
 /// <param name="FromCutNode">Deliveries from the cut-off node to the other nodes.</param>
 /// <param name="AmongOthers">Deliveries among the other nodes.</param>
-internal sealed record TrialResult(Heard AtCutNode, Heard FromCutNode, Heard AmongOthers)
+internal sealed record TrialResult(DeliverySummary AtCutNode, DeliverySummary FromCutNode, DeliverySummary AmongOthers)
 {
     /// <summary>The throughput from one node to all others, in messages per second.</summary>
     public double BurstPerSecond { get; init; }

@@ -20,7 +20,7 @@ internal static class EncryptionRun
     private const int WarmUpRounds = 3;
     private const int Rounds = 5;
     private static readonly Payload Payload = Payload.Bytes(256);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2);
 
     public static async Task<int> RunAsync()
     {
@@ -61,11 +61,11 @@ internal static class EncryptionRun
     {
         count.Begin(Messages, Peers - 1, inFlight);
         var (began, cpu) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
-        for (var number = 0; number < Messages && await count.RoomAsync(Patience); number++)
+        for (var number = 0; number < Messages && await count.WaitForCapacityAsync(DeliveryTimeout); number++)
             _ = network.Peers[number % publishers].BroadcastAsync("talk", (byte[])Payload.Create(number));
 
         const double Deliveries = Messages * (Peers - 1);
-        return await count.AllAsync(Patience)
+        return await count.WaitForAllAsync(DeliveryTimeout)
             ? [Deliveries / Stopwatch.GetElapsedTime(began).TotalSeconds, (Environment.CpuUsage.TotalTime - cpu).TotalMicroseconds / Deliveries]
             : throw new TimeoutException("Some messages were lost.");
     }
@@ -98,7 +98,7 @@ internal static class EncryptionRun
                 var system = ActorSystem.Create("links", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\nhypertoken.link.encryption = {encryption}");
                 var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Address = $"ws://{listener.Endpoint}" });
                 listener.Serve(peer);
-                await peer.SubscribeAsync(Hear);
+                await peer.SubscribeAsync(OnEvent);
                 await peer.JoinAsync([.. network.Peers.Take(1).Select(first => first.Contact)]);
                 network._hosts.Add((system, listener));
                 network.Peers.Add(peer);
@@ -106,10 +106,10 @@ internal static class EncryptionRun
 
             return network;
 
-            void Hear(IPeerEvent happened)
+            void OnEvent(IPeerEvent peerEvent)
             {
-                if (happened is MessageReceived message)
-                    count.Heard(message.Body.Payload.ToArray());
+                if (peerEvent is MessageReceived message)
+                    count.OnReceived(message.Body.Payload.ToArray());
             }
         }
 

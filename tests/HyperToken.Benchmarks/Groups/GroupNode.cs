@@ -16,7 +16,7 @@ internal enum MemberKind
     JetStream,
 }
 
-/// <summary>One process of a <see cref="Team"/>: its publisher or a member. Both systems have their default settings.</summary>
+/// <summary>One process of a <see cref="GroupFleet"/>: its publisher or a member. Both systems have their default settings.</summary>
 internal static class GroupNode
 {
     public const string Verb = "groups-node";

@@ -62,20 +62,20 @@ internal static class GroupsRun
 
     private static async Task CompareRatesAsync(GroupsOptions options, int natsPort)
     {
-        using var theirs = new Team(MemberKind.JetStream, natsPort, options.Calls);
+        using var theirs = new GroupFleet(MemberKind.JetStream, natsPort, options.Calls);
         await theirs.StartAsync();
-        using var ours = new Team(MemberKind.Methods, Ports.Free(), options.Calls);
+        using var ours = new GroupFleet(MemberKind.Methods, Ports.Free(), options.Calls);
         await ours.StartAsync();
 
         List<(double, double)> backlog = [], live = [];
         for (var round = 0; round < WarmUpRounds + options.Rounds; round++)
         {
-            backlog.Add(await BothAsync(team => team.WorkOffAsync((options.Messages, 0))));
-            live.Add(await BothAsync(team => team.KeepUpAsync(options.Messages)));
+            backlog.Add(await BothAsync(fleet => fleet.MeasureBacklogAsync((options.Messages, 0))));
+            live.Add(await BothAsync(fleet => fleet.MeasureLiveAsync(options.Messages)));
         }
 
         Console.WriteLine($"""
-            {Team.Members} members with empty handlers, {options.Messages} messages of {Jobs.Bytes} bytes, {options.Calls} calls open.
+            {GroupFleet.Members} members with empty handlers, {options.Messages} messages of {Jobs.Bytes} bytes, {options.Calls} calls open.
             Messages a second in {options.Rounds} rounds, on {Environment.ProcessorCount} cores. Every message was handled once.
 
             | | HyperToken, median | worst | JetStream, median | worst | ratio, median | worst |
@@ -85,7 +85,7 @@ internal static class GroupsRun
 
             """);
 
-        async Task<(double, double)> BothAsync(Func<Team, Task<Round>> run) => ((await run(theirs)).PerSecond, (await run(ours)).PerSecond);
+        async Task<(double, double)> BothAsync(Func<GroupFleet, Task<Round>> run) => ((await run(theirs)).PerSecond, (await run(ours)).PerSecond);
 
         static string Row(Ratio rates) =>
             Invariant($"| {rates.Name} | {rates.Ours:#,0} | {rates.Rounds.Min(round => round.Ours):#,0} ")
@@ -95,26 +95,26 @@ internal static class GroupsRun
 
     private static async Task MeasureBusyAsync(GroupsOptions options)
     {
-        var shortJobs = (Count: Team.Members * options.Seconds * 1000 / JobMillis, JobMillis);
+        var shortJobs = (Count: GroupFleet.Members * options.Seconds * 1000 / JobMillis, JobMillis);
         Console.WriteLine($"""
-            {Team.Members} members work off {shortJobs.Count} jobs of {JobMillis} ms. The share of the time that each spends in its handler:
+            {GroupFleet.Members} members work off {shortJobs.Count} jobs of {JobMillis} ms. The share of the time that each spends in its handler:
 
             | members | | each | lowest |
             | --- | --- | --- | --: |
             """);
         foreach (var kind in (MemberKind[])[MemberKind.Methods, MemberKind.Actors])
         {
-            using var team = new Team(kind, Ports.Free(), options.Calls);
-            await team.StartAsync();
-            await team.KeepUpAsync(options.Messages);
+            using var fleet = new GroupFleet(kind, Ports.Free(), options.Calls);
+            await fleet.StartAsync();
+            await fleet.MeasureLiveAsync(options.Messages);
 
             // The backlog is empty once the last job has begun, so members may be idle from then on.
-            var alone = await team.WorkOffAsync(shortJobs);
-            Print("short jobs only", alone.BusyShares(until: alone.All.Max(job => job.Began)));
+            var shortJobsOnly = await fleet.MeasureBacklogAsync(shortJobs);
+            Print("short jobs only", shortJobsOnly.BusyShares(until: shortJobsOnly.All.Max(job => job.Began)));
 
             // There are enough short jobs for all members, so no member runs out of work during the long job.
-            var beside = await team.WorkOffAsync((1, options.Seconds * 1000), shortJobs);
-            Print($"during one job of {options.Seconds} s", beside.BusyShares(until: beside.All.MinBy(job => job.Number).Ended));
+            var withLongJob = await fleet.MeasureBacklogAsync((1, options.Seconds * 1000), shortJobs);
+            Print($"during one job of {options.Seconds} s", withLongJob.BusyShares(until: withLongJob.All.MinBy(job => job.Number).Ended));
 
             void Print(string name, IEnumerable<double> shares) =>
                 Console.WriteLine($"| {kind} | {name} | {string.Join(", ", shares.Select(Percent))} | {Percent(shares.Min())} |");

@@ -21,10 +21,10 @@ internal sealed record LargeResult(int Delivered, int Lost, int Twice, int Damag
         {
             for (var peer = 0; peer < options.Peers; peer++)
             {
-                var surplus = message.At(peer).Copies - (peer == message.Speaker ? 0 : 1);
+                var surplus = message.At(peer).Copies - (peer == message.Publisher ? 0 : 1);
                 lost += surplus < 0 ? 1 : 0;
                 twice += Math.Max(0, surplus);
-                if (peer != message.Speaker && surplus >= 0)
+                if (peer != message.Publisher && surplus >= 0)
                     delays.Add(message.DelayAt(peer).TotalMilliseconds);
             }
 

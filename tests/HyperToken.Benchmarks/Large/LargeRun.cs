@@ -17,7 +17,7 @@ internal static class LargeRun
     private static readonly string[] Moments = ["before the first message", "after a third of them", "after two thirds", "at the end"];
 
     /// <summary>Repair exchanges digests for this long, so any duplicate would arrive within this time.</summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan DuplicateWindow = TimeSpan.FromSeconds(12);
 
     public static async Task<int> RunAsync(string[] args)
     {
@@ -35,7 +35,7 @@ internal static class LargeRun
         var memory = new StringBuilder($"| MiB; the peers keep up to {options.Peers * options.Keep:N0} for repair | live | working set |\n| --- | --: | --: |\n");
         await MeasureMemoryAsync(Moments[0]);
         var seconds = 0.0;
-        var worked = Environment.CpuUsage.TotalTime;
+        var cpuTime = Environment.CpuUsage.TotalTime;
         for (var part = 1; part < Moments.Length; part++)
         {
             var began = Stopwatch.GetTimestamp();
@@ -44,12 +44,12 @@ internal static class LargeRun
             await MeasureMemoryAsync(Moments[part]);
         }
 
-        worked = Environment.CpuUsage.TotalTime - worked;
-        await Task.Delay(Aftermath);
+        cpuTime = Environment.CpuUsage.TotalTime - cpuTime;
+        await Task.Delay(DuplicateWindow);
         var after = await InspectAsync();
         var result = LargeResult.Of(traffic, options);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"""
-            {options.Messages:N0} messages of {options.Bytes:N0} bytes to {options.Peers} peers, {options.AtOnce} at once: {seconds:0.0} s, {worked.TotalSeconds:0.0} s of processor time
+            {options.Messages:N0} messages of {options.Bytes:N0} bytes to {options.Peers} peers, {options.AtOnce} at once: {seconds:0.0} s, {cpuTime.TotalSeconds:0.0} s of processor time
 
             {result.ToTable()}
 

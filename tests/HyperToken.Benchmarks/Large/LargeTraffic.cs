@@ -9,7 +9,7 @@ namespace HyperToken.Benchmarks.Large;
 /// <summary>Publishes messages with random content, from all peers in turn, and checks what arrives.</summary>
 internal sealed class LargeTraffic(HyperTokenNetwork network, LargeOptions options)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2);
     private readonly ConcurrentDictionary<int, (Message Message, byte[] Hash)> _sent = [];
     private int _damaged;
 
@@ -24,7 +24,7 @@ internal sealed class LargeTraffic(HyperTokenNetwork network, LargeOptions optio
         for (var peer = 0; peer < options.Peers; peer++)
         {
             var self = peer;
-            await network.AddNodeAsync(WirePorts.Direct(), bytes => Hear(self, bytes));
+            await network.AddNodeAsync(NodePorts.Direct(), bytes => OnReceived(self, bytes));
         }
     }
 
@@ -37,15 +37,15 @@ internal sealed class LargeTraffic(HyperTokenNetwork network, LargeOptions optio
             var hash = SHA256.HashData(content);
             var message = new Message(number, number % options.Peers, options.Peers);
             _sent[number] = (message, hash);
-            await network.SayAsync(message.Speaker, content);
-            while (!message.IsHeardBy(options.Peers) && Stopwatch.GetElapsedTime(message.SaidAt) < Patience)
+            await network.PublishAsync(message.Publisher, content);
+            while (!message.IsReceivedBy(options.Peers) && Stopwatch.GetElapsedTime(message.PublishedAt) < DeliveryTimeout)
                 await Task.Delay(5, stop);
         });
 
-    private void Hear(int peer, byte[] content)
+    private void OnReceived(int peer, byte[] content)
     {
         if (_sent.TryGetValue(Message.NumberOf(content), out var sent) && sent.Hash.AsSpan().SequenceEqual(SHA256.HashData(content)))
-            sent.Message.Hear(peer);
+            sent.Message.OnReceived(peer);
         else
             Interlocked.Increment(ref _damaged);
     }

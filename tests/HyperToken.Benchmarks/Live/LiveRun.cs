@@ -8,7 +8,7 @@ namespace HyperToken.Benchmarks.Live;
 /// <summary>Measures a whole network in this process. Keeps a fixed number of messages in flight, each from a random peer.</summary>
 internal static class LiveRun
 {
-    private static readonly TimeSpan GiveUp = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan BareTellSpan = TimeSpan.FromSeconds(5);
 
     public static async Task<int> RunAsync(string[] args)
@@ -26,45 +26,45 @@ internal static class LiveRun
 
     private static async Task<LiveResult> MeasureAsync(LiveOptions options)
     {
-        var board = new DeliveryBoard(options.Window, options.Peers - 1);
+        var tracker = new DeliveryTracker(options.Window, options.Peers - 1);
         var joining = Stopwatch.GetTimestamp();
-        await using var network = await LiveNetwork.StartAsync(options.Peers, $"hypertoken.links = {options.Links}\n{options.Hocon}", board);
+        await using var network = await LiveNetwork.StartAsync(options.Peers, $"hypertoken.links = {options.Links}\n{options.Hocon}", tracker);
         await Console.Error.WriteLineAsync($"{options.Peers} peers joined in {Stopwatch.GetElapsedTime(joining).TotalSeconds:0.0} s");
 
-        var load = new Publishers(network.Peers, board, options);
+        var load = new Publishers(network.Peers, tracker, options);
         load.Start();
         await Task.Delay(TimeSpan.FromSeconds(options.WarmUp));
-        var liveBefore = Live();
-        var (delivered, payloads, published) = (board.Delivered, board.Payloads, load.Published);
-        var (allocated, paused, worked) = (GC.GetTotalAllocatedBytes(), GC.GetTotalPauseDuration(), Environment.CpuUsage.TotalTime);
+        var liveBefore = LiveHeapMiB();
+        var (delivered, payloads, published) = (tracker.Delivered, tracker.Payloads, load.Published);
+        var (allocated, paused, cpuTime) = (GC.GetTotalAllocatedBytes(), GC.GetTotalPauseDuration(), Environment.CpuUsage.TotalTime);
         var start = Stopwatch.GetTimestamp();
-        var (lowest, peak) = await WatchAsync(board, options.Seconds);
+        var (lowest, peak) = await WatchAsync(tracker, options.Seconds);
         var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
-        (delivered, payloads, published) = (board.Delivered - delivered, board.Payloads - payloads, load.Published - published);
+        (delivered, payloads, published) = (tracker.Delivered - delivered, tracker.Payloads - payloads, load.Published - published);
         (allocated, paused) = (GC.GetTotalAllocatedBytes() - allocated, GC.GetTotalPauseDuration() - paused);
-        worked = Environment.CpuUsage.TotalTime - worked;
+        cpuTime = Environment.CpuUsage.TotalTime - cpuTime;
 
         await load.StopAsync();
-        var rate = board.Delivered / ((double)load.Published * (options.Peers - 1));
-        var liveAfter = Live();
+        var rate = tracker.Delivered / ((double)load.Published * (options.Peers - 1));
+        var liveAfter = LiveHeapMiB();
         var reports = await Task.WhenAll(network.Peers.Select(peer => peer.InspectAsync()));
         var tells = await BareTell.MeasureAsync(network.System, options.Peers - 1, options.Window, BareTellSpan);
         return new LiveResult(
             AkkaVersion(), options.Peers, options.Links, options.Bytes, options.Window,
             seconds, published, delivered, delivered / seconds, lowest, rate, (double)payloads / delivered,
-            reports.Sum(report => report.Traffic.Dropped), liveBefore, liveAfter, (double)allocated / delivered, worked.TotalMicroseconds / delivered, peak, paused.TotalSeconds,
+            reports.Sum(report => report.Traffic.Dropped), liveBefore, liveAfter, (double)allocated / delivered, cpuTime.TotalMicroseconds / delivered, peak, paused.TotalSeconds,
             tells, delivered / seconds / tells);
     }
 
     /// <summary>Returns the lowest delivery rate of any second, and the largest working set.</summary>
-    private static async Task<(double Lowest, double PeakMiB)> WatchAsync(DeliveryBoard board, int seconds)
+    private static async Task<(double Lowest, double PeakMiB)> WatchAsync(DeliveryTracker tracker, int seconds)
     {
         var (lowest, peak) = (double.MaxValue, 0L);
         for (var second = 0; second < seconds; second++)
         {
-            var (before, start) = (board.Delivered, Stopwatch.GetTimestamp());
+            var (before, start) = (tracker.Delivered, Stopwatch.GetTimestamp());
             await Task.Delay(TimeSpan.FromSeconds(1));
-            lowest = Math.Min(lowest, (board.Delivered - before) / Stopwatch.GetElapsedTime(start).TotalSeconds);
+            lowest = Math.Min(lowest, (tracker.Delivered - before) / Stopwatch.GetElapsedTime(start).TotalSeconds);
             peak = Math.Max(peak, Environment.WorkingSet);
         }
 
@@ -74,10 +74,10 @@ internal static class LiveRun
     private static string AkkaVersion() =>
         $"Akka.NET {typeof(ActorSystem).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0]}";
 
-    private static double Live() => GC.GetTotalMemory(forceFullCollection: true) / 1048576.0;
+    private static double LiveHeapMiB() => GC.GetTotalMemory(forceFullCollection: true) / 1048576.0;
 
     /// <summary>Keeps a number of messages in flight.</summary>
-    private sealed class Publishers(HyperTokenPeer[] peers, DeliveryBoard board, LiveOptions options)
+    private sealed class Publishers(HyperTokenPeer[] peers, DeliveryTracker tracker, LiveOptions options)
     {
         private readonly CancellationTokenSource _stop = new();
         private Task _publishing = Task.CompletedTask;
@@ -85,7 +85,7 @@ internal static class LiveRun
 
         public long Published => Volatile.Read(ref _published);
 
-        public void Start() => _publishing = Task.WhenAll(Enumerable.Range(0, options.Window).Select(place => Task.Run(() => PublishAsync(place))));
+        public void Start() => _publishing = Task.WhenAll(Enumerable.Range(0, options.Window).Select(slot => Task.Run(() => PublishAsync(slot))));
 
         public async Task StopAsync()
         {
@@ -94,13 +94,13 @@ internal static class LiveRun
             _stop.Dispose();
         }
 
-        private async Task PublishAsync(int place)
+        private async Task PublishAsync(int slot)
         {
-            var random = new Random(place);
+            var random = new Random(slot);
             while (!_stop.IsCancellationRequested)
             {
                 var payload = new byte[Math.Max(8, options.Bytes)];
-                var everywhere = board.Expect(place, payload);
+                var everywhere = tracker.Expect(slot, payload);
                 try
                 {
                     await peers[random.Next(peers.Length)].BroadcastAsync("bench", payload);
@@ -112,7 +112,7 @@ internal static class LiveRun
                 }
 
                 Interlocked.Increment(ref _published);
-                await everywhere.WaitAsync(GiveUp).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await everywhere.WaitAsync(DeliveryTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

@@ -55,8 +55,8 @@ internal static class CatchUpRun
 
     private static async Task MeasureAsync(LogNode publisher, LogNode other)
     {
-        using (var firstLife = StartNode(publisher, expected: 0))
-            await firstLife.WaitForExitAsync();
+        using (var firstProcess = StartNode(publisher, expected: 0))
+            await firstProcess.WaitForExitAsync();
 
         var payload = Payload.Bytes(256);
         foreach (var numbers in Enumerable.Range(0, Messages).Chunk(256))

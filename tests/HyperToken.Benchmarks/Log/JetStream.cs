@@ -97,7 +97,7 @@ internal sealed class JetStream : IDurableSystem
     {
         await foreach (var message in consumer.ConsumeAsync<byte[]>(cancellationToken: _stop.Token))
         {
-            count.Heard(message.Data!);
+            count.OnReceived(message.Data!);
             await message.AckAsync();
         }
     }

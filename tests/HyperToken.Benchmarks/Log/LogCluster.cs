@@ -17,7 +17,7 @@ internal sealed class LogCluster(LogNode[] nodes) : IDurableSystem
         for (var i = 0; i < LogRun.Subscribers; i++)
             nodes.Add(await LogNode.StartAsync(nodes.FirstOrDefault()?.Address, i < files ? LogNode.WithFile(folder, sync) : ""));
 
-        await Task.WhenAll(nodes.Select(node => node.SubscribeNamedAsync(count.Heard)));
+        await Task.WhenAll(nodes.Select(node => node.SubscribeNamedAsync(count.OnReceived)));
         return new LogCluster([.. nodes]);
     }
 

@@ -14,7 +14,7 @@ internal static class LogRun
     private const int WarmUpRounds = 2;
     private const int Rounds = 5;
     private static readonly Payload Payload = Payload.Bytes(256);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2);
 
     public static async Task<int> RunAsync(string? natsServer)
     {
@@ -50,10 +50,10 @@ internal static class LogRun
         var (began, cpu, next) = (Stopwatch.GetTimestamp(), CpuTime(), -1);
         await Task.WhenAll(Enumerable.Range(0, Publishers).Select(async _ =>
         {
-            while (Interlocked.Increment(ref next) is < Messages and var number && await count.RoomAsync(Patience))
+            while (Interlocked.Increment(ref next) is < Messages and var number && await count.WaitForCapacityAsync(DeliveryTimeout))
                 await system.PublishAsync((byte[])Payload.Create(number));
         }));
-        return await count.AllAsync(Patience)
+        return await count.WaitForAllAsync(DeliveryTimeout)
             ? new Figures(Messages / Stopwatch.GetElapsedTime(began).TotalSeconds, (CpuTime() - cpu).TotalMicroseconds / Messages)
             : throw new TimeoutException("Some messages were lost.");
 

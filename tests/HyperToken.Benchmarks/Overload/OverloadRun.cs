@@ -19,8 +19,8 @@ internal static class OverloadRun
             return 2;
         }
 
-        await using var hyperToken = new Crowd(new HyperTokenNetwork(), options.Nodes);
-        await using var pubSub = new Crowd(new ClusterNetwork(isHyperToken: false), options.Nodes);
+        await using var hyperToken = new PublishingNodes(new HyperTokenNetwork(), options.Nodes);
+        await using var pubSub = new PublishingNodes(new ClusterNetwork(isHyperToken: false), options.Nodes);
         await hyperToken.StartAsync();
         await pubSub.StartAsync();
         var results = new List<OverloadResult>();
@@ -36,9 +36,9 @@ internal static class OverloadRun
         Console.WriteLine(options.Json ? JsonSerializer.Serialize(results, JsonSerializerOptions.Web) : ToTable(options, results));
         return results.TrueForAll(result => result is { Missing: 0, Twice: 0 }) ? 0 : 1;
 
-        async Task AddAsync(string name, Crowd crowd, int calls)
+        async Task AddAsync(string name, PublishingNodes nodes, int calls)
         {
-            results.Add(await crowd.PublishAsync(name, calls, options.Messages));
+            results.Add(await nodes.PublishAsync(name, calls, options.Messages));
             await Console.Error.WriteLineAsync(results[^1].ToString());
         }
     }

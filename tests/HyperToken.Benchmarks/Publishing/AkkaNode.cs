@@ -11,7 +11,7 @@ namespace HyperToken.Benchmarks.Publishing;
 /// <summary>A node of an Akka cluster that publishes and subscribes through one of the measured systems.</summary>
 internal sealed class AkkaNode(Contender contender, string hocon)
 {
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ActorSystem _system = ActorSystem.Create("publish", ConfigurationFactory.ParseString($$"""
         akka {
@@ -31,7 +31,7 @@ internal sealed class AkkaNode(Contender contender, string hocon)
         var membership = Membership.Get(_system);
         membership.Join(Akka.Actor.Address.Parse(seed));
         while (membership.State.Members.Count(member => member.Status == MemberStatus.Up) <= inboxes.Count)
-            await Task.Delay(BetweenLooks);
+            await Task.Delay(PollInterval);
 
         if (contender == Contender.PubSub)
             return await UseAsync(DistributedPubSub.Get(_system).Mediator, topic, inboxes);
@@ -49,10 +49,10 @@ internal sealed class AkkaNode(Contender contender, string hocon)
     private static async Task<Send> UseAsync(HyperTokenPeer peer, string topic, IReadOnlyList<Inbox> inboxes)
     {
         var inboxOf = inboxes.ToDictionary(inbox => inbox.Topic);
-        await peer.SubscribeAsync(happened =>
+        await peer.SubscribeAsync(peerEvent =>
         {
-            if (happened is MessageReceived { Body: var body } && inboxOf.TryGetValue(body.Type, out var inbox))
-                inbox.Heard(body.Payload.Span);
+            if (peerEvent is MessageReceived { Body: var body } && inboxOf.TryGetValue(body.Type, out var inbox))
+                inbox.OnReceived(body.Payload.Span);
         });
         return message => new ValueTask(peer.BroadcastAsync(topic, (byte[])message));
     }
@@ -74,7 +74,7 @@ internal sealed class AkkaNode(Contender contender, string hocon)
         protected override void OnReceive(object message)
         {
             if (message is byte[] bytes)
-                inbox.Heard(bytes);
+                inbox.OnReceived(bytes);
             else if (message is Cluster.Payload.JsonOrder)
                 inbox.Count();
         }

@@ -3,8 +3,8 @@ namespace HyperToken.Benchmarks.Publishing;
 /// <summary>A system that is measured.</summary>
 /// <param name="Name">Its name on the command line.</param>
 /// <param name="Title">The heading of its column.</param>
-/// <param name="Rival">The baseline: the system that this one's figures are divided by.</param>
-internal sealed record Contender(string Name, string Title, Contender? Rival = null)
+/// <param name="Baseline">The baseline: the system that this one's figures are divided by.</param>
+internal sealed record Contender(string Name, string Title, Contender? Baseline = null)
 {
     public static readonly Contender PubSub = new("pubsub", "DistributedPubSub");
     public static readonly Contender Nats = new("nats", "NATS");
@@ -18,12 +18,12 @@ internal sealed record Contender(string Name, string Title, Contender? Rival = n
 
     public static readonly IReadOnlyList<Contender> All = [.. Usual, Selective, Mediator, Broadcast];
 
-    private const int FrameOfAkkaRemote = 128_000;
+    private const int AkkaRemoteFrameBytes = 128_000;
 
     public static Contender? Named(string name) => All.FirstOrDefault(contender => contender.Name == name);
 
     /// <summary>
     /// Whether the system supports a case. DistributedPubSub drops messages that exceed a frame, and a broadcast has no serializer.
     /// </summary>
-    public bool Carries(Case load) => load.IsRecord ? this != Broadcast : this != PubSub || load.Bytes < FrameOfAkkaRemote;
+    public bool Supports(Case load) => load.IsRecord ? this != Broadcast : this != PubSub || load.Bytes < AkkaRemoteFrameBytes;
 }

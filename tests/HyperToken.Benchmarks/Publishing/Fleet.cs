@@ -11,7 +11,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
     /// <summary>Turns the concurrent GC on, as in a typical service. This program turns it off for its other benchmarks.</summary>
     public static readonly Dictionary<string, string> RuntimeDefaults = new() { ["DOTNET_gcConcurrent"] = "1" };
 
-    private readonly string _boardFile = Board.CreateFile(options.Nodes);
+    private readonly string _countersFile = SharedCounters.CreateFile(options.Nodes);
     private readonly List<ChildProcess> _nodes = [];
     private readonly List<string> _faults = [];
     private NatsServer? _server;
@@ -31,7 +31,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         _server = contender == Contender.Nats ? new NatsServer(natsServer!) : null;
         for (var node = 0; node < options.Nodes; node++)
         {
-            string[] args = [PublishNode.Verb, contender.Name, $"{node}", $"{options.Nodes}", _boardFile, options.Hocon];
+            string[] args = [PublishNode.Verb, contender.Name, $"{node}", $"{options.Nodes}", _countersFile, options.Hocon];
             _nodes.Add(new ChildProcess(args, RuntimeDefaults));
         }
 
@@ -58,10 +58,10 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
     /// <summary>Measures a case without its preceding quiet or busy period.</summary>
     public async Task<Figures> RunAsync(Case load, TimeSpan time)
     {
-        var before = await AskAllAsync<Used>("used");
+        var before = await AskAllAsync<ResourceUsage>("used");
         var cpuBefore = CpuTimeOf(before);
         var published = await PublishAsync(load, time);
-        var after = await AskAllAsync<Used>("used");
+        var after = await AskAllAsync<ResourceUsage>("used");
         var cpuTime = CpuTimeOf(after) - cpuBefore;
 
         double deliveries = published.Sum(each => each.Received.Sum());
@@ -83,7 +83,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         _nodes.ForEach(node => node.Kill());
         _nodes.ForEach(node => node.Dispose());
         _server?.Dispose();
-        File.Delete(_boardFile);
+        File.Delete(_countersFile);
     }
 
     private async Task<Published[]> PublishAsync(Case load, TimeSpan time)
@@ -100,7 +100,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         return published;
     }
 
-    private TimeSpan CpuTimeOf(Used[] nodes) => nodes.Aggregate(_server?.CpuTime ?? TimeSpan.Zero, (sum, node) => sum + node.CpuTime);
+    private TimeSpan CpuTimeOf(ResourceUsage[] nodes) => nodes.Aggregate(_server?.CpuTime ?? TimeSpan.Zero, (sum, node) => sum + node.CpuTime);
 
     private Task<T[]> AskAllAsync<T>(string command) => Task.WhenAll(_nodes.Select(node => node.AskAsync<T>(command)));
 }

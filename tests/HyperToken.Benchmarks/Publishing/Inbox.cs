@@ -9,7 +9,7 @@ namespace HyperToken.Benchmarks.Publishing;
 /// so every delivery crosses a connection. The first eight bytes of a message are zero, <see cref="Greeting"/>, or the time at which it was
 /// published.
 /// </summary>
-internal sealed class Inbox(Board board, int publisher, int subscriber)
+internal sealed class Inbox(SharedCounters counters, int publisher, int subscriber)
 {
     public const long Greeting = -1;
 
@@ -27,12 +27,12 @@ internal sealed class Inbox(Board board, int publisher, int subscriber)
         return message;
     }
 
-    public void Heard(ReadOnlySpan<byte> message)
+    public void OnReceived(ReadOnlySpan<byte> message)
     {
         var stamp = BinaryPrimitives.ReadInt64LittleEndian(message);
         if (stamp == Greeting)
         {
-            board.SetGreeted(publisher, subscriber);
+            counters.SetGreeted(publisher, subscriber);
             return;
         }
 
@@ -43,7 +43,7 @@ internal sealed class Inbox(Board board, int publisher, int subscriber)
         Count();
     }
 
-    public void Count() => board.SetCount(publisher, subscriber, Interlocked.Increment(ref _count));
+    public void Count() => counters.SetCount(publisher, subscriber, Interlocked.Increment(ref _count));
 
     /// <summary>Returns the delays since the last call, in milliseconds.</summary>
     public IEnumerable<double> TakeDelays()

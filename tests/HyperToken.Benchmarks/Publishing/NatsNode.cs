@@ -12,13 +12,13 @@ internal static partial class NatsNode
     public static async Task<Send> ConnectAsync(string url, string topic, IReadOnlyList<Inbox> inboxes)
     {
         // The client drops messages when a subscription's buffer is full, so the buffer must hold a whole window.
-        var room = Math.Max(NatsOpts.Default.SubPendingChannelCapacity, 2 * Window.MaxMessages);
-        var connection = new NatsConnection(new NatsOpts { Url = url, SubPendingChannelCapacity = room });
+        var capacity = Math.Max(NatsOpts.Default.SubPendingChannelCapacity, 2 * Window.MaxMessages);
+        var connection = new NatsConnection(new NatsOpts { Url = url, SubPendingChannelCapacity = capacity });
         await connection.ConnectAsync();
         foreach (var inbox in inboxes)
         {
             _ = ReadAsync(await connection.SubscribeCoreAsync(OrdersOf(inbox.Topic), serializer: Json), _ => inbox.Count());
-            _ = ReadAsync(await connection.SubscribeCoreAsync<byte[]>(inbox.Topic), bytes => inbox.Heard(bytes));
+            _ = ReadAsync(await connection.SubscribeCoreAsync<byte[]>(inbox.Topic), bytes => inbox.OnReceived(bytes));
         }
 
         var orders = OrdersOf(topic);
@@ -29,12 +29,12 @@ internal static partial class NatsNode
 
     private static string OrdersOf(string topic) => $"{topic}.orders";
 
-    private static async Task ReadAsync<T>(INatsSub<T> subscription, Action<T> heard)
+    private static async Task ReadAsync<T>(INatsSub<T> subscription, Action<T> onReceived)
     {
         await foreach (var message in subscription.Msgs.ReadAllAsync())
         {
             if (message.Data is { } data)
-                heard(data);
+                onReceived(data);
         }
     }
 

@@ -6,7 +6,7 @@ namespace HyperToken.Benchmarks.Publishing;
 /// <summary>One server of core NATS with default settings.</summary>
 internal sealed class NatsServer : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly int _port = Ports.Free();
@@ -34,7 +34,7 @@ internal sealed class NatsServer : IDisposable
     /// <summary>Returns the server's address as soon as it listens.</summary>
     public async Task<string> UrlAsync()
     {
-        await _ready.Task.WaitAsync(Patience);
+        await _ready.Task.WaitAsync(StartTimeout);
         return $"nats://127.0.0.1:{_port}";
     }
 

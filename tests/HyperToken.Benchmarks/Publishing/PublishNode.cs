@@ -5,7 +5,7 @@ using System.Runtime;
 namespace HyperToken.Benchmarks.Publishing;
 
 /// <summary>The resources that a process has used since its start.</summary>
-internal sealed record Used(TimeSpan CpuTime, long Allocated);
+internal sealed record ResourceUsage(TimeSpan CpuTime, long Allocated);
 
 /// <summary>One process of a <see cref="Fleet"/>.</summary>
 internal static class PublishNode
@@ -15,14 +15,14 @@ internal static class PublishNode
     /// <param name="contender">The system.</param>
     /// <param name="node">The number of this node, from 0.</param>
     /// <param name="nodes">The number of nodes.</param>
-    /// <param name="boardFile">The file of their <see cref="Board"/>.</param>
+    /// <param name="countersFile">The file of their <see cref="SharedCounters"/>.</param>
     /// <param name="hocon">Further settings of an Akka node.</param>
-    public static Task<int> RunAsync(Contender contender, int node, int nodes, string boardFile, string hocon) =>
-        ChildProcess.ServeAsync(() => Task.FromResult(Start(contender, node, new Board(boardFile, nodes), hocon)));
+    public static Task<int> RunAsync(Contender contender, int node, int nodes, string countersFile, string hocon) =>
+        ChildProcess.ServeAsync(() => Task.FromResult(Start(contender, node, new SharedCounters(countersFile, nodes), hocon)));
 
-    private static Func<string[], Task<object?>> Start(Contender contender, int node, Board board, string hocon)
+    private static Func<string[], Task<object?>> Start(Contender contender, int node, SharedCounters counters, string hocon)
     {
-        Inbox[] inboxes = [.. board.OthersThan(node).Select(other => new Inbox(board, other, node))];
+        Inbox[] inboxes = [.. counters.OthersThan(node).Select(other => new Inbox(counters, other, node))];
         var akka = contender == Contender.Nats ? null : new AkkaNode(contender, hocon);
         Publisher? publisher = null;
         return async command =>
@@ -34,7 +34,7 @@ internal static class PublishNode
                 case ["join", var address]:
                     var topic = Inbox.TopicOf(node);
                     var send = await (akka?.JoinAsync(address, topic, inboxes) ?? NatsNode.ConnectAsync(address, topic, inboxes));
-                    publisher = new Publisher(board, node, send);
+                    publisher = new Publisher(counters, node, send);
                     return null;
                 case ["greet"]:
                     await publisher!.GreetAsync();
@@ -42,7 +42,7 @@ internal static class PublishNode
                 case ["publish", var name, var time]:
                     return await publisher!.RunAsync(Case.Named(name)!, TimeSpan.Parse(time, CultureInfo.InvariantCulture));
                 case ["used"]:
-                    return new Used(Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(precise: true));
+                    return new ResourceUsage(Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(precise: true));
                 case ["delays"]:
                     return inboxes.SelectMany(inbox => inbox.TakeDelays()).ToArray();
                 case ["peak"]:

@@ -30,9 +30,9 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
             report.Notes.Add($"NATS is left out, because '{options.NatsServer}' was not found. Install it, or name it with --nats-server.");
 
         var collector = "";
-        foreach (var heat in HeatsOf(report.Systems))
+        foreach (var comparisonGroup in ComparisonGroupsOf(report.Systems))
         {
-            var fleets = heat.Select(system => new Fleet(system, options)).ToList();
+            var fleets = comparisonGroup.Select(system => new Fleet(system, options)).ToList();
             try
             {
                 await new PublishRun(options, fleets, report).MeasureAllAsync(natsServer);
@@ -58,10 +58,10 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
     /// Groups the systems that run at the same time. An idle Akka node takes about 4 % of a core, so a group holds only a baseline and the
     /// systems compared with it. The remaining systems form a group of their own.
     /// </summary>
-    private static IEnumerable<IEnumerable<Contender>> HeatsOf(IReadOnlyList<Contender> systems)
+    private static IEnumerable<IEnumerable<Contender>> ComparisonGroupsOf(IReadOnlyList<Contender> systems)
     {
-        var rivals = Table.Compared(systems).Select(system => system.Rival).ToList();
-        return systems.GroupBy(system => rivals.Find(rival => rival == (system.Rival ?? system)));
+        var baselines = Table.Compared(systems).Select(system => system.Baseline).ToList();
+        return systems.GroupBy(system => baselines.Find(baseline => baseline == (system.Baseline ?? system)));
     }
 
     private async Task MeasureAllAsync(string? natsServer)
@@ -79,7 +79,7 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
 
     private async Task RoundsAsync(Case[] cases, bool readsPeaks)
     {
-        var turns = cases.SelectMany(load => fleets.Where(fleet => fleet.Contender.Carries(load)), (load, fleet) => (load, fleet)).ToList();
+        var turns = cases.SelectMany(load => fleets.Where(fleet => fleet.Contender.Supports(load)), (load, fleet) => (load, fleet)).ToList();
         if (turns is [])
             return;
 

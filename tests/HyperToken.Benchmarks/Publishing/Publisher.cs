@@ -14,31 +14,31 @@ internal delegate ValueTask Send(object message);
 internal sealed record Published(long Sent, long[] Received, long Began, long Ended);
 
 /// <summary>Generates the load of one node, in the same way for every system.</summary>
-internal sealed class Publisher(Board board, int node, Send send)
+internal sealed class Publisher(SharedCounters counters, int node, Send send)
 {
-    private static readonly TimeSpan BetweenGreetings = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan GreetingInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Publishes greetings until all other nodes have received one. Not every system reports when a subscription is known everywhere.
     /// </summary>
     public async Task GreetAsync()
     {
-        while (!board.OthersThan(node).All(other => board.IsGreeted(node, other)))
+        while (!counters.OthersThan(node).All(other => counters.IsGreeted(node, other)))
         {
             await send(Inbox.Stamped(sizeof(long), Inbox.Greeting));
-            await Task.Delay(BetweenGreetings);
+            await Task.Delay(GreetingInterval);
         }
     }
 
     public async Task<Published> RunAsync(Case load, TimeSpan time)
     {
-        var (window, began) = (new Window(board, node, load.Bytes), Stopwatch.GetTimestamp());
+        var (window, began) = (new Window(counters, node, load.Bytes), Stopwatch.GetTimestamp());
         if (load.PerSecond is null)
             await Task.WhenAll(Enumerable.Range(0, load.Callers).Select(_ => Task.Run(() => CallAsync(load, window, began, time))));
         else
             await Task.WhenAll(await Task.Factory.StartNew(() => Pace(load, window, began, time), TaskCreationOptions.LongRunning));
 
-        await window.EmptyAsync();
+        await window.DrainAsync();
         return new Published(window.Sent, window.Received, began, Stopwatch.GetTimestamp());
     }
 
@@ -48,7 +48,7 @@ internal sealed class Publisher(Board board, int node, Send send)
     {
         var batch = new Task[load.Batch];
         var step = load.Batch > 1 ? load.Batch : window.Step;
-        while (await window.RoomAsync() && Stopwatch.GetElapsedTime(began) < time)
+        while (await window.WaitForCapacityAsync() && Stopwatch.GetElapsedTime(began) < time)
         {
             window.Add(step);
             if (load.Batch > 1)

@@ -20,9 +20,9 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
 
     /// <summary>Returns the systems whose baseline is measured too.</summary>
     public static IEnumerable<Contender> Compared(IReadOnlyList<Contender> systems) =>
-        systems.Where(system => system.Rival is { } rival && systems.Contains(rival));
+        systems.Where(system => system.Baseline is { } baseline && systems.Contains(baseline));
 
-    public static string RatioColumnOf(Contender system) => $"{system.Title} ÷ {system.Rival!.Title}";
+    public static string RatioColumnOf(Contender system) => $"{system.Title} ÷ {system.Baseline!.Title}";
 
     public static string Line(string[] cells) => $"| {string.Join(" | ", cells)} |";
 
@@ -65,7 +65,7 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
     }
 
     private Ratio? RatioOf(string row, Contender system) =>
-        _rows[row].TryGetValue(system, out var ours) && _rows[row].TryGetValue(system.Rival!, out var theirs)
+        _rows[row].TryGetValue(system, out var ours) && _rows[row].TryGetValue(system.Baseline!, out var theirs)
             ? new Ratio(row, moreIsBetter, [.. theirs.Zip(ours)])
             : null;
 }

@@ -10,18 +10,18 @@ internal sealed class Window
     private const int MaxBytes = 16 << 20;
 
     /// <summary>Longer than a subscriber of a topic waits for a missing message.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly Board _board;
+    private readonly SharedCounters _counters;
     private readonly int _publisher;
     private readonly (int Node, long Before)[] _subscribers;
     private readonly int _size;
     private long _sent;
 
-    public Window(Board board, int publisher, int messageLength)
+    public Window(SharedCounters counters, int publisher, int messageLength)
     {
-        (_board, _publisher) = (board, publisher);
-        _subscribers = [.. board.OthersThan(publisher).Select(node => (node, board.Count(publisher, node)))];
+        (_counters, _publisher) = (counters, publisher);
+        _subscribers = [.. counters.OthersThan(publisher).Select(node => (node, counters.Count(publisher, node)))];
         _size = Math.Min(MaxMessages, MaxBytes / messageLength);
     }
 
@@ -31,15 +31,15 @@ internal sealed class Window
     public long Sent => Interlocked.Read(ref _sent);
 
     /// <summary>The number of messages that each subscriber has received.</summary>
-    public long[] Received => [.. _subscribers.Select(subscriber => _board.Count(_publisher, subscriber.Node) - subscriber.Before)];
+    public long[] Received => [.. _subscribers.Select(subscriber => _counters.Count(_publisher, subscriber.Node) - subscriber.Before)];
 
     public void Add(int messages) => Interlocked.Add(ref _sent, messages);
 
     /// <returns>False if messages seem to be lost.</returns>
-    public ValueTask<bool> RoomAsync() => WaitAsync(_size);
+    public ValueTask<bool> WaitForCapacityAsync() => WaitAsync(_size);
 
     /// <returns>False if messages seem to be lost.</returns>
-    public ValueTask<bool> EmptyAsync() => WaitAsync(0);
+    public ValueTask<bool> DrainAsync() => WaitAsync(0);
 
     private async ValueTask<bool> WaitAsync(int allowed)
     {
@@ -48,7 +48,7 @@ internal sealed class Window
         {
             if (slowest != last)
                 (last, movedAt) = (slowest, Stopwatch.GetTimestamp());
-            else if (Stopwatch.GetElapsedTime(movedAt) > Patience)
+            else if (Stopwatch.GetElapsedTime(movedAt) > StallTimeout)
                 return false;
 
             // Shared memory cannot signal, and spinning would take a core from the subscribers.
@@ -62,7 +62,7 @@ internal sealed class Window
     {
         var slowest = long.MaxValue;
         foreach (var (node, before) in _subscribers)
-            slowest = Math.Min(slowest, _board.Count(_publisher, node) - before);
+            slowest = Math.Min(slowest, _counters.Count(_publisher, node) - before);
 
         return slowest;
     }

@@ -11,9 +11,9 @@ namespace HyperToken.Benchmarks.SlowLinks;
 internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
 {
     public static readonly Contact Self = new(PeerId.Derive(9, 9));
-    private static readonly TimeSpan CutEvery = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SipEvery = TimeSpan.FromMilliseconds(100);
-    private const int SipBytes = 102;
+    private static readonly TimeSpan CutInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TrickleInterval = TimeSpan.FromMilliseconds(100);
+    private const int TrickleBytes = 102;
 
     /// <summary>Links cut so far.</summary>
     public int Cuts { get; private set; }
@@ -40,13 +40,13 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
 
     private static async Task TrickleAsync(PipeReader input, CancellationToken stop)
     {
-        while (await WaitAsync(SipEvery, stop))
-            await ReadAsync(input, SipBytes, stop);
+        while (await WaitAsync(TrickleInterval, stop))
+            await ReadAsync(input, TrickleBytes, stop);
     }
 
     private async Task CutAsync(PipeChannel channel, CancellationToken stop)
     {
-        while (await WaitAsync(CutEvery, stop))
+        while (await WaitAsync(CutInterval, stop))
         {
             // A truncated frame: the length prefix announces more bytes than follow.
             await channel.Output.WriteAsync(new byte[] { 0, 0, 1, 0, 1, 6, 2, 3 }, CancellationToken.None);

@@ -9,12 +9,12 @@ namespace HyperToken.Benchmarks.SlowLinks;
 internal static class SlowLinksRun
 {
     public const int DefaultRounds = 5;
-    private const int Others = 20;
+    private const int HealthyPeers = 20;
     private const int Rate = 200;
     private const int MessagesMeasured = 8 * Rate;
-    private const int MessagesBefore = 2 * Rate;
+    private const int WarmUpMessages = 2 * Rate;
     private const int Bytes = 1000;
-    private static readonly TimeSpan GiveUp = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// The naive strategy sends to every peer regardless of acknowledgements, so payloads keep flowing to the slow receiver. Long time-outs
@@ -48,13 +48,13 @@ internal static class SlowLinksRun
         }
 
         Console.Write(SlowLinkResult.ToTable(results));
-        return results.Values.SelectMany(measured => measured).All(result => result.Delivered == Others * MessagesMeasured) ? 0 : 1;
+        return results.Values.SelectMany(measured => measured).All(result => result.Delivered == HealthyPeers * MessagesMeasured) ? 0 : 1;
     }
 
     private static async Task<SlowLinkResult> MeasureAsync(Receiver receiver)
     {
-        var board = new LatencyBoard(Others * MessagesMeasured);
-        await using var network = await LiveNetwork.StartAsync(1 + Others, Hocon, board);
+        var latencies = new LatencyRecorder(HealthyPeers * MessagesMeasured);
+        await using var network = await LiveNetwork.StartAsync(1 + HealthyPeers, Hocon, latencies);
         var publisher = network.Peers[0];
         var far = new FarEnd(HyperTokenExtension.For(network.System), publisher.Id);
         using var stop = new CancellationTokenSource();
@@ -63,17 +63,17 @@ internal static class SlowLinksRun
             await Task.Yield();
 
         var receiving = far.RunAsync(channel, receiver, stop.Token);
-        await PublishAsync(publisher, MessagesBefore, isMeasured: false);
+        await PublishAsync(publisher, WarmUpMessages, isMeasured: false);
         var before = LiveMiB();
         await PublishAsync(publisher, MessagesMeasured, isMeasured: true);
-        await board.Complete.WaitAsync(GiveUp).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await latencies.Complete.WaitAsync(DeliveryTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var after = LiveMiB();
         var report = await publisher.InspectAsync();
         var slow = report.LinkReports.FirstOrDefault(link => link.Contact.Id == FarEnd.Self.Id);
         await stop.CancelAsync();
         await receiving;
         return new SlowLinkResult(
-            board.Delivered, board.Percentile(0.5), board.Percentile(0.99), board.Percentile(1), before, after,
+            latencies.Delivered, latencies.Percentile(0.5), latencies.Percentile(0.99), latencies.Percentile(1), before, after,
             slow?.QueuedFrames ?? 0, slow?.QueuedBytes ?? 0, report.Traffic.Dropped, far.Cuts);
     }
 
@@ -84,7 +84,7 @@ internal static class SlowLinksRun
         for (var i = 0; i < messages && await timer.WaitForNextTickAsync(); i++)
         {
             var payload = new byte[Bytes];
-            LatencyBoard.Stamp(payload, isMeasured);
+            LatencyRecorder.Stamp(payload, isMeasured);
             await publisher.BroadcastAsync("bench", payload);
         }
     }

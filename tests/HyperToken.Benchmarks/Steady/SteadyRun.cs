@@ -12,7 +12,7 @@ internal static class SteadyRun
 {
     public const string Usage = "steady [PEERS] [RATE] [SECONDS]   (messages a second over all peers: 5 1000 15)";
 
-    private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
     public static async Task<int> RunAsync(string[] args)
     {
@@ -30,10 +30,10 @@ internal static class SteadyRun
         // Measure each setting twice, so that noise is visible.
         foreach (var signatures in new[] { "off", "on", "off", "on" })
         {
-            await foreach (var (speakers, micros, missing) in MeasureAsync(program, signatures, values[0], values[1], values[2]))
+            await foreach (var (publishers, micros, missing) in MeasureAsync(program, signatures, values[0], values[1], values[2]))
             {
                 Console.WriteLine(string.Create(
-                    CultureInfo.InvariantCulture, $"| {speakers} of {values[0]} peers, {values[1]:N0} a second | {signatures} | {micros:0} µs | {missing} |"));
+                    CultureInfo.InvariantCulture, $"| {publishers} of {values[0]} peers, {values[1]:N0} a second | {signatures} | {micros:0} µs | {missing} |"));
             }
         }
 
@@ -50,11 +50,11 @@ internal static class SteadyRun
                 peers.Add(await SteadyPeer.StartAsync(program, signatures, peers.FirstOrDefault()?.Address));
 
             // Warm up. JIT compilation takes this long, because all peers share the same cores.
-            await SayAsync(peers, count, rate, seconds: 30);
-            foreach (var speakers in new[] { 1, count })
+            await PublishAsync(peers, count, rate, seconds: 30);
+            foreach (var publishers in new[] { 1, count })
             {
-                var (micros, missing) = await SayAsync(peers, speakers, rate, seconds);
-                yield return (speakers, micros, missing);
+                var (micros, missing) = await PublishAsync(peers, publishers, rate, seconds);
+                yield return (publishers, micros, missing);
             }
         }
         finally
@@ -63,41 +63,41 @@ internal static class SteadyRun
         }
     }
 
-    private static async Task<(double Micros, long Missing)> SayAsync(List<SteadyPeer> peers, int speakers, int rate, int seconds)
+    private static async Task<(double Micros, long Missing)> PublishAsync(List<SteadyPeer> peers, int publishers, int rate, int seconds)
     {
-        var (workedBefore, heardBefore) = (peers.Sum(peer => peer.ProcessorMicros), peers.Sum(peer => peer.Heard));
+        var (cpuBefore, receivedBefore) = (peers.Sum(peer => peer.ProcessorMicros), peers.Sum(peer => peer.Received));
         var began = Stopwatch.GetTimestamp();
-        for (var said = 0; said < rate * seconds;)
+        for (var published = 0; published < rate * seconds;)
         {
             // Publish in batches, because the system's timers are too coarse for one message per millisecond.
             var due = (int)Math.Min(rate * seconds, Stopwatch.GetElapsedTime(began).TotalSeconds * rate);
-            for (; said < due; said++)
-                await peers[said % speakers].SayAsync($"message {said}");
+            for (; published < due; published++)
+                await peers[published % publishers].PublishAsync($"message {published}");
 
-            await Task.Delay(Beat);
+            await Task.Delay(TickInterval);
         }
 
         var expected = (long)rate * seconds * (peers.Count - 1);
-        for (var waited = 0; Heard() < expected && waited < 1_000; waited++)
-            await Task.Delay(Beat);
+        for (var waited = 0; Received() < expected && waited < 1_000; waited++)
+            await Task.Delay(TickInterval);
 
-        return ((peers.Sum(peer => peer.ProcessorMicros) - workedBefore) / Heard(), expected - Heard());
+        return ((peers.Sum(peer => peer.ProcessorMicros) - cpuBefore) / Received(), expected - Received());
 
-        long Heard() => peers.Sum(peer => peer.Heard) - heardBefore;
+        long Received() => peers.Sum(peer => peer.Received) - receivedBefore;
     }
 
     /// <summary>A process that runs one peer.</summary>
     private sealed class SteadyPeer : IDisposable
     {
         private readonly Process _process;
-        private long _heard;
+        private long _received;
 
         private SteadyPeer(Process process) => _process = process;
 
         public string Address { get; private set; } = string.Empty;
 
         /// <summary>The number of messages from other peers that this peer has printed.</summary>
-        public long Heard => Interlocked.Read(ref _heard);
+        public long Received => Interlocked.Read(ref _received);
 
         public double ProcessorMicros
         {
@@ -123,7 +123,7 @@ internal static class SteadyRun
             return peer;
         }
 
-        public Task SayAsync(string line) => _process.StandardInput.WriteLineAsync(line);
+        public Task PublishAsync(string line) => _process.StandardInput.WriteLineAsync(line);
 
         public void Dispose()
         {
@@ -138,15 +138,15 @@ internal static class SteadyRun
             {
                 if (line.StartsWith("""{"event":"message",""", StringComparison.Ordinal))
                 {
-                    Interlocked.Increment(ref _heard);
+                    Interlocked.Increment(ref _received);
                     continue;
                 }
 
-                using var told = JsonDocument.Parse(line);
-                if (told.RootElement.GetProperty("event").GetString() != "ready")
+                using var json = JsonDocument.Parse(line);
+                if (json.RootElement.GetProperty("event").GetString() != "ready")
                     continue;
 
-                Address = told.RootElement.GetProperty("address").GetString()!;
+                Address = json.RootElement.GetProperty("address").GetString()!;
                 ready.TrySetResult();
             }
         }

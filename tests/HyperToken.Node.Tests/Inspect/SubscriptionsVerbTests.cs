@@ -14,7 +14,7 @@ namespace HyperToken.Node.Tests.Inspect;
 public sealed class SubscriptionsVerbTests : IAsyncLifetime
 {
     private const string Token = "correct-horse-battery";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly ActorSystem _system = ActorSystem.Create("shop", $"akka.loglevel = OFF\n{LongTimeouts.Queries}");
     private readonly Channel<string> _handled = Channel.CreateUnbounded<string>();
     private HyperTokenPeer _peer = null!;
@@ -195,12 +195,12 @@ public sealed class SubscriptionsVerbTests : IAsyncLifetime
 
     private static async Task<T> UntilAsync<T>(Func<Task<T>> read, Func<T, bool> holds)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         var value = await read();
         for (; !holds(value); value = await read())
         {
-            Assert.False(patience.IsCancellationRequested, $"It has stayed at: {value}");
+            Assert.False(timeout.IsCancellationRequested, $"It has stayed at: {value}");
             await timer.WaitForNextTickAsync();
         }
 
@@ -233,7 +233,7 @@ public sealed class SubscriptionsVerbTests : IAsyncLifetime
         return [.. messages.EnumerateArray().Select(each => each.GetProperty("id").GetString()!)];
     }
 
-    private Task<string> NextAsync() => _handled.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+    private Task<string> NextAsync() => _handled.Reader.ReadAsync().AsTask().WaitAsync(WaitTimeout);
 
     private Task<string> TypeAsync(params string[] words) => RunAsync("subscriptions", words);
 

@@ -22,7 +22,7 @@ public sealed class SimulateVerbTests
     }
 
     [Theory]
-    [InlineData("--peers N How many peers [1 to 10000000; default: 1000]")]
+    [InlineData("--peers N Number of peers in the network [1 to 10000000; default: 1000]")]
     [InlineData("--loss P Share of the frames that get lost [0 to 0.99; default: 0]")]
     [InlineData("in ms after the first broadcast")]
     [InlineData("default: 10..100]")]

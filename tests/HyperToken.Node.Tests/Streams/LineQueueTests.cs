@@ -5,7 +5,7 @@ namespace HyperToken.Node.Tests.Streams;
 
 public sealed class LineQueueTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly TaskCompletionSource _reads = new();
     private readonly StringBuilder _written = new();
     private readonly List<string> _gaps = [];
@@ -20,11 +20,11 @@ public sealed class LineQueueTests
 
         Assert.Equal("5 lines were lost: the reader is too slow", queue.Drain(TimeSpan.Zero));
         _reads.SetResult();
-        Assert.Equal("2 lines were lost: the reader is too slow", queue.Drain(Patience));
+        Assert.Equal("2 lines were lost: the reader is too slow", queue.Drain(WaitTimeout));
         Assert.Equal("one|two|three|[2 lines were lost: the reader is too slow]|", Written());
 
         queue.Add("six");
-        queue.Drain(Patience);
+        queue.Drain(WaitTimeout);
         Assert.EndsWith("]|six|", Written());
         Assert.Single(_gaps);
     }
@@ -37,10 +37,10 @@ public sealed class LineQueueTests
         var queue = Queue(maxBytes: 100);
         queue.Add("one");
         queue.Add("two");
-        queue.Drain(Patience);
+        queue.Drain(WaitTimeout);
         _room = int.MaxValue;
         queue.Add("three");
-        queue.Drain(Patience);
+        queue.Drain(WaitTimeout);
 
         Assert.Equal("on|[2 lines were lost: the disk is full]|three|", Written());
         Assert.Equal(["the disk is full"], _gaps);
@@ -58,7 +58,7 @@ public sealed class LineQueueTests
         _room = 0;
         Assert.Equal("the disk is full", await queue.WriteAsync("three"));
         Assert.Equal("one|two|", Written());
-        Assert.Null(queue.Drain(Patience));
+        Assert.Null(queue.Drain(WaitTimeout));
     }
 
     private LineQueue Queue(int maxBytes) => new(new OutputStream(Write), maxBytes, gap => $"[{gap}]") { OnGap = _gaps.Add };

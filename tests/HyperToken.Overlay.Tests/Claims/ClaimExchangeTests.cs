@@ -101,8 +101,8 @@ public sealed class ClaimExchangeTests
     public void A_contradiction_of_claims_that_nobody_would_keep_for_so_long_should_be_refused()
     {
         Hear(
-            Claim.FromWire(Key, Claim.LastSecond, First.Value, First.PublicKey, First.Signature),
-            Claim.FromWire(Key, Claim.LastSecond, Second.Value, Second.PublicKey, Second.Signature));
+            Claim.FromWire(Key, Claim.MaxUnixSeconds, First.Value, First.PublicKey, First.Signature),
+            Claim.FromWire(Key, Claim.MaxUnixSeconds, Second.Value, Second.PublicKey, Second.Signature));
         Hear(First, Make.Claim(Make.Bob, Key, 3, until: 400 * 86_400));
         Assert.Empty(_output.Take<ClaimConflict>());
         Assert.Equal(2, _peer.Counters.ClaimsRejected);

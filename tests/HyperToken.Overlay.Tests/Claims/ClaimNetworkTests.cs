@@ -28,7 +28,7 @@ public sealed class ClaimNetworkTests
 
         var found = Find(network, network.Nodes[55]);
         Assert.Equal((20, 20), (found.Keepers, found.Answers));
-        Assert.True(Assert.Single(found.Claims).SaysTheSameAs(claim));
+        Assert.True(Assert.Single(found.Claims).HasSameStatement(claim));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using HyperToken.Overlay.Tests.Support;
 namespace HyperToken.Overlay.Tests.Claims;
 
 /// <summary>A small store with random claims.</summary>
-[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 50)]
+[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay, MaxTest = 50)]
 public sealed class ClaimStorePropertyTests
 {
     private const int Steps = 150;
@@ -46,7 +46,7 @@ public sealed class ClaimStorePropertyTests
             {
                 var after = store.Find(key, date);
                 foreach (var claim in before.GetValueOrDefault(key, []).Where(claim => claim.Until > date.AddSeconds(10) && after.Count > 0))
-                    Assert.Contains(after, claim.SaysTheSameAs);
+                    Assert.Contains(after, claim.HasSameStatement);
 
                 before[key] = after;
             }
@@ -57,7 +57,7 @@ public sealed class ClaimStorePropertyTests
     public void What_is_kept_should_be_served_at_once_and_never_after_its_end(ulong seed) =>
         Run(seed, (_, store, claim, outcome, date) =>
         {
-            Assert.Equal(outcome == ClaimOutcome.Kept, store.Find(claim.Key, date).Any(claim.SaysTheSameAs));
+            Assert.Equal(outcome == ClaimOutcome.Kept, store.Find(claim.Key, date).Any(claim.HasSameStatement));
             Assert.All(Keys.SelectMany(key => store.Find(key, date)), kept => Assert.True(kept.Until > date));
         });
 

@@ -48,10 +48,10 @@ public sealed class ClaimStoreTests
         Assert.Equal(Make.Bob.Id, Assert.Single(store.Find(Keys[0], Make.Date(100))).Author);
 
         store.Advance(Make.Date(100));
-        Assert.Equal((1, 1L, Make.Date(200)), (store.Count, _counters.ClaimsEnded, store.NextEnd));
+        Assert.Equal((1, 1L, Make.Date(200)), (store.Count, _counters.ClaimsEnded, store.NextExpiry));
         store.Advance(Make.Date(200));
         Assert.Equal((0, 0L, 2L), (store.Count, store.Bytes, _counters.ClaimsEnded));
-        Assert.Null(store.NextEnd);
+        Assert.Null(store.NextExpiry);
     }
 
     [Fact]
@@ -86,10 +86,10 @@ public sealed class ClaimStoreTests
         Put(store, Make.Claim(Make.Alice, Keys[3], 1));
         Put(store, Make.Claim(Make.Bob, Keys[3], 1));
         Put(store, Make.Claim(Make.Alice, Keys[1], 1));
-        Assert.False(store.HasRoomFor(Keys[4]));
+        Assert.False(store.HasCapacityFor(Keys[4]));
         Assert.Equal(ClaimOutcome.Full, Put(store, Make.Claim(Make.Alice, Keys[4], 1)));
 
-        Assert.True(store.HasRoomFor(Keys[2]));
+        Assert.True(store.HasCapacityFor(Keys[2]));
         Assert.Equal(ClaimOutcome.Kept, Put(store, Make.Claim(Make.Alice, Keys[2], 1)));
         Assert.Empty(store.Find(Keys[3], Make.Date(0)));
         Assert.Equal((2, 2L), (store.Count, _counters.ClaimsDisplaced));
@@ -128,7 +128,7 @@ public sealed class ClaimStoreTests
         Assert.Equal(ClaimOutcome.BadSignature, store.Put(forged, Ids.Of(9), Make.Date(0), default));
 
         // A new keeper asks its neighbours for all that they keep.
-        Assert.Equal(ClaimOutcome.BadSignature, store.Put(forged, Self, Make.Date(0), default, isAnswer: true));
+        Assert.Equal(ClaimOutcome.BadSignature, store.Put(forged, Self, Make.Date(0), default, isRequested: true));
     }
 
     [Fact]

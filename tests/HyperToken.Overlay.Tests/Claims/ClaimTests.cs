@@ -39,10 +39,10 @@ public sealed class ClaimTests
     public void Another_author_or_value_should_make_another_claim_and_another_end_should_not()
     {
         var claim = Make.Claim(Make.Alice, Ids.Of(1), 7, until: 100);
-        Assert.True(claim.SaysTheSameAs(Make.Claim(Make.Alice, Ids.Of(1), 7, until: 200)));
-        Assert.False(claim.SaysTheSameAs(Make.Claim(Make.Bob, Ids.Of(1), 7, until: 100)));
-        Assert.False(claim.SaysTheSameAs(Make.Claim(Make.Alice, Ids.Of(1), 8, until: 100)));
-        Assert.False(claim.SaysTheSameAs(Make.Claim(Make.Alice, Ids.Of(2), 7, until: 100)));
+        Assert.True(claim.HasSameStatement(Make.Claim(Make.Alice, Ids.Of(1), 7, until: 200)));
+        Assert.False(claim.HasSameStatement(Make.Claim(Make.Bob, Ids.Of(1), 7, until: 100)));
+        Assert.False(claim.HasSameStatement(Make.Claim(Make.Alice, Ids.Of(1), 8, until: 100)));
+        Assert.False(claim.HasSameStatement(Make.Claim(Make.Alice, Ids.Of(2), 7, until: 100)));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ClaimTests
     {
         var claim = Make.Claim(Make.Alice, Ids.Of(1), 7, until: 100);
         var read = Claim.TryRead(claim.ToByteArray())!;
-        Assert.True(read.SaysTheSameAs(claim));
+        Assert.True(read.HasSameStatement(claim));
         Assert.Equal((claim.Until, claim.Tag), (read.Until, read.Tag));
 
         Assert.Null(Claim.TryRead(Make.Forged(claim).ToByteArray()));

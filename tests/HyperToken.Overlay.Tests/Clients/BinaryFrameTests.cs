@@ -52,7 +52,7 @@ public sealed class BinaryFrameTests
         Assert.Equal(0, longest.Span[0]);
         Assert.Equal("01789c", Convert.ToHexStringLower(compressed.Span[..3]));
         Assert.InRange(compressed.Length, 10, 100);
-        Assert.Null(BinaryFrame.TryOpen(compressed, 1025, out var body));
+        Assert.Null(BinaryFrame.TryUnpack(compressed, 1025, out var body));
         Assert.Equal(1025, body.Length);
     }
 

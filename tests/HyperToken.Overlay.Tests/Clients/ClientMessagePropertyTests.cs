@@ -6,7 +6,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Clients;
 
-[Properties(Replay = Fixed.Replay)]
+[Properties(Replay = FixedSeed.Replay)]
 public sealed class ClientMessagePropertyTests
 {
     [Property(MaxTest = 500)]

@@ -72,10 +72,10 @@ public sealed class JsonEnvelopeTests
     [InlineData("null", null)]
     [InlineData("false", null)]
     [InlineData("-0.0", null)]
-    [InlineData("true", ClientMessage.Nobody)]
-    [InlineData("5", ClientMessage.Nobody)]
-    [InlineData("{}", ClientMessage.Nobody)]
-    [InlineData("[[]]", ClientMessage.Nobody)]
+    [InlineData("true", ClientMessage.InvalidTarget)]
+    [InlineData("5", ClientMessage.InvalidTarget)]
+    [InlineData("{}", ClientMessage.InvalidTarget)]
+    [InlineData("[[]]", ClientMessage.InvalidTarget)]
     [InlineData("\"a\"", "a")]
     public void A_target_that_counts_as_true_is_for_nobody_else(string value, string? target) =>
         Assert.Equal(target, ClientText.Read($$"""{"targetPeerId":{{value}}, "a":1}""").TargetPeerId);

@@ -48,7 +48,7 @@ public sealed class MessagePackEnvelopeTests
         var frame = ClientBytes.Frame((keys < 16 ? $"{0x80 + keys:x2}" : $"de{keys:x4}") + string.Concat(Enumerable.Repeat("a161c0", keys)));
         Assert.Null(ClientMessage.TryRead(frame, out var message));
 
-        Assert.Null(BinaryFrame.TryOpen(message!.From("p1").In(MessageFormat.Binary), 1 << 20, out var body));
+        Assert.Null(BinaryFrame.TryUnpack(message!.From("p1").In(MessageFormat.Binary), 1 << 20, out var body));
         Assert.Equal(head, Convert.ToHexStringLower(body.Span[..(head.Length / 2)]));
         Assert.Equal(ClientBytes.From, Convert.ToHexStringLower(body.Span[^(ClientBytes.From.Length / 2)..]));
         Assert.Equal((head.Length / 2) + (3 * keys) + (ClientBytes.From.Length / 2), body.Length);
@@ -109,10 +109,10 @@ public sealed class MessagePackEnvelopeTests
     [InlineData("00", null)]
     [InlineData("cb8000000000000000", null)]
     [InlineData("cb7ff8000000000000", null)]
-    [InlineData("c3", ClientMessage.Nobody)]
-    [InlineData("05", ClientMessage.Nobody)]
-    [InlineData("90", ClientMessage.Nobody)]
-    [InlineData("c400", ClientMessage.Nobody)]
+    [InlineData("c3", ClientMessage.InvalidTarget)]
+    [InlineData("05", ClientMessage.InvalidTarget)]
+    [InlineData("90", ClientMessage.InvalidTarget)]
+    [InlineData("c400", ClientMessage.InvalidTarget)]
     [InlineData("a161", "a")]
     public void A_target_that_counts_as_true_is_for_nobody_else(string hex, string? target) =>
         Assert.Equal(target, ClientBytes.Read("81ac746172676574506565724964" + hex).TargetPeerId);

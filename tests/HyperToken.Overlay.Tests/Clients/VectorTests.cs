@@ -17,7 +17,7 @@ public sealed class VectorTests
         {
             var sent = ClientBytes.Read(Convert.FromHexString(vector.Frame)).From("p1");
             Assert.Equal(vector.Json, sent.Json());
-            Assert.Null(BinaryFrame.TryOpen(sent.In(MessageFormat.Binary), ClientMessage.DefaultMaxBytes, out var body));
+            Assert.Null(BinaryFrame.TryUnpack(sent.In(MessageFormat.Binary), ClientMessage.DefaultMaxBytes, out var body));
             Assert.Equal(vector.Binary, Convert.ToHexStringLower(body.Span));
         });
     }

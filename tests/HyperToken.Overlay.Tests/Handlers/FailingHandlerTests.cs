@@ -61,7 +61,7 @@ public sealed class FailingHandlerTests : HandlerTest
         var report = Assert.Single(ReportOf(node).Subscriptions);
         Assert.True(report.IsStalled);
         Assert.Contains(
-            node.Life.Application.Warnings, text => text.Contains($"{report.OldestFailure!.Id:x16}") && text.Contains("holds up"));
+            node.Process.Application.Warnings, text => text.Contains($"{report.OldestFailure!.Id:x16}") && text.Contains("holds up"));
     }
 
     [Theory]
@@ -174,7 +174,7 @@ public sealed class FailingHandlerTests : HandlerTest
         PublishObjects(node, 20);
         Run(5);
         Assert.Equal((20, 0), (unordered.Confirmed.Count, ordered.Deliveries.Count));
-        Assert.Contains(node.Life.Application.Warnings, text => text.Contains("order by key"));
+        Assert.Contains(node.Process.Application.Warnings, text => text.Contains("order by key"));
     }
 
     [Theory]

@@ -23,7 +23,7 @@ public abstract class HandlerTest : ServiceTest
     private protected SimulatedSubscriber Handle(ServiceNode node, bool isGroup, SimulatedHandler? handler = null, double work = 0)
     {
         var subscriber = node.Subscribe(isGroup ? SubscriptionKind.Group : SubscriptionKind.Named, Service.Topic, handler: handler);
-        subscriber.Work = TimeSpan.FromSeconds(work);
+        subscriber.HandlingTime = TimeSpan.FromSeconds(work);
         Run(1);
         return subscriber;
     }
@@ -31,7 +31,7 @@ public abstract class HandlerTest : ServiceTest
     private protected void PublishObjects(ServiceNode node, int count)
     {
         for (var i = 0; i < count; i++)
-            node.Life.Application.Publish(bytes: 10);
+            node.Process.Application.Publish(bytes: 10);
     }
 
     private protected void Restart(ServiceNode node, bool crashes = false)
@@ -49,7 +49,7 @@ public abstract class HandlerTest : ServiceTest
     private protected object? Ask(ServiceNode node, SteeringRequest request)
     {
         List<object?> answers = [];
-        node.Life.Do(() => node.Life.Parts.Signal(new LogRequest(request with { Caller = new HostRef((Action<object?>)answers.Add) })));
+        node.Process.Do(() => node.Process.Parts.Signal(new LogRequest(request with { Caller = new HostRef((Action<object?>)answers.Add) })));
         Run(10);
         return Assert.Single(answers);
     }

@@ -116,7 +116,7 @@ public sealed class SteeringTests : HandlerTest
         Service.RunFor(TimeSpan.FromSeconds(10));
         Assert.Equal([8], NumbersOf(subscriber));
 
-        IEnumerable<SubscriptionReport> Unattended() => others.SelectMany(other => other.Life.Parts.Log?.Report().Unattended ?? []);
+        IEnumerable<SubscriptionReport> Unattended() => others.SelectMany(other => other.Process.Parts.Log?.Report().Unattended ?? []);
     }
 
     [Fact]

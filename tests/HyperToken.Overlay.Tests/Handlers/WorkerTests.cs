@@ -30,7 +30,7 @@ public sealed class WorkerTests : IWorkerOutput
         var attempt = Forward(0);
         for (var seconds = 0; seconds < 60; seconds += 2)
         {
-            Worker.Extend(attempt, _now);
+            Worker.RestartTimeout(attempt, _now);
             Run(2);
         }
 
@@ -45,7 +45,7 @@ public sealed class WorkerTests : IWorkerOutput
     {
     }
 
-    void IWorkerOutput.OnRoom(int room)
+    void IWorkerOutput.OnCapacityChanged(int room)
     {
     }
 
@@ -53,7 +53,7 @@ public sealed class WorkerTests : IWorkerOutput
     {
         _worker.Add(new Job(new HostRef(number), HostRef.None), _now);
         var attempt = _worker.Take(_now)!;
-        _worker.Pass(attempt, _now);
+        _worker.MoveOn(attempt, _now);
         return attempt;
     }
 

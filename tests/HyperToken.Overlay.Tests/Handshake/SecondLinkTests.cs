@@ -16,7 +16,7 @@ public sealed class SecondLinkTests
         Assert.False(KeepsOwnDial(Ids[1], new Contact(Ids[0])));
 
         bool KeepsOwnDial(PeerId self, Contact other) =>
-            SecondLink.Judge(self, (other, isOwnFirst), (other, !isOwnFirst)) == (isOwnFirst ? SecondLink.Verdict.Surplus : SecondLink.Verdict.Replaces);
+            SecondLink.Decide(self, (other, isOwnFirst), (other, !isOwnFirst)) == (isOwnFirst ? SecondLink.Verdict.Redundant : SecondLink.Verdict.Replaces);
     }
 
     [Fact]
@@ -24,7 +24,7 @@ public sealed class SecondLinkTests
     {
         var (here, elsewhere) = (new Contact(Ids[1], "ws://127.0.0.1:1"), new Contact(Ids[1], "ws://127.0.0.1:2"));
 
-        Assert.Equal(SecondLink.Verdict.Replaces, SecondLink.Judge(Ids[0], (here, false), (here, false)));
-        Assert.Equal(SecondLink.Verdict.Twin, SecondLink.Judge(Ids[0], (here, false), (elsewhere, false)));
+        Assert.Equal(SecondLink.Verdict.Replaces, SecondLink.Decide(Ids[0], (here, false), (here, false)));
+        Assert.Equal(SecondLink.Verdict.DuplicateIdentity, SecondLink.Decide(Ids[0], (here, false), (elsewhere, false)));
     }
 }

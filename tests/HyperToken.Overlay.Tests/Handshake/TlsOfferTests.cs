@@ -8,10 +8,10 @@ public sealed class TlsOfferTests
     [Fact]
     public void TLS_should_be_agreed_if_both_can_and_one_wants()
     {
-        var wishes = Enum.GetValues<TlsWish>();
+        var wishes = Enum.GetValues<TlsPreference>();
         var agreed = from one in wishes from other in wishes where TlsOffer.IsAgreed(Nonce(one), Nonce(other)) select (one, other);
 
-        Assert.Equal([(TlsWish.Can, TlsWish.Wants), (TlsWish.Wants, TlsWish.Can), (TlsWish.Wants, TlsWish.Wants)], agreed);
+        Assert.Equal([(TlsPreference.Supported, TlsPreference.Preferred), (TlsPreference.Preferred, TlsPreference.Supported), (TlsPreference.Preferred, TlsPreference.Preferred)], agreed);
     }
 
     [Fact]
@@ -19,7 +19,7 @@ public sealed class TlsOfferTests
     {
         using var keys = KeyPair.Generate();
         using var otherKeys = KeyPair.Generate();
-        var (dialler, listener) = (new LinkHandshake(keys, isDialler: true, Nonce(TlsWish.Wants)), new LinkHandshake(otherKeys, isDialler: false, Nonce(TlsWish.Wants)));
+        var (dialler, listener) = (new LinkHandshake(keys, isDialler: true, Nonce(TlsPreference.Preferred)), new LinkHandshake(otherKeys, isDialler: false, Nonce(TlsPreference.Preferred)));
         listener.Receive(Stripped(dialler.Challenge), out var listenersProof);
         dialler.Receive(Stripped(listener.Challenge), out var diallersProof);
 
@@ -27,7 +27,7 @@ public sealed class TlsOfferTests
         Assert.Equal((HandshakeError.BadProof, HandshakeError.BadProof), (dialler.Receive(listenersProof.Span, out _), listener.Receive(diallersProof.Span, out _)));
     }
 
-    private static byte[] Nonce(TlsWish wish)
+    private static byte[] Nonce(TlsPreference wish)
     {
         var nonce = new byte[LinkHandshake.NonceBytes];
         TlsOffer.Write(nonce, wish);

@@ -10,8 +10,8 @@ public sealed class KeyImportTests
     {
         using var keys = KeyPair.Generate();
         using var windows = new LikeWindows();
-        Assert.False(KeyImport.TryPublic(windows, keys.PublicKey.Span));
-        Assert.False(KeyImport.Verifies(windows, "data"u8, keys.Sign("data"u8)));
+        Assert.False(KeyImport.TryImportPublic(windows, keys.PublicKey.Span));
+        Assert.False(KeyImport.Verify(windows, "data"u8, keys.Sign("data"u8)));
     }
 
     [Fact]
@@ -20,7 +20,7 @@ public sealed class KeyImportTests
         using var keys = KeyPair.Generate();
         using var windows = new LikeWindows();
         var exported = keys.ExportPrivateKey();
-        Assert.Equal(exported.Length, KeyImport.Private(windows, exported));
+        Assert.Equal(exported.Length, KeyImport.ImportPrivate(windows, exported));
         Assert.Equal(keys.Point.ToArray(), windows.Point);
     }
 

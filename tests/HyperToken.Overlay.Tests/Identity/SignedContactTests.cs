@@ -51,7 +51,7 @@ public sealed class SignedContactTests : IDisposable
     public void Another_mode_should_make_another_signed_version()
     {
         var signed = Contact.Sign(_keys, Address, sequence: 7);
-        var leaf = signed.In(ContactMode.Leaf);
+        var leaf = signed.With(ContactMode.Leaf);
         Assert.Equal((ContactMode.Leaf, 8ul, true), (leaf.Mode, leaf.Sequence, leaf.Verify()));
         Assert.Same(leaf, signed.Follow(leaf));
         Assert.Same(leaf, leaf.Follow(signed));

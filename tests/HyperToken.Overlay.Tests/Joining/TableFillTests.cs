@@ -24,11 +24,11 @@ public sealed class TableFillTests
     public void Without_an_answer_the_fill_should_end()
     {
         Next(Empty);
-        _fill.Completed(Result(0, queries: 3, failures: 3));
+        _fill.OnLookupCompleted(Result(0, queries: 3, failures: 3));
         Assert.Null(Next(Empty));
         Assert.True(_fill.IsDone);
         Assert.False(_fill.WasAnswered);
-        Assert.False(_fill.IsSound);
+        Assert.False(_fill.IsReliable);
         Assert.Equal((1, 3), (_fill.Lookups, _fill.Queries));
     }
 
@@ -36,19 +36,19 @@ public sealed class TableFillTests
     public void Where_everybody_is_known_nothing_more_should_be_looked_up()
     {
         Next(Empty);
-        _fill.Completed(Result(Settings.K - 1));
+        _fill.OnLookupCompleted(Result(Settings.K - 1));
         Assert.Null(Next(Empty));
         Assert.True(_fill.IsDone);
-        Assert.True(_fill.IsSound);
+        Assert.True(_fill.IsReliable);
     }
 
     [Fact]
     public void More_failures_than_answers_should_make_a_fill_unsound()
     {
         Next(Empty);
-        _fill.Completed(Result(5, failures: 5));
+        _fill.OnLookupCompleted(Result(5, failures: 5));
         Assert.True(_fill.WasAnswered);
-        Assert.False(_fill.IsSound);
+        Assert.False(_fill.IsReliable);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class TableFillTests
         var known = Enumerable.Range(0, Settings.ThinBelow).Select(i => new Contact(Ids.InSubPrefix(Self, 255, 5, i)));
         var table = Tables.Snapshot(Self, known);
         Next(table);
-        _fill.Completed(Result(Settings.K, bucket: 252));
+        _fill.OnLookupCompleted(Result(Settings.K, bucket: 252));
 
         var targets = new List<(int Bucket, int SubPrefix)>();
         while (Next(table) is { } next)
@@ -67,7 +67,7 @@ public sealed class TableFillTests
             Assert.Equal(next.Bucket, distance.BucketIndex);
             Assert.Equal(Settings.RefreshWidth, next.Width);
             targets.Add((next.Bucket, distance.SubPrefix(KademliaSettings.SubPrefixBits)));
-            _fill.Completed(Result(2));
+            _fill.OnLookupCompleted(Result(2));
         }
 
         var expected =
@@ -89,13 +89,13 @@ public sealed class TableFillTests
         var first = Result(Settings.K, bucket: 254);
         var table = Tables.Snapshot(Self, first.Closest.Concat(Result(newNeighbours, bucket: 250).Closest));
         Next(Empty);
-        _fill.Completed(first with { Closest = [.. first.Closest.OrderBy(contact => Self.DistanceTo(contact.Id))] });
+        _fill.OnLookupCompleted(first with { Closest = [.. first.Closest.OrderBy(contact => Self.DistanceTo(contact.Id))] });
 
         var last = default(PeerId);
         while (Next(table) is { } next)
         {
             last = next.Target;
-            _fill.Completed(Result(2, failures: failures));
+            _fill.OnLookupCompleted(Result(2, failures: failures));
         }
 
         Assert.True(_fill.IsDone);
@@ -107,7 +107,7 @@ public sealed class TableFillTests
     {
         var full = Enumerable.Range(0, Settings.K).Select(i => new Contact(Ids.InSubPrefix(Self, 255, 0, i)));
         Next(Empty);
-        _fill.Completed(Result(Settings.K, bucket: 254));
+        _fill.OnLookupCompleted(Result(Settings.K, bucket: 254));
         Assert.Equal(254, Next(Tables.Snapshot(Self, full))!.Value.Bucket);
     }
 
@@ -115,12 +115,12 @@ public sealed class TableFillTests
     public void No_more_lookups_than_allowed_should_run_at_once()
     {
         Next(Empty);
-        _fill.Completed(Result(Settings.K, bucket: 250));
+        _fill.OnLookupCompleted(Result(Settings.K, bucket: 250));
         for (var i = 0; i < Parallelism; i++)
             Assert.NotNull(Next(Empty));
 
         Assert.Null(Next(Empty));
-        _fill.Completed(Result(1));
+        _fill.OnLookupCompleted(Result(1));
         Assert.NotNull(Next(Empty));
         Assert.Null(Next(Empty));
     }

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Kademlia;
 
-[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 300, EndSize = 200)]
+[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay, MaxTest = 300, EndSize = 200)]
 public sealed class CandidateListTests
 {
     [Property]
@@ -16,7 +16,7 @@ public sealed class CandidateListTests
             list.Add(new Contact(id), depth: 0, limit);
 
         var expected = ids.Distinct().OrderBy(id => Ids.Number(target.DistanceTo(id))).Take(limit).ToList();
-        Assert.Equal(expected, list.ContactsIn(CandidateState.Heard).Select(contact => contact.Id));
+        Assert.Equal(expected, list.ContactsIn(CandidateState.Unqueried).Select(contact => contact.Id));
         Assert.Equal(ids.Select(id => expected.IndexOf(id)), ids.Select(id => list.IndexOf(id)));
     }
 

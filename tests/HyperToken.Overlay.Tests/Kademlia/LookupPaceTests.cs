@@ -104,7 +104,7 @@ public sealed class LookupPaceTests
     [InlineData(2, false)]
     public void Three_quarters_of_the_closest_should_be_enough_for_a_lookup_that_does_not_need_everybody(int answers, bool isEnough)
     {
-        var lookup = Lookup(Pace with { Radius = 1, ReplacesSilent = false, NeedsEverybody = false }, 1, 2, 3, 4);
+        var lookup = Lookup(Pace with { Radius = 1, ReplacesSilent = false, WaitsForAll = false }, 1, 2, 3, 4);
         AssertAsks(lookup, 0, 1, 2, 3, 4);
         for (var distance = 1; distance <= answers; distance++)
             lookup.Answered(Ids.At(distance), [], Millis(1));
@@ -112,7 +112,7 @@ public sealed class LookupPaceTests
         Assert.False(lookup.IsComplete);
         Advance(lookup, 100);
         Assert.Equal(isEnough, lookup.IsComplete);
-        Assert.Equal(4 - answers, lookup.Spared.Count());
+        Assert.Equal(4 - answers, lookup.Stragglers.Count());
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class LookupPaceTests
         table.Measured(Ids.Of(1), TimeSpan.FromMilliseconds(farthest));
 
         var pace = LookupPace.Of(table.Snapshot(), new KademliaSettings(), width: 20);
-        Assert.Equal((repeat, giveUp), (pace.Repeat.TotalMilliseconds, pace.GiveUp.TotalMilliseconds));
+        Assert.Equal((repeat, giveUp), (pace.RetryAfter.TotalMilliseconds, pace.FailAfter.TotalMilliseconds));
     }
 
     [Fact]
@@ -183,7 +183,7 @@ public sealed class LookupPaceTests
         var table = Tables.Of(Self, new KademliaSettings(), Ids.Peers(3));
         table.Measured(Ids.Of(0), TimeSpan.FromMilliseconds(5));
         var settings = new KademliaSettings { QueryGiveUp = TimeSpan.FromSeconds(20) };
-        Assert.Equal(TimeSpan.FromSeconds(5), LookupPace.Of(table.Snapshot(), settings, width: 20).GiveUp);
+        Assert.Equal(TimeSpan.FromSeconds(5), LookupPace.Of(table.Snapshot(), settings, width: 20).FailAfter);
     }
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed class LookupPaceTests
         Assert.Equal(new LookupPace(settings.QueryTimeout, settings.QueryGiveUp, 0), LookupPace.Of(Tables.Snapshot(Self), settings, 20));
 
         var unmeasured = LookupPace.Of(Tables.Snapshot(Self, Ids.Peers(3)), settings, 20);
-        Assert.Equal((settings.QueryTimeout, settings.QueryGiveUp), (unmeasured.Repeat, unmeasured.GiveUp));
+        Assert.Equal((settings.QueryTimeout, settings.QueryGiveUp), (unmeasured.RetryAfter, unmeasured.FailAfter));
     }
 
     [Fact]

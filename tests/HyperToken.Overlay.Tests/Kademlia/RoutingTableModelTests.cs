@@ -19,7 +19,7 @@ public sealed class RoutingTableModelTests
            select new Contact(bucket < 11 ? Ids.InBucket(Self, bucket, rest) : Ids.InSubPrefix(Self, bucket, rest / 2, rest)),
     ];
 
-    [Property(Replay = Fixed.Replay, MaxTest = 200, EndSize = 600)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 200, EndSize = 600)]
     public void A_table_should_be_what_the_model_says_whatever_happens(byte[] program)
     {
         var table = new RoutingTable(Self, Settings);
@@ -34,7 +34,7 @@ public sealed class RoutingTableModelTests
         }
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 200, EndSize = 300)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 200, EndSize = 300)]
     public void The_closest_of_a_table_should_be_those_of_its_snapshot(byte[] program)
     {
         var table = new RoutingTable(Self, Settings);
@@ -59,7 +59,7 @@ public sealed class RoutingTableModelTests
         }
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 200, EndSize = 600)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 200, EndSize = 600)]
     public void A_table_made_from_a_snapshot_should_go_on_as_the_one_the_snapshot_was_taken_from(byte[] program, byte taken)
     {
         var original = new RoutingTable(Self, Settings);

@@ -14,7 +14,7 @@ public sealed class CursorTests : ServiceTest
     {
         var (publisher, node) = (Member(), hasFile ? FreePeer(hasFile) : Member());
         var subscriber = Subscribe(node);
-        subscriber.Work = TimeSpan.FromMilliseconds(150);
+        subscriber.HandlingTime = TimeSpan.FromMilliseconds(150);
         Publish(publisher, 20);
         Stop(node);
         Publish(publisher, 20);
@@ -124,7 +124,7 @@ public sealed class CursorTests : ServiceTest
     public void A_late_cursor_should_replay_what_was_skipped_even_if_an_earlier_version_has_saved_meanwhile(bool isEarlier, int[] expected)
     {
         var (publisher, node) = (Member(), Member());
-        node.Lie = isEarlier ? WriteAsEarlierVersion : null;
+        node.Tamper = isEarlier ? WriteAsEarlierVersion : null;
         Publish(publisher, 2);
         Run(3);
         var subscriber = Subscribe(node);
@@ -155,9 +155,9 @@ public sealed class CursorTests : ServiceTest
         Subscribe(node);
         Subscribe(twin);
 
-        Assert.Equal([false, true, true], new[] { other, node, twin }.Select(each => ReportOf(each).HasTwin));
+        Assert.Equal([false, true, true], new[] { other, node, twin }.Select(each => ReportOf(each).HasDuplicateName));
         Assert.All([node, twin], each =>
-            Assert.Contains("Another live node", Assert.Single(each.Life.Application.Warnings), StringComparison.Ordinal));
+            Assert.Contains("Another live node", Assert.Single(each.Process.Application.Warnings), StringComparison.Ordinal));
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public sealed class CursorTests : ServiceTest
         Start(node);
         Run(10);
 
-        Assert.Empty(Service.Lives.Values.SelectMany(life => life.Application.Warnings));
+        Assert.Empty(Service.Processes.Values.SelectMany(life => life.Application.Warnings));
     }
 
     [Theory]
@@ -178,13 +178,13 @@ public sealed class CursorTests : ServiceTest
     public void A_log_that_waits_should_wake_seldom(bool cannotSave)
     {
         var (_, node) = (Member(), Member(hasFile: true));
-        Subscribe(node).Work = TimeSpan.FromHours(1);
+        Subscribe(node).HandlingTime = TimeSpan.FromHours(1);
         node.Store!.IsFull = cannotSave;
         node.Cut(TimeSpan.FromHours(1));
         Publish(node, 100);
-        var before = node.Life.Parts.LogTurns;
+        var before = node.Process.Parts.LogTurns;
         Run(10);
 
-        Assert.InRange(node.Life.Parts.LogTurns - before, 10, 150);
+        Assert.InRange(node.Process.Parts.LogTurns - before, 10, 150);
     }
 }

@@ -10,12 +10,12 @@ public sealed class GroupCursorTests : ServiceTest
     {
         var (cutOff, next, publisher) = (Member(hasFile: true), Member(), Member());
         var first = cutOff.Subscribe(SubscriptionKind.Group, Service.Topic);
-        first.Work = TimeSpan.FromMilliseconds(70);
+        first.HandlingTime = TimeSpan.FromMilliseconds(70);
         Run(3);
-        publisher.Life.Application.Publish(10);
+        publisher.Process.Application.Publish(10);
         Run(3);
         for (var i = 0; i < 500; i++)
-            publisher.Life.Application.Publish(10);
+            publisher.Process.Application.Publish(10);
 
         Run(3);
         cutOff.Cut(TimeSpan.FromMinutes(5));
@@ -24,7 +24,7 @@ public sealed class GroupCursorTests : ServiceTest
         Run(30);
         var second = next.Subscribe(SubscriptionKind.Group, Service.Topic);
         Run(8);
-        publisher.Life.Application.Publish(10);
+        publisher.Process.Application.Publish(10);
         Run(2);
 
         Assert.True(first.Deliveries.Count > 300);

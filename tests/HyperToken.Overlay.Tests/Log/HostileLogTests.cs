@@ -23,14 +23,14 @@ public sealed class HostileLogTests : ServiceTest
     {
         var (keeper, node, asker) = (Member(), Member(), isMember ? Member() : FreePeer());
         var moved = new Cursor();
-        node.Lie = request => moved = request.KeepCursor?.Clone() ?? moved;
+        node.Tamper = request => moved = request.KeepCursor?.Clone() ?? moved;
         var subscriber = Subscribe(node);
         Stop(node);
         Publish(keeper, 3);
         var isShown = false;
-        keeper.Lie = answer => isShown |= answer.Kept?.Cursor is not null;
+        keeper.Tamper = answer => isShown |= answer.Kept?.Cursor is not null;
         moved.Version++;
-        moved.Streams.Add(new CursorStream { Stream = keeper.Life.Stream.ToBytes(), Read = 2 });
+        moved.Streams.Add(new CursorStream { Stream = keeper.Process.Stream.ToBytes(), Read = 2 });
         Send(asker, keeper, new LogMessage { FindCursor = moved.Name });
         Send(asker, keeper, new LogMessage { KeepCursor = moved });
         Run(1);
@@ -46,7 +46,7 @@ public sealed class HostileLogTests : ServiceTest
     public void Only_a_member_should_rewind_a_running_group(bool isMember)
     {
         var (node, sender) = (Member(), isMember ? Member() : FreePeer());
-        node.Life.Application.Publish(10);
+        node.Process.Application.Publish(10);
         Run(3);
         var member = node.Subscribe(SubscriptionKind.Group, Service.Topic);
         Run(5);
@@ -60,7 +60,7 @@ public sealed class HostileLogTests : ServiceTest
     [Fact]
     public void A_cursor_that_lists_a_stream_twice_should_be_invalid()
     {
-        var stream = new CursorStream { Stream = Member().Life.Stream.ToBytes(), Read = 2 };
+        var stream = new CursorStream { Stream = Member().Process.Stream.ToBytes(), Read = 2 };
         var cursor = new Cursor { Name = new CursorName { Name = "billing" }, Streams = { stream } };
         Assert.True(LogFrame.IsValid(cursor));
         cursor.Streams.Add(stream);
@@ -76,7 +76,7 @@ public sealed class HostileLogTests : ServiceTest
         var (liar, publisher) = (FreePeer(hasFile: true), FreePeer());
         Publish(publisher, 3);
         Run(10);
-        liar.Lie = message =>
+        liar.Tamper = message =>
         {
             foreach (var entry in message.Page?.Entries ?? [])
             {
@@ -103,8 +103,8 @@ public sealed class HostileLogTests : ServiceTest
         Stop(publisher);
         node.Start();
         Run(secondsAfterStart);
-        ReceiveUnsigned(node, publisher.Life.Contact.Id, number: 1);
-        ReceiveUnsigned(node, publisher.Life.Contact.Id, number: 4);
+        ReceiveUnsigned(node, publisher.Process.Contact.Id, number: 1);
+        ReceiveUnsigned(node, publisher.Process.Contact.Id, number: 4);
         Run(5);
         Assert.Equal([1, 2, 3], NumbersOf(subscriber));
         Assert.NotEqual(0, ReportOf(node).Counters.Refused);
@@ -122,7 +122,7 @@ public sealed class HostileLogTests : ServiceTest
         var envelope = Envelope.Seal([signed[0] with { Type = "other" }], new MessageSigner(keys).Prove(signed));
         Receive(node, envelope, MessageForm.Unchecked);
         var pages = new List<Page>();
-        node.Lie = message => pages.AddRange(message.Page is null ? [] : [message.Page]);
+        node.Tamper = message => pages.AddRange(message.Page is null ? [] : [message.Page]);
         Send(asker, node, new LogMessage { Read = new ReadPage { Stream = envelope.Stream.ToBytes(), First = 1, Last = 1 } });
         Run(1);
 
@@ -135,9 +135,9 @@ public sealed class HostileLogTests : ServiceTest
     {
         var (node, asker) = (FreePeer(hasFile: true), FreePeer());
         var answers = 0;
-        node.Lie = message => answers += message.OnDisk is null ? 0 : 1;
+        node.Tamper = message => answers += message.OnDisk is null ? 0 : 1;
         for (var i = 0; i < 100; i++)
-            Send(asker, node, new LogMessage { CheckDisk = new NumberList { Stream = node.Life.Stream.ToBytes(), Numbers = { 1 } } });
+            Send(asker, node, new LogMessage { CheckDisk = new NumberList { Stream = node.Process.Stream.ToBytes(), Numbers = { 1 } } });
 
         Run(1);
         Assert.Equal((1, 99), (answers, ReportOf(node).Counters.Dropped));
@@ -166,7 +166,7 @@ public sealed class HostileLogTests : ServiceTest
     {
         var (liar, publisher, other, node) = (FreePeer(), FreePeer(), FreePeer(), FreePeer());
         var last = 1_000_000UL;
-        liar.Lie = message => message.Heads?.Heads.Add(new Head { Stream = publisher.Life.Stream.ToBytes(), Last = last++, LastAge = age });
+        liar.Tamper = message => message.Heads?.Heads.Add(new Head { Stream = publisher.Process.Stream.ToBytes(), Last = last++, LastAge = age });
         var subscriber = Subscribe(node);
         Publish(other, 1);
         for (var round = 1; round <= 3; round++)
@@ -185,7 +185,7 @@ public sealed class HostileLogTests : ServiceTest
         var (liar, publisher) = (FreePeer(hasFile: true), FreePeer());
         Publish(publisher, 3);
         Run(10);
-        liar.Lie = message => message.Page?.MergeFrom(new Page { LeftOut = 1_000_000, LeftOutAge = ulong.MaxValue });
+        liar.Tamper = message => message.Page?.MergeFrom(new Page { LeftOut = 1_000_000, LeftOutAge = ulong.MaxValue });
         var subscriber = FreePeer().Subscribe(SubscriptionKind.Named, topic: "");
         Publish(publisher, 20);
 
@@ -197,14 +197,14 @@ public sealed class HostileLogTests : ServiceTest
     {
         var (liar, node) = (FreePeer(), FreePeer(hasFile: true));
         Publish(node, 1);
-        liar.Lie = message => message.Heads?.Heads.Add(Enumerable.Range(0, LogFrame.MaxItems - 2).Select(_ =>
+        liar.Tamper = message => message.Heads?.Heads.Add(Enumerable.Range(0, LogFrame.MaxItems - 2).Select(_ =>
             new Head { Stream = new StreamId(1, Service.Random.NextBits()).ToBytes(), Last = 1, LastAge = ulong.MaxValue, RememberFor = ulong.MaxValue }));
         Run(30);
         Publish(liar, 3);
 
         Assert.Equal(StreamCatalog.MaxStreams, node.Store!.ReadHeads().Count);
         Assert.NotEqual(0, ReportOf(node).Counters.Dropped);
-        Assert.All([node, liar], publisher => Assert.True(node.Store.Has(publisher.Life.Stream, 1)));
+        Assert.All([node, liar], publisher => Assert.True(node.Store.Has(publisher.Process.Stream, 1)));
     }
 
     [Theory]
@@ -216,27 +216,27 @@ public sealed class HostileLogTests : ServiceTest
         foreach (var node in nodes)
         {
             Subscribe(node).Handler = new SimulatedHandler { React = (message, _) => new Reaction((HandlerEnd)(message.Number % 3)) };
-            node.Lie = Distort;
+            node.Tamper = Distort;
         }
 
         for (var round = 0; round < 60; round++)
         {
             var node = nodes[round % 3];
             node.Crash();
-            Array.ForEach(nodes, each => each.Life.Application.Broadcast(round % 20 == 0 ? 300_000 : 10, copies: 2));
+            Array.ForEach(nodes, each => each.Process.Application.Broadcast(round % 20 == 0 ? 300_000 : 10, copies: 2));
             Service.RunFor(TimeSpan.FromSeconds(3));
             node.Start();
             var name = new CursorName { Node = nodes[(round + 1) % 3].Name, Name = SimulatedSubscriber.Name };
             SteeringRequest request = round % 2 == 0
                 ? new SteerMessages(name, Id: null, IsRetry: true)
                 : new RewindSubscription(name, TimeSpan.MaxValue);
-            node.Life.DoAfter(TimeSpan.FromSeconds(2), () => node.Life.Parts.Signal(new LogRequest(request)));
+            node.Process.DoAfter(TimeSpan.FromSeconds(2), () => node.Process.Parts.Signal(new LogRequest(request)));
             Service.RunFor(TimeSpan.FromSeconds(3));
             Assert.All(nodes, each => Assert.Single(ReportOf(each).Subscriptions));
         }
 
         Assert.DoesNotContain("no deadline stays due", Service.History.Violations.Keys);
-        Assert.Contains(Service.Lives.Values, life => life.Parts.Log?.Report().Counters.Refused > 0);
+        Assert.Contains(Service.Processes.Values, life => life.Parts.Log?.Report().Counters.Refused > 0);
     }
 
     private static void ReceiveUnsigned(ServiceNode node, PeerId origin, ulong number) =>
@@ -245,9 +245,9 @@ public sealed class HostileLogTests : ServiceTest
     private static void Receive(ServiceNode node, Envelope envelope, MessageForm form)
     {
         var entry = new LogEntry(
-            envelope.Stream, envelope.Sequence, envelope.Sequence, node.Life.Parts.LogTime, envelope.Bytes, IsChunked: false);
-        node.Life.Do(() => node.Life.Parts.StartLog());
-        node.Life.Do(() => node.Life.Parts.Signal(new BroadcastsKept(new LogNews([(entry, form)], []), Waits: [], Bytes: 0)));
+            envelope.Stream, envelope.Sequence, envelope.Sequence, node.Process.Parts.LogTime, envelope.Bytes, IsChunked: false);
+        node.Process.Do(() => node.Process.Parts.StartLog());
+        node.Process.Do(() => node.Process.Parts.Signal(new BroadcastsKept(new LogUpdate([(entry, form)], []), Waits: [], Bytes: 0)));
     }
 
     private void Distort(IMessage message)

@@ -8,14 +8,14 @@ public sealed class LogFileTests : ServiceTest
         var (other, publisher) = (Member(), Member(hasFile: true));
         publisher.Cut(TimeSpan.FromSeconds(1));
         Publish(publisher, 1);
-        var message = publisher.Life.Application.Published[0];
+        var message = publisher.Process.Application.Published[0];
         publisher.Crash();
         Run(2);
         Start(publisher);
         Run(20);
 
         Assert.True(message.IsAccepted);
-        Assert.Contains(other.Life.History, message.Holders.Select(holder => holder.Process));
+        Assert.Contains(other.Process.History, message.Holders.Select(holder => holder.Process));
     }
 
     [Fact]
@@ -44,14 +44,14 @@ public sealed class LogFileTests : ServiceTest
         node.Store!.IsFull = true;
         Publish(node, 20, bytes: 20_000);
 
-        Assert.All(node.Life.Application.Published, message => Assert.IsType<IOException>(message.Failure));
+        Assert.All(node.Process.Application.Published, message => Assert.IsType<IOException>(message.Failure));
         Assert.Equal("The disk is full.", ReportOf(node).FileFailure);
         Assert.Equal(Enumerable.Range(1, 20), NumbersOf(subscriber));
 
         node.Store.IsFull = false;
         Run(5);
         Assert.Null(ReportOf(node).FileFailure);
-        Assert.All(node.Life.Application.Published, message => Assert.True(node.Store.Has(node.Life.Stream, message.Number)));
+        Assert.All(node.Process.Application.Published, message => Assert.True(node.Store.Has(node.Process.Stream, message.Number)));
     }
 
     [Fact]
@@ -60,9 +60,9 @@ public sealed class LogFileTests : ServiceTest
         Service.Log = new() { MaxUnconfirmed = 1 };
         var node = FreePeer(hasFile: true);
         var subscriber = Subscribe(node);
-        subscriber.Work = TimeSpan.FromSeconds(150);
+        subscriber.HandlingTime = TimeSpan.FromSeconds(150);
         Publish(node, 3);
-        (subscriber.Work, node.Store!.IsUnreadable) = (TimeSpan.Zero, true);
+        (subscriber.HandlingTime, node.Store!.IsUnreadable) = (TimeSpan.Zero, true);
         Run(155);
         node.Store.IsUnreadable = false;
         Run(3);
@@ -75,14 +75,14 @@ public sealed class LogFileTests : ServiceTest
     public void A_file_should_count_once_although_its_node_restarts()
     {
         var (other, publisher) = (Member(hasFile: true), Member(hasFile: true));
-        publisher.Life.Application.Broadcast(10, copies: 2);
-        publisher.Life.Application.Broadcast(10, copies: 3);
+        publisher.Process.Application.Broadcast(10, copies: 2);
+        publisher.Process.Application.Broadcast(10, copies: 3);
         Run(2);
         other.Crash();
         Start(other);
         Run(30);
 
-        Assert.True(publisher.Life.Application.Published[0].IsAccepted);
-        Assert.IsType<TimeoutException>(publisher.Life.Application.Published[1].Failure);
+        Assert.True(publisher.Process.Application.Published[0].IsAccepted);
+        Assert.IsType<TimeoutException>(publisher.Process.Application.Published[1].Failure);
     }
 }

@@ -66,7 +66,7 @@ public sealed class ReplayTests : ServiceTest
     public void The_first_log_among_older_peers_should_begin_with_their_next_messages(bool isCluster)
     {
         var old = Service.Add(isCluster, hasFile: false);
-        old.KnowsLog = false;
+        old.SupportsLog = false;
         Publish(Start(old), 3);
         Run(10);
         var subscriber = Subscribe(isCluster ? Member() : FreePeer());

@@ -14,17 +14,17 @@ public abstract class ServiceTest
     private protected static IEnumerable<int> NumbersOf(SimulatedSubscriber subscriber) =>
         subscriber.Deliveries.Select(each => (int)each.Message.Number);
 
-    private protected static LogGap GapOf(ServiceNode publisher, ulong first, ulong last) => new(publisher.Life.Contact.Id, first, last);
+    private protected static LogGap GapOf(ServiceNode publisher, ulong first, ulong last) => new(publisher.Process.Contact.Id, first, last);
 
-    private protected static LogReport ReportOf(ServiceNode node) => node.Life.Parts.Log!.Report();
+    private protected static LogReport ReportOf(ServiceNode node) => node.Process.Parts.Log!.Report();
 
     private protected static void Send(ServiceNode from, ServiceNode to, LogMessage message) =>
-        from.Life.Do(() => from.Life.Links.Send(to.Life.Contact, new LogFrame(message)));
+        from.Process.Do(() => from.Process.Links.Send(to.Process.Contact, new LogFrame(message)));
 
     private protected ServiceNode Member(bool hasFile = false, bool knowsLog = true)
     {
         var node = Service.Add(isMember: true, hasFile);
-        node.KnowsLog = knowsLog;
+        node.SupportsLog = knowsLog;
         return Start(node);
     }
 
@@ -52,7 +52,7 @@ public abstract class ServiceTest
     {
         for (var i = 0; i < count; i++)
         {
-            node.Life.Application.Broadcast(bytes);
+            node.Process.Application.Broadcast(bytes);
             Run(0.1);
         }
     }

@@ -56,7 +56,7 @@ public sealed class TwoFaultsTests : ServiceTest
     {
         var (first, away, publisher) = (Member(), Member(), Member());
         SimulatedSubscriber[] members = [Join(first), Join(away)];
-        members[1].Work = TimeSpan.FromMilliseconds(300);
+        members[1].HandlingTime = TimeSpan.FromMilliseconds(300);
         PublishObjects(publisher, 10);
         (isPaused ? away.Pause : (Action<TimeSpan>)(length => away.Cut(length)))(TimeSpan.FromSeconds(11));
         PublishObjects(publisher, 100);
@@ -169,7 +169,7 @@ public sealed class TwoFaultsTests : ServiceTest
         Subscribe(node);
         Stop(node);
         Publish(publisher, 2);
-        var warnings = publisher.Life.Application.Warnings;
+        var warnings = publisher.Process.Application.Warnings;
         Stop(publisher);
 
         Assert.Contains("stops before another one has taken over", Assert.Single(warnings), StringComparison.Ordinal);
@@ -186,7 +186,7 @@ public sealed class TwoFaultsTests : ServiceTest
         Run(3);
         Array.ForEach(publishers, publisher => PublishObjects(publisher, 2));
         Run(3);
-        var old = publishers.Select(publisher => new LogGap(publisher.Life.Contact.Id, First: 0, Last: 0)).ToArray();
+        var old = publishers.Select(publisher => new LogGap(publisher.Process.Contact.Id, First: 0, Last: 0)).ToArray();
         Stop(node);
         Array.ForEach(publishers, publisher => PublishObjects(publisher, 2));
         Array.ForEach(publishers, publisher => publisher.Stop());
@@ -245,9 +245,9 @@ public sealed class TwoFaultsTests : ServiceTest
     {
         var (publisher, node) = (Member(), Member());
         var subscriber = Subscribe(node);
-        subscriber.Work = TimeSpan.FromSeconds(1);
+        subscriber.HandlingTime = TimeSpan.FromSeconds(1);
         for (var job = 0; job < 1000; job++)
-            publisher.Life.Application.Broadcast(2000);
+            publisher.Process.Application.Broadcast(2000);
 
         Run(400);
         if (restarts)
@@ -267,14 +267,14 @@ public sealed class TwoFaultsTests : ServiceTest
         Service.Peer = new() { Broadcast = new() { Repair = new() { MaxBytes = 1 << 20 } } };
         Service.Log = new() { MaxUnconfirmed = 1 };
         var (publisher, node) = (Member(), Member());
-        Subscribe(node).Work = TimeSpan.FromHours(1);
+        Subscribe(node).HandlingTime = TimeSpan.FromHours(1);
         Publish(publisher, 20, bytes: 20_000);
         Run(200);
-        Assert.DoesNotContain(node.Life.Application.Warnings, IsAboutBacklog);
+        Assert.DoesNotContain(node.Process.Application.Warnings, IsAboutBacklog);
 
         Publish(publisher, 10, bytes: 20_000);
         Run(2);
-        Assert.Contains(node.Life.Application.Warnings, IsAboutBacklog);
+        Assert.Contains(node.Process.Application.Warnings, IsAboutBacklog);
 
         static bool IsAboutBacklog(string warning) => warning.Contains("backlog of subscription 'checked'", StringComparison.Ordinal);
     }
@@ -288,7 +288,7 @@ public sealed class TwoFaultsTests : ServiceTest
         var subscriber = Subscribe(node);
         Publish(publisher, 2);
         Run(3);
-        var old = new LogGap(publisher.Life.Contact.Id, First: 0, Last: 0);
+        var old = new LogGap(publisher.Process.Contact.Id, First: 0, Last: 0);
         if (isCutOff)
         {
             publisher.Cut(TimeSpan.FromSeconds(30));
@@ -316,7 +316,7 @@ public sealed class TwoFaultsTests : ServiceTest
     {
         for (var i = 0; i < count; i++)
         {
-            node.Life.Application.Publish(10);
+            node.Process.Application.Publish(10);
             Run(0.1);
         }
     }

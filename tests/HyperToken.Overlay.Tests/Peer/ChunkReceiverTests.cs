@@ -125,7 +125,7 @@ public sealed class ChunkReceiverTests
     private EnvelopeBody Whole(int origin = 1, int length = Length) => new(
         Ids.Of(origin), 7, ++_sequence, 0, "film", Enumerable.Range(0, length).Select(index => (byte)(index / 7)).ToArray(), Ids.Of(0), "peer-1");
 
-    private EnvelopeBody[] Cut(EnvelopeBody whole) => [.. Chunk.Cut(whole, 1).Select(Again)];
+    private EnvelopeBody[] Cut(EnvelopeBody whole) => [.. Chunk.Split(whole, 1).Select(Again)];
 
     /// <summary>Each attempt to deliver a chunk has an id of its own.</summary>
     private EnvelopeBody Again(EnvelopeBody chunk) => chunk with { Sequence = ++_sequence };

@@ -30,7 +30,7 @@ public sealed class LookupConditionsTests
     public void A_late_answer_should_count_as_loss_for_a_while_and_failures_should_not()
     {
         var conditions = new LookupConditions(new KademliaSettings());
-        conditions.Completed(Result(failures: 0) with { HasLateAnswers = true });
+        conditions.OnLookupCompleted(Result(failures: 0) with { HasLateAnswers = true });
         After(conditions, failures: 0);
         Assert.True(conditions.IsLossy);
 
@@ -43,7 +43,7 @@ public sealed class LookupConditionsTests
     private static (int Spares, int Alpha) After(LookupConditions conditions, int failures, int lookups = 5)
     {
         for (var i = 0; i < lookups; i++)
-            conditions.Completed(Result(failures));
+            conditions.OnLookupCompleted(Result(failures));
 
         return (conditions.SparesFor(20), conditions.Alpha);
     }

@@ -23,11 +23,11 @@ public sealed class ProbeSetTests
         var first = Start(1, 0);
         Start(2, 0);
         Start(3, 0);
-        Assert.False(_probes.HasRoom);
+        Assert.False(_probes.HasCapacity);
         Assert.Null(Start(4, 0));
 
         Assert.NotNull(_probes.TryAnswer(Ids.Of(1), first!.Value, At(0)));
-        Assert.True(_probes.HasRoom);
+        Assert.True(_probes.HasCapacity);
         Assert.NotNull(Start(4, 0));
     }
 

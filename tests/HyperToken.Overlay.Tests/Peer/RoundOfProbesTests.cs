@@ -16,7 +16,7 @@ public sealed class RoundOfProbesTests
             pinged.Add(contact.Id.ToString());
             Assert.False(round.IsFinished);
             if (pinged.Count % 3 == 0)
-                round.Silent(contact, isGone: true);
+                round.OnFailure(contact, isGone: true);
             else
                 round.Done(contact.Id);
         }
@@ -32,9 +32,9 @@ public sealed class RoundOfProbesTests
         var round = new RoundOfProbes(Tables.Snapshot(Ids.Of(0), Ids.Peer(1), Ids.Peer(2)));
         round.TryNext(out _);
         round.TryNext(out _);
-        round.Silent(Ids.Peer(1), isGone: true);
-        round.Silent(Ids.Peer(1), isGone: true);
-        round.Silent(Ids.Peer(9), isGone: true);
+        round.OnFailure(Ids.Peer(1), isGone: true);
+        round.OnFailure(Ids.Peer(1), isGone: true);
+        round.OnFailure(Ids.Peer(9), isGone: true);
         Assert.False(round.IsFinished);
         round.Done(Ids.Of(2));
         Assert.True(round.IsFinished);
@@ -50,7 +50,7 @@ public sealed class RoundOfProbesTests
             Assert.False(round.IsFinished);
             Assert.True(round.TryNext(out var contact));
             Assert.Equal(Ids.Of(1), contact.Id);
-            round.Silent(contact, isGone: false);
+            round.OnFailure(contact, isGone: false);
         }
 
         Assert.True(round.IsFinished);

@@ -31,7 +31,7 @@ public sealed class RoutingTableProbeTests : RoutingTableTestKit
         See(Rivals[2]);
         var (to, ping) = Assert.Single(_output.TakeSent<PingFrame>());
 
-        Handle(new PingAnswered(to.In(ContactMode.Leaf), ping.Request));
+        Handle(new PingAnswered(to.With(ContactMode.Leaf), ping.Request));
         Assert.Equal(to.Id, Assert.Single(_output.Take<ContactEvicted>()).Contact.Id);
     }
 

@@ -111,9 +111,9 @@ public sealed class SeenContactsTests
     public void Known_contacts_should_wait_for_the_interval_and_strangers_for_a_second_at_most()
     {
         var seen = new SeenContacts(5 * Interval);
-        seen.Note(Ids.Peer(1), new Turn(_neighbours, Instant.Zero, _output));
+        seen.Record(Ids.Peer(1), new Turn(_neighbours, Instant.Zero, _output));
         Assert.Equal(Instant.Zero + (5 * Interval), seen.NextDeadline);
-        seen.Note(Ids.Peer(9), new Turn(_neighbours, Instant.Zero, _output));
+        seen.Record(Ids.Peer(9), new Turn(_neighbours, Instant.Zero, _output));
         Assert.Equal(Instant.Zero + Interval, seen.NextDeadline);
     }
 
@@ -127,7 +127,7 @@ public sealed class SeenContactsTests
             Note(rival, Instant.Zero);
 
         _seen.Advance(new Turn(_neighbours, Instant.Zero + Interval, _output));
-        Assert.Equal(rivals[20..(20 + SeenContacts.MaxTogether)], Assert.Single(_output.Take<ContactsSeen>()).Contacts);
+        Assert.Equal(rivals[20..(20 + SeenContacts.MaxBatched)], Assert.Single(_output.Take<ContactsSeen>()).Contacts);
 
         // No contact is left out permanently.
         Note(rivals[^1], Instant.Zero + Interval);
@@ -138,15 +138,15 @@ public sealed class SeenContactsTests
     [Fact]
     public void Those_reported_at_once_should_be_bounded_each_interval()
     {
-        var strangers = Ids.Peers(SeenContacts.MaxAtOnce + 110)[100..];
+        var strangers = Ids.Peers(SeenContacts.MaxImmediate + 110)[100..];
         foreach (var stranger in strangers)
             Note(stranger, Instant.Zero);
 
-        Assert.Equal(strangers[..SeenContacts.MaxAtOnce], _output.Take<ContactSeen>().Select(seen => seen.Contact));
+        Assert.Equal(strangers[..SeenContacts.MaxImmediate], _output.Take<ContactSeen>().Select(seen => seen.Contact));
         _seen.Advance(new Turn(_neighbours, Instant.Zero + Interval, _output));
         Note(strangers[^1], Instant.Zero + Interval);
         Assert.Equal(strangers[^1], Assert.Single(_output.Take<ContactSeen>()).Contact);
     }
 
-    private void Note(Contact contact, Instant now) => _seen.Note(contact, new Turn(_neighbours, now, _output));
+    private void Note(Contact contact, Instant now) => _seen.Record(contact, new Turn(_neighbours, now, _output));
 }

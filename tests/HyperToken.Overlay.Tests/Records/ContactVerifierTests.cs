@@ -56,7 +56,7 @@ public sealed class ContactVerifierTests : IDisposable
     [Fact]
     public void Who_was_met_should_not_be_told_of_otherwise()
     {
-        _told.Met(Contact.Sign(_victim, "ws://new/overlay", sequence: 2));
+        _told.AddAuthenticated(Contact.Sign(_victim, "ws://new/overlay", sequence: 2));
         Assert.Equal("ws://new/overlay", Tell(Contact.Sign(_victim, "ws://old/overlay", sequence: 1))?.Address);
     }
 

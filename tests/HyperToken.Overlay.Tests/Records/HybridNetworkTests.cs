@@ -9,7 +9,7 @@ using HyperToken.Overlay.Tests.Support;
 namespace HyperToken.Overlay.Tests.Records;
 
 /// <summary>Whole peers with the hybrid strategy.</summary>
-[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 5)]
+[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay, MaxTest = 5)]
 public sealed class HybridNetworkTests
 {
     private const int Peers = 40;

@@ -7,7 +7,7 @@ using HyperToken.Overlay.Tests.Support;
 namespace HyperToken.Overlay.Tests.Records;
 
 /// <summary>A small record store in a network without keys, with random records.</summary>
-[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 300)]
+[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay, MaxTest = 300)]
 public sealed class RecordStorePropertyTests
 {
     private const int Steps = 200;

@@ -27,7 +27,7 @@ public sealed class ClaimRequestTests : IDisposable
         var client = Connect();
         var claim = Sign("to Bob");
 
-        client.Say($$"""{"type":"relay:claim","request":7,"claim":{{Json(claim)}}}""");
+        client.SendToRelay($$"""{"type":"relay:claim","request":7,"claim":{{Json(claim)}}}""");
         var (number, key, asked) = Assert.Single(_relay.AskedKeepers);
         _relay.Component.ClaimsAnswered(number, new ClaimResult(Coin, [claim], Keepers: 19, Answers: 20) { Refusal = ClaimOutcome.TooLongLived });
 
@@ -42,7 +42,7 @@ public sealed class ClaimRequestTests : IDisposable
         var client = Connect();
         Claim[] claims = [Sign("to Bob"), Sign("to Carol")];
 
-        client.Say($$"""{"type":"relay:find","request":1.5,"key":"{{Coin}}"}""");
+        client.SendToRelay($$"""{"type":"relay:find","request":1.5,"key":"{{Coin}}"}""");
         var (number, key, asked) = Assert.Single(_relay.AskedKeepers);
         _relay.Component.ClaimsAnswered(number, new ClaimResult(Coin, claims, 20, 20));
         _relay.Component.ClaimsAnswered(number, new ClaimResult(Coin, claims, 20, 20));
@@ -57,8 +57,8 @@ public sealed class ClaimRequestTests : IDisposable
     {
         var (listener, other, away) = (Connect(), Connect(), _relay.ConnectModule("a session of the client"));
         Claim[] claims = [Sign("to Bob"), Sign("to Carol")];
-        listener.Say("""{"type":"relay:contradictions","request":1}""");
-        away.Say("""{"type":"relay:contradictions","request":1}""");
+        listener.SendToRelay("""{"type":"relay:contradictions","request":1}""");
+        away.SendToRelay("""{"type":"relay:contradictions","request":1}""");
         Assert.Equal("""{"type":"relay:contradictions","request":1}""", listener.Take()[^1]);
         other.Take();
         away.Lose();
@@ -78,7 +78,7 @@ public sealed class ClaimRequestTests : IDisposable
         sender.Take();
         receiver.Take();
 
-        sender.Say("""{"type":"relay:find","request":1,"key":"mine"}""");
+        sender.SendToRelay("""{"type":"relay:find","request":1,"key":"mine"}""");
 
         Assert.Empty(sender.Take());
         Assert.Equal([$$"""{"type":"relay:find","request":1,"key":"mine","fromPeerId":"{{sender.Id}}"}"""], receiver.Take());
@@ -118,8 +118,8 @@ public sealed class ClaimRequestTests : IDisposable
     {
         var client = Connect();
 
-        client.Say($$"""{"type":"relay:find","key":"{{Coin}}"}""");
-        client.Say($$"""{"type":"relay:find","request":1,"key":"{{new string('x', 8192)}}"}""");
+        client.SendToRelay($$"""{"type":"relay:find","key":"{{Coin}}"}""");
+        client.SendToRelay($$"""{"type":"relay:find","request":1,"key":"{{new string('x', 8192)}}"}""");
 
         const string error = """{"cmd":"error","message":"A message 'relay:find' needs the number of a request, and has at most 8,192 bytes."}""";
         Assert.Equal([error, error], client.Take());
@@ -172,7 +172,7 @@ public sealed class ClaimRequestTests : IDisposable
         Assert.Equal(ClaimRequests.MaxRunning, _relay.AskedKeepers.Count);
     }
 
-    private static void Find(FakeClient client) => client.Say($$"""{"type":"relay:find","request":1,"key":"{{Coin}}"}""");
+    private static void Find(FakeClient client) => client.SendToRelay($$"""{"type":"relay:find","request":1,"key":"{{Coin}}"}""");
 
     private static string Json(Claim claim) => JsonSerializer.Serialize(
         new
@@ -198,7 +198,7 @@ public sealed class ClaimRequestTests : IDisposable
     {
         var client = Connect();
 
-        client.Say(request);
+        client.SendToRelay(request);
 
         using var sent = JsonDocument.Parse(request);
         var type = sent.RootElement.GetProperty("type").GetString();

@@ -58,14 +58,14 @@ public sealed class CrowdTests
     public void Members_of_a_room_that_go_together_should_leave_no_room_behind()
     {
         FakeClient[] members = [new(_relay), new(_relay)];
-        members[0].Say("""{"type":"room:create"}""");
+        members[0].SendToRelay("""{"type":"room:create"}""");
         var code = members[0].Client.Room!;
-        members[1].Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        members[1].SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
         _relay.Component.Disconnect([.. members.Select(member => member.Client)], _relay.Now);
 
         var late = new FakeClient(_relay);
         late.Take();
-        late.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        late.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
 
         Assert.Contains("Room not found", Assert.Single(late.Take()), StringComparison.Ordinal);
     }

@@ -42,9 +42,9 @@ internal sealed class FakeClient : IClientPort
         Received.Add(format == MessageFormat.Json ? Encoding.UTF8.GetString(message.Span) : $"{message.Length} bytes");
     }
 
-    public void Say(string json) => Say(Encoding.UTF8.GetBytes(json));
+    public void SendToRelay(string json) => SendToRelay(Encoding.UTF8.GetBytes(json));
 
-    public void Say(byte[] bytes)
+    public void SendToRelay(byte[] bytes)
     {
         if (ClientMessage.TryRead(bytes, ClientMessage.DefaultMaxBytes, hasModule: ModuleVersion > 0, out var message) is { } error)
             _relay.Component.Refuse(Client, ClientMessage.FormatOf(bytes), error);

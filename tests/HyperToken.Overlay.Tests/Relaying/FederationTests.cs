@@ -76,7 +76,7 @@ public sealed class FederationTests
         for (var i = 0; i < 200; i++)
         {
             foreach (var client in clients)
-                client.Say($$"""{"type":"count","payload":{{i}}}""");
+                client.SendToRelay($$"""{"type":"count","payload":{{i}}}""");
             _network.RunFor(TimeSpan.FromMilliseconds(2));
         }
 
@@ -104,7 +104,7 @@ public sealed class FederationTests
         // The id alone leads to the client. This relay has not heard of the other one yet.
         for (var i = 0; i < 100; i++)
         {
-            a.Say($$"""{"targetPeerId":"{{b.Id}}","payload":{{i}}}""");
+            a.SendToRelay($$"""{"targetPeerId":"{{b.Id}}","payload":{{i}}}""");
             if (i % 10 == 0)
                 _network.RunFor(TimeSpan.FromMilliseconds(20));
         }
@@ -124,8 +124,8 @@ public sealed class FederationTests
         _network.RunFor(TimeSpan.FromSeconds(2));
         b.Take();
 
-        a.Say($$"""{"targetPeerId":"{{b.Id}}"}""");
-        a.Say("""{"type":"to all"}""");
+        a.SendToRelay($$"""{"targetPeerId":"{{b.Id}}"}""");
+        a.SendToRelay("""{"type":"to all"}""");
         _network.RunFor(Moment);
 
         Assert.Contains($$"""{"type":"to all","fromPeerId":"{{a.Id}}"}""", b.Take());
@@ -141,15 +141,15 @@ public sealed class FederationTests
         b.Take();
         outside.Take();
 
-        a.Say("""{"type":"room:create"}""");
+        a.SendToRelay("""{"type":"room:create"}""");
         var code = CodeIn(Assert.Single(a.Take()));
-        b.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
-        b.Say("""{"type":"hello"}""");
+        b.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        b.SendToRelay("""{"type":"hello"}""");
         _network.RunFor(Moment);
 
         Assert.Equal([Joined(a), $$"""{"type":"room:joined","roomCode":"{{code}}"}"""], b.Take());
         Assert.Equal([Joined(b), $$"""{"type":"hello","fromPeerId":"{{b.Id}}"}"""], a.Take());
-        a.Say("""{"type":"hello back"}""");
+        a.SendToRelay("""{"type":"hello back"}""");
         _network.RunFor(Moment);
         Assert.Equal([$$"""{"type":"hello back","fromPeerId":"{{a.Id}}"}"""], b.Take());
 
@@ -170,9 +170,9 @@ public sealed class FederationTests
             client.Take();
 
         var text = new string('x', 900);
-        a.Say($$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":"{{text}}"}""");
-        a.Say($$"""{"type":"all","payload":"{{text}}"}""");
-        a.Say($$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":1}""");
+        a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":"{{text}}"}""");
+        a.SendToRelay($$"""{"type":"all","payload":"{{text}}"}""");
+        a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":1}""");
         network.RunFor(Moment);
 
         Assert.Contains("\"payload\":1,", Assert.Single(b.Take()));
@@ -190,7 +190,7 @@ public sealed class FederationTests
         b.Take();
 
         foreach (var payload in (string[])["first", "second", new string('x', 10_000)])
-            a.Say($$"""{"payload":"{{payload}}","targetPeerId":"{{b.Id}}"}""");
+            a.SendToRelay($$"""{"payload":"{{payload}}","targetPeerId":"{{b.Id}}"}""");
 
         network.RunFor(TimeSpan.FromSeconds(1));
         Assert.Collection(
@@ -207,7 +207,7 @@ public sealed class FederationTests
         var a = x.Connect();
         a.Take();
 
-        a.Say($$"""{"targetPeerId":"{{ClientId.Create(PeerId.Derive(7, 1), 1)}}","payload":"{{new string('x', 900)}}"}""");
+        a.SendToRelay($$"""{"targetPeerId":"{{ClientId.Create(PeerId.Derive(7, 1), 1)}}","payload":"{{new string('x', 900)}}"}""");
 
         Assert.Contains("too long", Assert.Single(a.Take()), StringComparison.Ordinal);
         Assert.Equal(1, x.Component.Counters.TooLong);
@@ -224,11 +224,11 @@ public sealed class FederationTests
             network.RunFor(TimeSpan.FromSeconds(2));
 
             // This message may arrive after the farewell.
-            a.Say($$"""{"type":"before","targetPeerId":"{{b.Id}}"}""");
+            a.SendToRelay($$"""{"type":"before","targetPeerId":"{{b.Id}}"}""");
             x.Component.Leave(network.Now, x);
             network.Kill(x);
             network.RunFor(Moment);
-            network.Start(0).Connect().Say($$"""{"type":"after","targetPeerId":"{{b.Id}}"}""");
+            network.Start(0).Connect().SendToRelay($$"""{"type":"after","targetPeerId":"{{b.Id}}"}""");
             network.RunFor(TimeSpan.FromSeconds(4));
 
             Assert.Single(b.Take(), message => message.Contains("after", StringComparison.Ordinal));
@@ -251,7 +251,7 @@ public sealed class FederationTests
             var a = x.Connect();
             network.RunFor(TimeSpan.FromMicroseconds(haste));
             for (var i = 0; i < 3; i++)
-                a.Say($$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":{{i}}}""");
+                a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":{{i}}}""");
             network.RunFor(TimeSpan.FromSeconds(1));
 
             var heard = b.Take();
@@ -284,9 +284,9 @@ public sealed class FederationTests
         b.Take();
 
         _network.Latency = TimeSpan.FromSeconds(2.5);
-        a.Say("""{"type":"room:create"}""");
+        a.SendToRelay("""{"type":"room:create"}""");
         var code = CodeIn(Assert.Single(a.Take()));
-        b.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        b.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
         _network.RunFor(TimeSpan.FromSeconds(10));
 
         Assert.Contains($$"""{"type":"room:joined","roomCode":"{{code}}"}""", b.Take());
@@ -299,9 +299,9 @@ public sealed class FederationTests
         var a = x.Connect();
         _network.RunFor(TimeSpan.FromSeconds(2));
 
-        a.Say("""{"type":"room:join","roomCode":"AAAA-AAAA"}""");
+        a.SendToRelay("""{"type":"room:join","roomCode":"AAAA-AAAA"}""");
         for (var i = 0; i < 4; i++)
-            a.Say("""{"type":"chat"}""".PadRight(500_000));
+            a.SendToRelay("""{"type":"chat"}""".PadRight(500_000));
 
         Assert.Equal(2, x.Component.Counters.MeanwhileDropped);
     }
@@ -315,8 +315,8 @@ public sealed class FederationTests
         a.Take();
         b.Take();
 
-        a.Say("""{"type":"room:join","roomCode":"AAAA-AAAA"}""");
-        a.Say("""{"type":"to all"}""");
+        a.SendToRelay("""{"type":"room:join","roomCode":"AAAA-AAAA"}""");
+        a.SendToRelay("""{"type":"to all"}""");
         _network.RunFor(TimeSpan.FromSeconds(4));
 
         Assert.Equal(["""{"type":"room:error","message":"Room not found"}"""], a.Take());
@@ -384,7 +384,7 @@ public sealed class FederationTests
         Assert.Equal(3, x.Component.Counters.PresenceWithheld);
         Assert.Equal(5, x.Component.RemoteClients);
 
-        a.Say($$"""{"targetPeerId":"{{others[^1].Id}}"}""");
+        a.SendToRelay($$"""{"targetPeerId":"{{others[^1].Id}}"}""");
         network.RunFor(Moment);
         Assert.Contains(others[^1].Take(), message => message.Contains(a.Id, StringComparison.Ordinal));
     }
@@ -418,7 +418,7 @@ public sealed class FederationTests
 
         var letter = ClientLetter.Write(a.Id, "question", "how are you?"u8.ToArray());
         x.Component.Hear(new EnvelopeBody(peer, 1, EnvelopeBody.FirstDirectSequence, 0, RelayComponent.MessageType, letter, x.Id), _network.Now, x);
-        a.Say($$"""{"type":"answer","targetPeerId":"{{peer}}"}""");
+        a.SendToRelay($$"""{"type":"answer","targetPeerId":"{{peer}}"}""");
 
         Assert.Equal([$$"""{"type":"question","payload":"how are you?","targetPeerId":"{{a.Id}}","fromPeerId":"{{peer}}"}"""], a.Take());
         Assert.Equal([$$"""{{a.Id}} to {{peer}}: answer {"type":"answer","targetPeerId":"{{peer}}"}"""], x.SentToPeers);

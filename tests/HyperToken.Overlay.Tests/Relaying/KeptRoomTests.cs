@@ -9,8 +9,8 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>Relays keep a room's members, state and history, at one message for each member and within their limits.</summary>
 public sealed class KeptRoomTests
 {
-    private static readonly RoomWish Wish = new("ROOM");
-    private static readonly RoomWish Lasting = Wish with { KeepState = TimeSpan.FromMinutes(1) };
+    private static readonly RoomJoinOptions Wish = new("ROOM");
+    private static readonly RoomJoinOptions Lasting = Wish with { KeepState = TimeSpan.FromMinutes(1) };
     private static readonly RoomPermit NoLobby = new(Room: null, MayEnter: false, MayPublish: false, MayWrite: false);
 
     private VirtualNetwork _network = null!;
@@ -49,7 +49,7 @@ public sealed class KeptRoomTests
         }
 
         Run(1);
-        Assert.Equal(Enumerable.Range(1, 60), pages[1].Heard[pages[0].Id]);
+        Assert.Equal(Enumerable.Range(1, 60), pages[1].PayloadsBySender[pages[0].Id]);
         Assert.Equal(6, pages[1].Received - received);
     }
 
@@ -57,9 +57,9 @@ public sealed class KeptRoomTests
     public void A_page_that_goes_straight_into_a_room_hears_of_nobody_elsewhere()
     {
         var original = _x.Connect();
-        Enter(_x, new RoomWish("OTHER"));
+        Enter(_x, new RoomJoinOptions("OTHER"));
         var page = Enter(_x);
-        original.Say("""{"type":"for the lobby"}""");
+        original.SendToRelay("""{"type":"for the lobby"}""");
         _x.Connect();
         Run(1);
 
@@ -72,12 +72,12 @@ public sealed class KeptRoomTests
     {
         var (page, original) = (Enter(_x), _y.Connect());
         original.Take();
-        original.Say("""{"type":"room:join","roomCode":"room"}""");
-        original.Say("""{"type":"number","payload":7}""");
+        original.SendToRelay("""{"type":"room:join","roomCode":"room"}""");
+        original.SendToRelay("""{"type":"number","payload":7}""");
         page.Broadcast();
         Run(1);
 
-        Assert.Equal([7], page.Heard[original.Id]);
+        Assert.Equal([7], page.PayloadsBySender[original.Id]);
         Assert.Equal([$"joined {original.Id}"], page.Events);
         Assert.Equal($$"""{"type":"number","payload":1,"fromPeerId":"{{page.Id}}"}""", original.Take()[^1]);
     }
@@ -89,11 +89,11 @@ public sealed class KeptRoomTests
     public void No_message_of_a_client_troubles_server_code(string message)
     {
         var (member, client) = (Enter(_x), _x.Connect());
-        client.Say("""{"type":"room:join","roomCode":"room"}""");
-        client.Say(message);
+        client.SendToRelay("""{"type":"room:join","roomCode":"room"}""");
+        client.SendToRelay(message);
         Run(1);
 
-        Assert.Equal([7], member.Heard[client.Id]);
+        Assert.Equal([7], member.PayloadsBySender[client.Id]);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class KeptRoomTests
 
         first.Connect(_y);
         Run(1);
-        Assert.Equal([1], first.Heard[second.Id]);
+        Assert.Equal([1], first.PayloadsBySender[second.Id]);
         Assert.Equal((second.Id, second.Id), (first.View.Host, second.View.Host));
     }
 
@@ -130,19 +130,19 @@ public sealed class KeptRoomTests
         Run(1);
 
         Assert.Equal([$"joined {sleeper.Id}"], newcomer.Events);
-        Assert.Empty(newcomer.Heard);
+        Assert.Empty(newcomer.PayloadsBySender);
     }
 
     [Fact]
     public void Server_code_hears_nobody_outside_its_room()
     {
         var server = new VirtualPage(_network, _x, Wish, new ClientTraits { IsServer = true });
-        var (member, outsider) = (Enter(_y), Enter(_y, new RoomWish("OTHER")));
+        var (member, outsider) = (Enter(_y), Enter(_y, new RoomJoinOptions("OTHER")));
         outsider.Client.SendTo(server.Id, "number", "1"u8);
         member.Client.SendTo(server.Id, "number", "2"u8);
         Run(1);
 
-        Assert.Equal([member.Id], server.Heard.Keys);
+        Assert.Equal([member.Id], server.PayloadsBySender.Keys);
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class KeptRoomTests
         Run(1);
 
         Assert.Equal(["missed 7"], sleeper.Events);
-        Assert.Equal([1, 9, 10, 11], sleeper.Heard[speaker.Id]);
+        Assert.Equal([1, 9, 10, 11], sleeper.PayloadsBySender[speaker.Id]);
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public sealed class KeptRoomTests
         var writer = EnterAs("ann", _x, new RoomPermit("ROOM", MayEnter: true, MayPublish: true, MayWrite: true));
         var reader = EnterAs("ben", _y, new RoomPermit("ROOM", MayEnter: true, MayPublish: false, MayWrite: false));
         var stranger = EnterAs("eve", _y, NoLobby with { Room = "ROOM" });
-        var elsewhere = Enter(_y, new RoomWish("OTHER"));
+        var elsewhere = Enter(_y, new RoomJoinOptions("OTHER"));
 
         reader.Broadcast();
         reader.Write("score", "99");
@@ -246,8 +246,8 @@ public sealed class KeptRoomTests
         Assert.Equal(["refused: This client may not enter the room"], stranger.Events);
         Assert.Equal(["failed: This client may not broadcast here.", "failed: This client may not write here."], reader.Events[1..]);
         Assert.Equal(("", "", "ben"), (writer.State, reader.State, writer.View.Peers.Single().Value.User));
-        Assert.Empty(writer.Heard);
-        Assert.Equal([5], reader.Heard[writer.Id]);
+        Assert.Empty(writer.PayloadsBySender);
+        Assert.Equal([5], reader.PayloadsBySender[writer.Id]);
     }
 
     [Theory]
@@ -295,12 +295,12 @@ public sealed class KeptRoomTests
     public void An_original_client_gets_back_into_its_room_at_a_relay_that_has_just_started(bool knowsOthers)
     {
         var member = _x.Connect();
-        member.Say("""{"type":"room:create"}""");
+        member.SendToRelay("""{"type":"room:create"}""");
         var code = member.Client.Room!;
         var restarted = _network.Start(2);
         restarted.Component.Start(_network.Now, knowsOthers);
         var client = restarted.Connect();
-        client.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        client.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
         Run(3);
 
         Assert.Equal([Joined(member), $$"""{"type":"room:joined","roomCode":"{{code}}"}"""], client.Take()[^2..]);
@@ -315,7 +315,7 @@ public sealed class KeptRoomTests
 
     private void Run(int seconds) => _network.RunFor(TimeSpan.FromSeconds(seconds));
 
-    private VirtualPage Enter(RelayMachine relay, RoomWish? wish = null)
+    private VirtualPage Enter(RelayMachine relay, RoomJoinOptions? wish = null)
     {
         var page = new VirtualPage(_network, relay, wish ?? Wish);
         Run(1);
@@ -329,7 +329,7 @@ public sealed class KeptRoomTests
         return page;
     }
 
-    private void WriteAndLeave(RoomWish wish)
+    private void WriteAndLeave(RoomJoinOptions wish)
     {
         var page = Enter(_x, wish);
         page.Write("score", "41");

@@ -93,7 +93,7 @@ public sealed class ModuleClientTests
         client.Take();
         network.RunFor(TimeSpan.FromMinutes(1));
 
-        client.Say("""{"type":"relay:ice"}""");
+        client.SendToRelay("""{"type":"relay:ice"}""");
 
         var answer = JsonDocument.Parse(Assert.Single(client.Take())).RootElement;
         Assert.Equal("relay:ice", answer.GetProperty("type").GetString());
@@ -108,9 +108,9 @@ public sealed class ModuleClientTests
         a.Take();
         b.Take();
 
-        a.Say("""{"type":"relay:ice"}""");
-        a.Say($$"""{"type":"chat","directPeerIds":["{{b.Id}}"]}""");
-        a.Say("""{"type":"room:join","roomCode":"ABCD-EFGH","create":true}""");
+        a.SendToRelay("""{"type":"relay:ice"}""");
+        a.SendToRelay($$"""{"type":"chat","directPeerIds":["{{b.Id}}"]}""");
+        a.SendToRelay("""{"type":"room:join","roomCode":"ABCD-EFGH","create":true}""");
 
         Assert.Equal(["""{"type":"room:error","message":"Room not found"}"""], a.Take());
         Assert.Equal(
@@ -130,7 +130,7 @@ public sealed class ModuleClientTests
         a.Take();
         b.Take();
 
-        a.Say(request);
+        a.SendToRelay(request);
 
         Assert.Equal(["""{"cmd":"error","message":"The relay does not understand this request."}"""], a.Take());
         Assert.Empty(b.Take());
@@ -160,8 +160,8 @@ public sealed class ModuleClientTests
         a.Take();
         b.Take();
 
-        a.Say("""{"type":"room:join","payload":{"roomCode":"k7qf-3mxa","create":true}}""");
-        b.Say("""{"type":"room:join","payload":{"roomCode":"K7QF-3MXA"}}""");
+        a.SendToRelay("""{"type":"room:join","payload":{"roomCode":"k7qf-3mxa","create":true}}""");
+        b.SendToRelay("""{"type":"room:join","payload":{"roomCode":"K7QF-3MXA"}}""");
 
         Assert.Equal(["""{"type":"room:joined","roomCode":"K7QF-3MXA"}""", Joined(b)], a.Take());
         Assert.Contains("""{"type":"room:joined","roomCode":"K7QF-3MXA"}""", b.Take());
@@ -177,10 +177,10 @@ public sealed class ModuleClientTests
         a.Take();
         b.Take();
 
-        a.Say("""{"type":"room:join","roomCode":"K7QF-3MXA","create":true}""");
-        b.Say("""{"type":"room:join","roomCode":"K7QF-3MXA","create":true}""");
+        a.SendToRelay("""{"type":"room:join","roomCode":"K7QF-3MXA","create":true}""");
+        b.SendToRelay("""{"type":"room:join","roomCode":"K7QF-3MXA","create":true}""");
         _network.RunFor(Moment);
-        a.Say("""{"type":"chat"}""");
+        a.SendToRelay("""{"type":"chat"}""");
         _network.RunFor(Moment);
 
         const string joined = """{"type":"room:joined","roomCode":"K7QF-3MXA"}""";
@@ -201,7 +201,7 @@ public sealed class ModuleClientTests
         foreach (var client in clients)
         {
             if (isInRoom)
-                client.Say("""{"type":"room:join","roomCode":"ROOM","create":true}""");
+                client.SendToRelay("""{"type":"room:join","roomCode":"ROOM","create":true}""");
 
             _network.RunFor(Moment);
         }
@@ -211,7 +211,7 @@ public sealed class ModuleClientTests
 
         // The ids of clients without the module change nothing, because they cannot have got the message directly.
         var direct = string.Join("\",\"", new[] { 1, 3, 4, 6 }.Select(index => clients[index].Id));
-        clients[0].Say($$"""{"type":"stroke","directPeerIds":["{{direct}}"],"x":1}""");
+        clients[0].SendToRelay($$"""{"type":"stroke","directPeerIds":["{{direct}}"],"x":1}""");
         _network.RunFor(Moment);
 
         var stroke = $$"""{"type":"stroke","x":1,"fromPeerId":"{{clients[0].Id}}"}""";
@@ -222,7 +222,7 @@ public sealed class ModuleClientTests
     private FakeClient SayPaths(int relay, int direct, int turn, string roundTrip)
     {
         var client = _relay.ConnectModule();
-        client.Say($$"""{"type":"relay:paths","payload":{"roundTrip":{{roundTrip}},"relay":{{relay}},"direct":{{direct}},"turn":{{turn}} } }""");
+        client.SendToRelay($$"""{"type":"relay:paths","payload":{"roundTrip":{{roundTrip}},"relay":{{relay}},"direct":{{direct}},"turn":{{turn}} } }""");
         return client;
     }
 }

@@ -74,21 +74,21 @@ public sealed partial class OneNetworkTests
                     _people[who] = null;
                     break;
                 case 1:
-                    person.Say("""{"type":"room:create"}""");
+                    person.SendToRelay("""{"type":"room:create"}""");
                     _room = CodeIn(person.Received[^1]);
                     _names[_room] = "<room>";
                     break;
                 case 2 or 3:
-                    person.Say($$"""{"type":"room:join","roomCode":"{{_room}}"}""");
+                    person.SendToRelay($$"""{"type":"room:join","roomCode":"{{_room}}"}""");
                     break;
                 case 4:
-                    person.Say("""{"type":"room:leave"}""");
+                    person.SendToRelay("""{"type":"room:leave"}""");
                     break;
                 case 5 or 6:
-                    person.Say($$"""{"type":"p2p","targetPeerId":"{{target}}","payload":{} }""");
+                    person.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{target}}","payload":{} }""");
                     break;
                 default:
-                    person.Say("""{"type":"chat"}""");
+                    person.SendToRelay("""{"type":"chat"}""");
                     break;
             }
         }

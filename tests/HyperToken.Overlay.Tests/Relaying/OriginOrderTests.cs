@@ -7,12 +7,12 @@ public sealed class OriginOrderTests
 {
     private static readonly PeerId A = PeerId.Derive(1, 1);
     private static readonly PeerId B = PeerId.Derive(1, 2);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReorderTimeout = TimeSpan.FromSeconds(1);
     private readonly RelayCounters _counters = new();
     private readonly OriginOrder<string> _order;
     private readonly List<string> _handedOn = [];
 
-    public OriginOrderTests() => _order = new OriginOrder<string>(Patience, maxHeld: 4, maxOrigins: 2, _counters);
+    public OriginOrderTests() => _order = new OriginOrder<string>(ReorderTimeout, maxHeld: 4, maxOrigins: 2, _counters);
 
     [Fact]
     public void Messages_in_order_are_handed_on_at_once()
@@ -120,7 +120,7 @@ public sealed class OriginOrderTests
     public void Whatever_the_order_of_arrival_each_is_handed_on_once_and_in_order(ulong seed)
     {
         var random = new RandomSource(seed);
-        var order = new OriginOrder<(PeerId Origin, ulong Sequence)>(Patience, 1000, 10, new RelayCounters());
+        var order = new OriginOrder<(PeerId Origin, ulong Sequence)>(ReorderTimeout, 1000, 10, new RelayCounters());
         var arrivals = new List<(PeerId Origin, ulong Sequence, int At)>();
         for (ulong sequence = 1; sequence <= 100; sequence++)
         {

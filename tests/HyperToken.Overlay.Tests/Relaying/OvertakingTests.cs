@@ -17,9 +17,9 @@ public sealed class OvertakingTests
     {
         var (a, b, _) = MeetInRoom(network);
 
-        a.Say("""{"type":"bye"}""");
-        a.Say("""{"type":"room:leave"}""");
-        a.Say($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
+        a.SendToRelay("""{"type":"bye"}""");
+        a.SendToRelay("""{"type":"room:leave"}""");
+        a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
         network.RunFor(Settled);
 
         Assert.Equal([$$"""{"type":"bye","fromPeerId":"{{a.Id}}"}""", Left(a)], b.Take().Where(message => !message.Contains("p2p", StringComparison.Ordinal)));
@@ -29,14 +29,14 @@ public sealed class OvertakingTests
     public void Members_of_a_room_should_hear_of_a_visitor_before_it_speaks_however_short_its_visit() => ForManySeeds(network =>
     {
         var (a, b, code) = MeetInRoom(network);
-        a.Say("""{"type":"room:leave"}""");
+        a.SendToRelay("""{"type":"room:leave"}""");
         network.RunFor(Settled);
         b.Take();
 
-        a.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
-        a.Say("""{"type":"hello"}""");
-        a.Say("""{"type":"room:leave"}""");
-        a.Say($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
+        a.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        a.SendToRelay("""{"type":"hello"}""");
+        a.SendToRelay("""{"type":"room:leave"}""");
+        a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
         network.RunFor(Settled);
 
         Assert.Equal(
@@ -49,12 +49,12 @@ public sealed class OvertakingTests
         network =>
         {
             var (a, b, code) = MeetInRoom(network);
-            a.Say("""{"type":"room:create"}""");
+            a.SendToRelay("""{"type":"room:create"}""");
             network.RunFor(Settled);
             b.Take();
 
-            a.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
-            a.Say($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
+            a.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+            a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
             network.RunFor(Settled);
 
             Assert.Equal([Joined(a), $$"""{"type":"p2p","targetPeerId":"{{b.Id}}","fromPeerId":"{{a.Id}}"}"""], b.Take());
@@ -69,7 +69,7 @@ public sealed class OvertakingTests
         network.RunFor(Settled);
         b.Take();
 
-        a.Say($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
+        a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
         x.Component.Leave(network.Now, x);
         network.Kill(x);
         network.RunFor(Settled);
@@ -88,9 +88,9 @@ public sealed class OvertakingTests
     {
         var (a, b) = (network.Start(0).Connect(), network.Start(1).Connect());
         network.RunFor(Settled);
-        b.Say("""{"type":"room:create"}""");
+        b.SendToRelay("""{"type":"room:create"}""");
         var code = CodeIn(b.Take()[^1]);
-        a.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        a.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
         network.RunFor(Settled);
         b.Take();
         return (a, b, code);

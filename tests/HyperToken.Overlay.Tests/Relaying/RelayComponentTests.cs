@@ -26,7 +26,7 @@ public sealed class RelayComponentTests
     {
         var (a, b, c) = Three();
 
-        a.Say("""{"type":"chat","payload":{"text":"hi"},"more":1}""");
+        a.SendToRelay("""{"type":"chat","payload":{"text":"hi"},"more":1}""");
 
         var expected = $$"""{"type":"chat","payload":{"text":"hi"},"more":1,"fromPeerId":"{{a.Id}}"}""";
         Assert.Equal([expected], b.Take());
@@ -39,10 +39,10 @@ public sealed class RelayComponentTests
     {
         var (a, b, c) = Three();
 
-        a.Say($$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":1}""");
-        a.Say($$"""{"type":"p2p","targetPeerId":"{{a.Id}}","payload":2}""");
-        a.Say("""{"type":"p2p","targetPeerId":"peer-nobody","payload":3}""");
-        a.Say("""{"type":"p2p","payload":{"type":"webrtc-offer"}}""");
+        a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":1}""");
+        a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{a.Id}}","payload":2}""");
+        a.SendToRelay("""{"type":"p2p","targetPeerId":"peer-nobody","payload":3}""");
+        a.SendToRelay("""{"type":"p2p","payload":{"type":"webrtc-offer"}}""");
 
         Assert.Equal([$$"""{"type":"p2p","targetPeerId":"{{b.Id}}","payload":1,"fromPeerId":"{{a.Id}}"}"""], b.Take());
         Assert.Equal([$$"""{"type":"p2p","targetPeerId":"{{a.Id}}","payload":2,"fromPeerId":"{{a.Id}}"}"""], a.Take());
@@ -71,8 +71,8 @@ public sealed class RelayComponentTests
     {
         var (a, b, _) = Three();
 
-        a.Say($$"""{"type":"{{type}}","peerId":"{{b.Id}}"}""");
-        a.Say($$"""{"type":"{{type}}","peerId":"{{b.Id}}","targetPeerId":"{{b.Id}}"}""");
+        a.SendToRelay($$"""{"type":"{{type}}","peerId":"{{b.Id}}"}""");
+        a.SendToRelay($$"""{"type":"{{type}}","peerId":"{{b.Id}}","targetPeerId":"{{b.Id}}"}""");
 
         Assert.Empty(b.Take());
         Assert.All(a.Take(), answer => Assert.StartsWith("""{"cmd":"error","message":""", answer, StringComparison.Ordinal));
@@ -84,7 +84,7 @@ public sealed class RelayComponentTests
     {
         var (a, b, _) = Three();
 
-        a.Say("{nonsense");
+        a.SendToRelay("{nonsense");
 
         Assert.StartsWith("""{"cmd":"error","message":""", Assert.Single(a.Take()), StringComparison.Ordinal);
         Assert.Empty(b.Take());
@@ -101,8 +101,8 @@ public sealed class RelayComponentTests
             a.Formats.Clear();
 
             // Even an unreadable message reveals its format.
-            a.Say([0x00, 0xc1]);
-            b.Say("""{"type":"chat"}""");
+            a.SendToRelay([0x00, 0xc1]);
+            b.SendToRelay("""{"type":"chat"}""");
 
             Assert.Equal([codec, codec], a.Formats);
             Assert.DoesNotContain(MessageFormat.Binary, b.Formats);
@@ -113,21 +113,21 @@ public sealed class RelayComponentTests
     public void Who_is_in_a_room_hears_those_in_it_and_nobody_else()
     {
         var (a, b, c) = Three();
-        a.Say("""{"type":"room:create"}""");
+        a.SendToRelay("""{"type":"room:create"}""");
         var code = CodeIn(Assert.Single(a.Take()));
         Assert.Matches("^[A-HJKMNP-Z2-9]{4}-[A-HJKMNP-Z2-9]{4}$", code);
 
-        b.Say($$$"""{"type":"room:join","payload":{"roomCode":" {{{code.ToLowerInvariant()}}} "}}""");
+        b.SendToRelay($$$"""{"type":"room:join","payload":{"roomCode":" {{{code.ToLowerInvariant()}}} "}}""");
         Assert.Equal([Joined(a), $$"""{"type":"room:joined","roomCode":"{{code}}"}"""], b.Take());
         Assert.Equal([Joined(b)], a.Take());
 
-        a.Say("""{"type":"chat"}""");
-        c.Say("""{"type":"other"}""");
+        a.SendToRelay("""{"type":"chat"}""");
+        c.SendToRelay("""{"type":"other"}""");
         Assert.Equal([$$"""{"type":"chat","fromPeerId":"{{a.Id}}"}"""], b.Take());
         Assert.Empty(a.Take());
         Assert.Empty(c.Take());
 
-        b.Say("""{"type":"room:leave"}""");
+        b.SendToRelay("""{"type":"room:leave"}""");
         Assert.Equal(["""{"type":"room:left"}"""], b.Take());
         Assert.Equal([Left(b)], a.Take());
         Assert.Empty(c.Take());
@@ -137,13 +137,13 @@ public sealed class RelayComponentTests
     public void A_room_ends_with_its_last_member()
     {
         var (a, b, _) = Three();
-        a.Say("""{"type":"room:create"}""");
+        a.SendToRelay("""{"type":"room:create"}""");
         var code = CodeIn(Assert.Single(a.Take()));
-        a.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        a.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
         Assert.Equal([$$"""{"type":"room:joined","roomCode":"{{code}}"}"""], a.Take());
 
         a.Disconnect();
-        b.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        b.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
 
         Assert.Equal(["""{"type":"room:error","message":"Room not found"}"""], b.Take());
     }
@@ -155,7 +155,7 @@ public sealed class RelayComponentTests
         var (a, b) = (relay.Connect(), relay.Connect());
         b.Take();
 
-        a.Say("""{"type":"room:create"}""");
+        a.SendToRelay("""{"type":"room:create"}""");
 
         Assert.Equal([$$"""{"type":"room:create","fromPeerId":"{{a.Id}}"}"""], b.Take());
     }

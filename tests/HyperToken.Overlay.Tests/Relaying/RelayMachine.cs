@@ -35,7 +35,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
     public void Advance() => Component.Advance(Now, this);
 
-    public void Hear(EnvelopeBody message) => IfAlive(() => Component.Hear(message, Now, this));
+    public void ReceiveBroadcast(EnvelopeBody message) => IfAlive(() => Component.Hear(message, Now, this));
 
     public FakeClient Connect(string? session = null) => new(this, session);
 
@@ -55,7 +55,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         var receiver = _network.Relays.FirstOrDefault(relay => relay.Id == to);
         var arrives = receiver is not null && !_network.Loses();
         if (arrives)
-            _network.Carry(() => receiver!.Hear(message));
+            _network.Carry(() => receiver!.ReceiveBroadcast(message));
 
         var isAcknowledged = arrives && !_network.Loses();
         _network.After(2 * _network.Latency, () => IfAlive(() => Component.Sent(to, isAcknowledged, Now, this)));

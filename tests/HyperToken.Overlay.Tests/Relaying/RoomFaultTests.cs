@@ -22,14 +22,14 @@ public sealed class RoomFaultTests
         foreach (var page in run.Pages)
         {
             var others = run.Pages.Where(other => other != page).ToArray();
-            Assert.All(others, other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.Heard.GetValueOrDefault(other.Id) ?? []));
+            Assert.All(others, other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.PayloadsBySender.GetValueOrDefault(other.Id) ?? []));
             Assert.Empty(page.Events);
             Assert.Equal(run.Pages[0].State, page.State);
             Assert.Equal((run.Pages.Count, run.Host), (page.View.Size, page.View.Host));
             Assert.Equal(run.Pages.IndexOf(page) % 3 == 2 ? [] : others.Select(other => other.Id).Order(), page.View.Peers.Keys.Order());
         }
 
-        var newcomers = run.Network.Relays.Select(relay => new VirtualPage(run.Network, relay, new RoomWish(Run.Code))).ToArray();
+        var newcomers = run.Network.Relays.Select(relay => new VirtualPage(run.Network, relay, new RoomJoinOptions(Run.Code))).ToArray();
         run.Network.RunFor(TimeSpan.FromSeconds(1));
         Assert.All(newcomers, newcomer => Assert.Equal(run.Pages[0].State, newcomer.FirstState));
     }
@@ -47,7 +47,7 @@ public sealed class RoomFaultTests
             RelayMachine[] relays = [Network.Start(_started++), Network.Start(_started++), Network.Start(_started++)];
             Network.RunFor(TimeSpan.FromSeconds(2));
             for (var i = 0; i < members; i++)
-                Pages.Add(new VirtualPage(Network, Any(relays), new RoomWish(Code) { WantsList = i % 3 != 2, Me = $"{i}" }));
+                Pages.Add(new VirtualPage(Network, Any(relays), new RoomJoinOptions(Code) { WantsList = i % 3 != 2, Me = $"{i}" }));
 
             Network.RunFor(TimeSpan.FromSeconds(2));
             Pages.ForEach(page => page.Events.Clear());
@@ -71,7 +71,7 @@ public sealed class RoomFaultTests
                 case < 90:
                     page.Write($"key{Network.Random.Next(6)}", Network.Random.Next(5) == 0 ? "" : $"{Network.Random.Next(1000)}");
                     break;
-                case < 97 when page.Relay is not null && page.Client.IsInside:
+                case < 97 when page.Relay is not null && page.Client.IsInRoom:
                     page.Break(isNoticed: Network.Random.Next(2) == 0);
                     ComeBack(page);
                     break;

@@ -21,16 +21,16 @@ public sealed class SessionTests
     public void A_client_that_comes_back_is_the_same_and_gets_what_it_has_missed()
     {
         var before = _relay.Connect("session");
-        before.Say("""{"type":"room:create"}""");
+        before.SendToRelay("""{"type":"room:create"}""");
         var code = before.Client.Room!;
         var member = _relay.Connect();
-        member.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        member.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
         member.Take();
         _witness.Take();
 
         before.Lose();
-        member.Say("""{"type":"news"}""");
-        _witness.Say($$"""{"type":"p2p","targetPeerId":"{{before.Id}}"}""");
+        member.SendToRelay("""{"type":"news"}""");
+        _witness.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{before.Id}}"}""");
         _network.RunFor(TimeSpan.FromSeconds(20));
         var after = _relay.Connect("session");
 
@@ -43,7 +43,7 @@ public sealed class SessionTests
         Assert.Empty(member.Take());
         Assert.Empty(_witness.Take());
 
-        after.Say("""{"type":"answer"}""");
+        after.SendToRelay("""{"type":"answer"}""");
         Assert.Equal([$$"""{"type":"answer","fromPeerId":"{{before.Id}}"}"""], member.Take());
     }
 
@@ -88,14 +88,14 @@ public sealed class SessionTests
         away.Lose();
         var text = new string('x', 1000);
         for (var i = 0; i < 1000; i++)
-            _witness.Say($$"""{"type":"{{text}}"}""");
+            _witness.SendToRelay($$"""{"type":"{{text}}"}""");
 
         Assert.InRange(_relay.Component.Counters.AwayDropped, 700, 800);
         Assert.Equal(away.Id, _relay.Connect("session").Id);
 
         away.Lose();
         for (var i = 0; i < 1000; i++)
-            _witness.Say($$"""{"type":"{{text}}","targetPeerId":"{{away.Id}}"}""");
+            _witness.SendToRelay($$"""{"type":"{{text}}","targetPeerId":"{{away.Id}}"}""");
 
         // Messages for it alone may not be left out, so it has left instead.
         Assert.NotEqual(away.Id, _relay.Connect("session").Id);

@@ -14,7 +14,7 @@ internal sealed class VirtualPage : IRoomClientOutput
     private Connection? _connection;
 
     public VirtualPage(
-        VirtualNetwork network, RelayMachine relay, RoomWish wish, ClientTraits? traits = null, Func<VirtualPage, IPageSocket>? wrap = null)
+        VirtualNetwork network, RelayMachine relay, RoomJoinOptions wish, ClientTraits? traits = null, Func<VirtualPage, IPageSocket>? wrap = null)
     {
         (_network, _wrap) = (network, wrap);
         Client = new RoomClient(wish, this, network.Random.NextBits);
@@ -36,7 +36,7 @@ internal sealed class VirtualPage : IRoomClientOutput
     public RelayMachine? Relay => _connection?.Relay;
 
     /// <summary>The payloads that it has heard, by their senders.</summary>
-    public Dictionary<string, List<int>> Heard { get; } = [];
+    public Dictionary<string, List<int>> PayloadsBySender { get; } = [];
 
     /// <summary>The arrivals, changes, departures, losses and refusals that it was told of.</summary>
     public List<string> Events { get; } = [];
@@ -68,7 +68,7 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     public void Leave()
     {
-        _connection!.Client.Departure = Departure.Goodbye;
+        _connection!.Client.Departure = Departure.Graceful;
         Break(isNoticed: true);
     }
 
@@ -93,8 +93,8 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     void IRoomClientOutput.Failed(string reason) => Events.Add($"failed: {reason}");
 
-    void IRoomClientOutput.Heard(string from, string? user, string type, JsonElement payload, bool isBroadcast) =>
-        (Heard.GetValueOrDefault(from) ?? (Heard[from] = [])).Add(payload.GetInt32());
+    void IRoomClientOutput.Received(string from, string? user, string type, JsonElement payload, bool isBroadcast) =>
+        (PayloadsBySender.GetValueOrDefault(from) ?? (PayloadsBySender[from] = [])).Add(payload.GetInt32());
 
     void IRoomClientOutput.Missed(string from, ulong count) => Events.Add($"missed {count}");
 

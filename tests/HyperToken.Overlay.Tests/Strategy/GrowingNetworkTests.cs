@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Tests.Strategy;
 public sealed class GrowingNetworkTests
 {
     /// <summary>A message that takes longer would be considered lost.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Thresholds for a network that is small enough for a test.</summary>
     private static readonly PeerSettings Settings = new()
@@ -43,9 +43,9 @@ public sealed class GrowingNetworkTests
         }
 
         flow.Close();
-        network.RunFor(Patience);
+        network.RunFor(DeliveryTimeout);
         Assert.Empty(flow.Repeated);
-        Assert.Empty(flow.LaterThan(Patience));
+        Assert.Empty(flow.LaterThan(DeliveryTimeout));
     }
 
     [Fact]

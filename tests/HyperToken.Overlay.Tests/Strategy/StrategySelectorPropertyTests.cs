@@ -12,7 +12,7 @@ public sealed class StrategySelectorPropertyTests
     private static readonly AutoSettings Settings = new();
 
     /// <summary>Two changes: a first estimate that is far too high may cause one extra change.</summary>
-    [Property(Replay = Fixed.Replay, MaxTest = 300)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 300)]
     public Property An_hour_of_estimates_around_one_size_should_change_the_strategy_twice_at_most() =>
         Prop.ForAll(Sizes(), OverlayArbitraries.Seeds(), Gen.Elements(true, false).ToArbitrary(), (peers, seed, hasStableNodes) =>
         {
@@ -21,7 +21,7 @@ public sealed class StrategySelectorPropertyTests
             Assert.InRange(changes.Count, 0, 2);
         });
 
-    [Property(Replay = Fixed.Replay, MaxTest = 300)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 300)]
     public Property The_same_with_a_table_that_is_complete_at_times() =>
         Prop.ForAll(Sizes(), OverlayArbitraries.Seeds(), (peers, seed) =>
         {
@@ -30,7 +30,7 @@ public sealed class StrategySelectorPropertyTests
             Assert.InRange(changes.Count, 0, 2);
         });
 
-    [Property(Replay = Fixed.Replay, MaxTest = 300)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 300)]
     public Property Supernodes_that_come_and_go_every_second_should_not_make_it_flap() =>
         Prop.ForAll(Sizes(), OverlayArbitraries.Seeds(), (peers, seed) =>
         {
@@ -39,7 +39,7 @@ public sealed class StrategySelectorPropertyTests
             Assert.InRange(changes.Count, 0, 2);
         });
 
-    [Property(Replay = Fixed.Replay, MaxTest = 200)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 200)]
     public Property Growing_from_10_to_500_and_shrinking_again_should_pass_each_strategy_once() =>
         Prop.ForAll(Gen.Choose(300, Hour).ToArbitrary(), OverlayArbitraries.Seeds(), Gen.Choose(0, 2).ToArbitrary(), (seconds, seed, kind) =>
         {
@@ -57,7 +57,7 @@ public sealed class StrategySelectorPropertyTests
                 [RoutingStrategy.Supernode, RoutingStrategy.Kademlia, RoutingStrategy.Supernode, RoutingStrategy.Naive], changes);
         });
 
-    [Property(Replay = Fixed.Replay, MaxTest = 500, EndSize = 500)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 500, EndSize = 500)]
     public Property Whatever_comes_a_change_should_be_told_once_and_after_the_dwell_time() => Prop.ForAll(Programs(), program =>
     {
         var selector = new StrategySelector(Settings);

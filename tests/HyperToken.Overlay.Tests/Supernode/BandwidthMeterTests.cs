@@ -51,7 +51,7 @@ public sealed class BandwidthMeterTests
     {
         var settings = new SupernodeSettings();
         var rule = new StepDownRule(settings);
-        var own = new OwnRole(new Contact(PeerId.Derive(1, 0))) { Score = 0.73f, HasSlowLine = true };
+        var own = new OwnRole(new Contact(PeerId.Derive(1, 0))) { Score = 0.73f, HasSlowUplink = true };
         float[] others = [1, ofMost, ofMost, 0.73f, 0];
 
         Assert.False(rule.IsTooSlow(own, others, _now));

@@ -11,22 +11,22 @@ public sealed class CandidacyTests
     public void More_should_have_to_want_it_than_not()
     {
         Assert.False(_candidacy.IsConfirmed);
-        _candidacy.Answered(Ids.Peer(0).Id, isConfirmed: true);
+        _candidacy.RecordVote(Ids.Peer(0).Id, isConfirmed: true);
         Assert.True(_candidacy.IsConfirmed);
-        _candidacy.Answered(Ids.Peer(1).Id, isConfirmed: false);
+        _candidacy.RecordVote(Ids.Peer(1).Id, isConfirmed: false);
         Assert.False(_candidacy.IsConfirmed);
         Assert.False(_candidacy.IsAnswered);
-        _candidacy.Answered(Ids.Peer(2).Id, isConfirmed: true);
+        _candidacy.RecordVote(Ids.Peer(2).Id, isConfirmed: true);
         Assert.True(_candidacy is { IsConfirmed: true, IsAnswered: true });
     }
 
     [Fact]
     public void Nobody_should_count_twice_or_unasked()
     {
-        _candidacy.Answered(Ids.Peer(0).Id, isConfirmed: false);
-        _candidacy.Answered(Ids.Peer(1).Id, isConfirmed: true);
-        _candidacy.Answered(Ids.Peer(1).Id, isConfirmed: true);
-        _candidacy.Answered(Ids.Peer(9).Id, isConfirmed: true);
+        _candidacy.RecordVote(Ids.Peer(0).Id, isConfirmed: false);
+        _candidacy.RecordVote(Ids.Peer(1).Id, isConfirmed: true);
+        _candidacy.RecordVote(Ids.Peer(1).Id, isConfirmed: true);
+        _candidacy.RecordVote(Ids.Peer(9).Id, isConfirmed: true);
         Assert.False(_candidacy.IsConfirmed);
     }
 }

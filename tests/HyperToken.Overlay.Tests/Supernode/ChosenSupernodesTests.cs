@@ -69,7 +69,7 @@ public sealed class ChosenSupernodesTests
         Assert.Equal(primary.Id, Assert.Single(lost).Id);
         Assert.InRange(_now - begin, TimeSpan.Zero, Settings.HeartbeatInterval);
         _directory.Remove(primary.Id);
-        Assert.True(_attachments.Lost(primary.Id, _directory, Turns.Of(_now, _output)));
+        Assert.True(_attachments.OnLost(primary.Id, _directory, Turns.Of(_now, _output)));
         var successor = Assert.Single(Asked(), sent => sent.Frame.IsPrimary).To;
         Answer(successor, RegisterOutcome.Primary);
         Assert.Equal(successor.Id, _attachments.ToContacts()[0].Id);
@@ -103,8 +103,8 @@ public sealed class ChosenSupernodesTests
         Attach(4);
         var suspect = _attachments.ToContacts()[1].Id;
         var begin = _now;
-        _attachments.Suspected(suspect, Turns.Of(_now, _output));
-        _attachments.Suspected(suspect, Turns.Of(_now, _output));
+        _attachments.OnSuspected(suspect, Turns.Of(_now, _output));
+        _attachments.OnSuspected(suspect, Turns.Of(_now, _output));
         Assert.Equal(suspect, Assert.Single(Asked()).To.Id);
         IReadOnlyList<Contact> lost = [];
         while (lost.Count == 0)
@@ -123,7 +123,7 @@ public sealed class ChosenSupernodesTests
         Know(5);
         _attachments.Fill(_directory, Turns.Of(_now, _output));
         var (full, _) = Assert.Single(Asked(), sent => sent.Frame.IsPrimary);
-        _directory.Heard(new SupernodeLoad(full, Settings.MaxLeaves, 0), 0, 0, _now);
+        _directory.Update(new SupernodeLoad(full, Settings.MaxLeaves, 0), 0, 0, _now);
         Answer(full, RegisterOutcome.Full, leaves: Settings.MaxLeaves);
         var (other, _) = Assert.Single(Asked(), sent => sent.Frame.IsPrimary);
         Assert.NotEqual(full.Id, other.Id);
@@ -135,7 +135,7 @@ public sealed class ChosenSupernodesTests
         Know(1);
         _attachments.Fill(_directory, Turns.Of(_now, _output));
         var (full, _) = Assert.Single(Asked());
-        _directory.Heard(new SupernodeLoad(full, Settings.MaxLeaves, 0), 0, 0, _now);
+        _directory.Update(new SupernodeLoad(full, Settings.MaxLeaves, 0), 0, 0, _now);
         Answer(full, RegisterOutcome.Full, leaves: Settings.MaxLeaves);
         _attachments.Fill(_directory, Turns.Of(_now, _output));
         Assert.Empty(Asked());
@@ -243,7 +243,7 @@ public sealed class ChosenSupernodesTests
     private void Know(int count)
     {
         for (var i = 0; i < count; i++)
-            _directory.Heard(new SupernodeLoad(Ids.Peer(i), 10, 20), 0.5f, 0, _now);
+            _directory.Update(new SupernodeLoad(Ids.Peer(i), 10, 20), 0.5f, 0, _now);
     }
 
     private void Attach(int known)

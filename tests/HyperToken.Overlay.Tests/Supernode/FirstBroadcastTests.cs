@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Tests.Supernode;
 
 public sealed class FirstBroadcastTests
 {
-    [Property(MaxTest = 40, Replay = Fixed.Replay)]
+    [Property(MaxTest = 40, Replay = FixedSeed.Replay)]
     public void A_broadcast_right_after_joining_should_reach_the_other_peer_whichever_is_elected(ulong seed)
     {
         var network = new VirtualNetwork(new PeerSettings { Strategy = RoutingStrategy.Hybrid }, seed);

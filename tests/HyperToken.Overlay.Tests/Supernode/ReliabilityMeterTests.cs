@@ -86,7 +86,7 @@ public sealed class ReliabilityMeterTests
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 300, EndSize = 400)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 300, EndSize = 400)]
     public Property The_rate_should_stay_in_range_and_follow_each_outcome() => Prop.ForAll(Outcomes(), outcomes =>
     {
         var meter = new ReliabilityMeter();

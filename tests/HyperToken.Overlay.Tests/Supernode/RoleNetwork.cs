@@ -35,7 +35,7 @@ internal sealed class RoleNetwork
     public IEnumerable<VirtualNode> Leaves => Network.Alive.Where(node => !IsSupernode(node));
 
     /// <summary>Runs the network, and checks every second that no peer has two roles at once.</summary>
-    public void Pass(int seconds)
+    public void RunFor(int seconds)
     {
         for (var i = 0; i < seconds; i++)
         {
@@ -70,7 +70,7 @@ internal sealed class RoleNetwork
     public void Restart() => Restart(Network.Nodes);
 
     /// <summary>Describes what a peer lacks, or returns null if all peers are connected.</summary>
-    public string? Lack()
+    public string? DescribeMissingLinks()
     {
         var supernodes = Supernodes.ToDictionary(node => node.Id);
         if (supernodes.Count == 0)

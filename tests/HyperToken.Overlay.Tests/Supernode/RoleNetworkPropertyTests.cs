@@ -21,7 +21,7 @@ public sealed class RoleNetworkPropertyTests
         Restart,
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 60, EndSize = 60)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 60, EndSize = 60)]
     public Property Whatever_happened_each_leaf_should_find_its_way_back_to_supernodes() =>
         Prop.ForAll(Gen.Choose(5, 40).ToArbitrary(), OverlayArbitraries.Seeds(), Troubles(), (peers, seed, troubles) =>
         {
@@ -29,17 +29,17 @@ public sealed class RoleNetworkPropertyTests
             foreach (var (trouble, seconds) in troubles)
             {
                 Begin(trouble, roles, peers);
-                roles.Pass(seconds);
+                roles.RunFor(seconds);
             }
 
             roles.Heal();
             var healed = roles.Network.Now + TimeToHeal;
             do
             {
-                Assert.True(roles.Network.Now < healed, $"{roles.Lack()} {string.Join(", ", troubles)}");
-                roles.Pass(1);
+                Assert.True(roles.Network.Now < healed, $"{roles.DescribeMissingLinks()} {string.Join(", ", troubles)}");
+                roles.RunFor(1);
             }
-            while (roles.Lack() is not null);
+            while (roles.DescribeMissingLinks() is not null);
         });
 
     private static void Begin(Trouble trouble, RoleNetwork roles, int peers)

@@ -53,8 +53,8 @@ public sealed class RolePropertyTests
             from load in Loads
             from score in Scores
             select (Action<RoleRig>)(rig => rig.Receive(who, new AnnounceFrame(RoleRig.Other(who), PeerRole.Supernode, score, load, load, load)))),
-        (6, Gen.Choose(0, 4_000).Select(millis => (Action<RoleRig>)(rig => rig.Pass(TimeSpan.FromMilliseconds(millis))))),
-        (1, Gen.Choose(0, 100_000).Select(seconds => (Action<RoleRig>)(rig => rig.Pass(TimeSpan.FromSeconds(seconds))))),
+        (6, Gen.Choose(0, 4_000).Select(millis => (Action<RoleRig>)(rig => rig.RunFor(TimeSpan.FromMilliseconds(millis))))),
+        (1, Gen.Choose(0, 100_000).Select(seconds => (Action<RoleRig>)(rig => rig.RunFor(TimeSpan.FromSeconds(seconds))))),
         (2, Whos.Select(who => (Action<RoleRig>)(rig => rig.Handle(new LinkOpened(RoleRig.Other(who)))))),
         (2, from who in Whos from isLost in Coins select (Action<RoleRig>)(rig => rig.Handle(new LinkClosed(RoleRig.Other(who), isLost)))),
         (2, Whos.Select(who => (Action<RoleRig>)(rig => rig.Handle(new SendFailed(RoleRig.Other(who), null))))),
@@ -62,7 +62,7 @@ public sealed class RolePropertyTests
         (2, Gen.Constant((Action<RoleRig>)(rig => rig.Handle(MeshEntered.Instance)))),
         (1, from who in Whos from frame in Frames select (Action<RoleRig>)(rig => Flood(rig, who, frame))));
 
-    [Property(Replay = Fixed.Replay, MaxTest = 400, EndSize = 400)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 400, EndSize = 400)]
     public Property Whatever_comes_the_role_should_be_one_and_every_list_bounded() =>
         Prop.ForAll(Inputs.ArrayOf().ToArbitrary(), Whos.ToArbitrary(), (inputs, seed) =>
         {

@@ -28,7 +28,7 @@ internal sealed class RoleRig
 
     public SupernodeComponent Role => _role;
 
-    public void Pass(TimeSpan span)
+    public void RunFor(TimeSpan span)
     {
         Now += span;
         _role.Advance(Now, _output);

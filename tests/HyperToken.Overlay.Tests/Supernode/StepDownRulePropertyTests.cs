@@ -13,7 +13,7 @@ public sealed class StepDownRulePropertyTests
     /// <summary>
     /// Scores and sizes that vary around their thresholds, and a peer that is invited again as soon as it has stepped down.
     /// </summary>
-    [Property(Replay = Fixed.Replay, MaxTest = 200)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 200)]
     public Property Noisy_stats_should_not_make_a_role_flap() => Prop.ForAll(OverlayArbitraries.Seeds(), Gen.Choose(0, 20).ToArbitrary(), (seed, noise) =>
     {
         var random = new RandomSource(seed);
@@ -24,7 +24,7 @@ public sealed class StepDownRulePropertyTests
             now += Settings.EvaluationInterval;
             var score = Settings.MinScore + ((random.Next((2 * noise) + 1) - noise - 1) / 100f);
             var supernodes = 20.0 + random.Next(noise + 1);
-            if (!surplus.IsToStepDown(new SupernodeCensus(supernodes, 10), supernodes - 15, (float)score, now, random))
+            if (!surplus.ShouldStepDown(new SupernodeCensus(supernodes, 10), supernodes - 15, (float)score, now, random))
                 continue;
 
             Assert.True(now - since >= Settings.GracePeriod, $"A supernode for {now - since} only.");

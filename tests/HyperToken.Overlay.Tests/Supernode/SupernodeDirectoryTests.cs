@@ -30,7 +30,7 @@ public sealed class SupernodeDirectoryTests
 
         for (var i = 0; i < 100; i++)
         {
-            var named = _directory.Name(Ids.Peer(2).Id, new Instant(10), _random).Select(load => load.Contact.Id).ToList();
+            var named = _directory.ChooseReferrals(Ids.Peer(2).Id, new Instant(10), _random).Select(load => load.Contact.Id).ToList();
             Assert.Equal(3, named.Distinct().Count());
             Assert.Equal(new[] { 3, 4, 5 }.Select(peer => Ids.Peer(peer).Id).Order(), named.Order());
         }
@@ -40,7 +40,7 @@ public sealed class SupernodeDirectoryTests
     public void Whoever_was_sent_somewhere_should_count_there_until_it_tells_its_load_itself()
     {
         Hear(0, leaves: 5);
-        _directory.Referred(Ids.Peer(0).Id);
+        _directory.CountReferral(Ids.Peer(0).Id);
         Assert.Equal(6, _directory.Draw(_random, _ => true)!.PrimaryLeaves);
         Hear(0, leaves: 5);
         Assert.Equal(5, _directory.Draw(_random, _ => true)!.PrimaryLeaves);
@@ -74,5 +74,5 @@ public sealed class SupernodeDirectoryTests
     }
 
     private void Hear(int peer, int leaves, long at = 0) =>
-        _directory.Heard(new SupernodeLoad(Ids.Peer(peer), leaves, 0), 0.5f, 0, new Instant(at));
+        _directory.Update(new SupernodeLoad(Ids.Peer(peer), leaves, 0), 0.5f, 0, new Instant(at));
 }

@@ -62,7 +62,7 @@ public sealed class SupernodeRestoreTests
 
         Assert.Equal((PeerRole.Supernode, ContactMode.Server), (_role.Role, _role.Self.Mode));
         Assert.Empty(_output.TakeSent<RegisteredFrame>());
-        _role.Handle(new RoleFrameReceived(Ids.Peer(11).In(ContactMode.Leaf), new RegisterFrame(IsPrimary: true, 0.5f, IsEligible: false)), Instant.Zero, _output);
+        _role.Handle(new RoleFrameReceived(Ids.Peer(11).With(ContactMode.Leaf), new RegisterFrame(IsPrimary: true, 0.5f, IsEligible: false)), Instant.Zero, _output);
         Assert.Equal(RegisterOutcome.Primary, Assert.Single(_output.TakeSent<RegisteredFrame>()).Frame.Outcome);
     }
 

@@ -82,7 +82,7 @@ public sealed class SupernodeScoreTests
         Assert.False(SupernodeScore.MeetsMinima(Best with { Connections = -9 }, Minima));
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 1000)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 1000)]
     public Property Whatever_is_said_should_give_a_score_in_range_and_the_same_again() => Prop.ForAll(AnyStats(), AnyMinima(), (stats, minima) =>
     {
         var score = SupernodeScore.Of(stats, minima);
@@ -90,7 +90,7 @@ public sealed class SupernodeScoreTests
         Assert.Equal(score, SupernodeScore.Of(stats with { }, minima with { }));
     });
 
-    [Property(Replay = Fixed.Replay, MaxTest = 1000)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 1000)]
     public Property More_of_anything_should_never_score_less() => Prop.ForAll(AnyStats(), AnyStats(), AnyMinima(), (one, other, minima) =>
     {
         if (double.IsNaN(one.BandwidthOut + other.BandwidthOut + one.FailureRate + other.FailureRate))

@@ -57,7 +57,7 @@ internal sealed partial class VirtualNetwork
     public void Broadcast(RelayMachine? from, EnvelopeBody message)
     {
         foreach (var relay in Relays.Where(relay => relay != from))
-            Carry(() => relay.Hear(message));
+            Carry(() => relay.ReceiveBroadcast(message));
     }
 
     public VirtualNode Find(in PeerId id) => _nodes[id];

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Tests.Support;
 /// </summary>
 internal sealed partial class VirtualNetwork(PeerSettings? settings = null, ulong seed = 1)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromHours(2);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromHours(2);
     private readonly EventQueue _events = new();
     private Instant _freeAt;
 
@@ -85,7 +85,7 @@ internal sealed partial class VirtualNetwork(PeerSettings? settings = null, ulon
 
     public void RunUntil(Func<bool> condition)
     {
-        var end = Now + Patience;
+        var end = Now + RunTimeout;
         while (!condition())
             Assert.True(TryStep(end), "The condition did not hold within two hours of virtual time.");
     }

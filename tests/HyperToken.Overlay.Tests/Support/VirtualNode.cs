@@ -26,7 +26,7 @@ internal sealed class VirtualNode : IPeerOutput
     {
         _network = network;
         _settings = settings;
-        _first = new Contact(id ?? PeerId.Derive(network.Seed, (ulong)index), plans: abilities).In(network.RegionOf(index));
+        _first = new Contact(id ?? PeerId.Derive(network.Seed, (ulong)index), plans: abilities).With(network.RegionOf(index));
         _seed = network.Seed ^ ((ulong)index << 32);
         _memory = new MessageMemory(network.Settings.Broadcast.Repair);
         Peer = Start();

@@ -38,7 +38,7 @@ internal sealed class RouterNetwork(ulong seed = 1)
     {
         var self = new TopicNode(id ?? PeerId.Derive(seed, ++_lives), session: null)
         {
-            Life = ++_lives << 20,
+            Incarnation = ++_lives << 20,
             Member = member,
             HasWorkers = hasWorkers,
         };
@@ -118,7 +118,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
     /// <summary>How many segments it has sent.</summary>
     public int Segments { get; private set; }
 
-    public List<string> Heard { get; } = [];
+    public List<string> Received { get; } = [];
 
     public List<string> Broadcasts { get; } = [];
 
@@ -178,9 +178,9 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => Broadcasts.Add(TextOf(TopicMessage.TryRead(payload.Span)!));
 
-    void IRouterOutput.Deliver(TopicMessage message) => Heard.Add(TextOf(message));
+    void IRouterOutput.Deliver(TopicMessage message) => Received.Add(TextOf(message));
 
-    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Heard.Add(TextOf(message));
+    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Received.Add(TextOf(message));
 
     void IRouterOutput.Deliver(TopicMessage message, OpenTask task) =>
         Tasks.Add((TextOf(message), task.MayBeRepeatedAt(Context.Now), task));

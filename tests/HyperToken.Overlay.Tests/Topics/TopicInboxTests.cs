@@ -7,8 +7,8 @@ namespace HyperToken.Overlay.Tests.Topics;
 public sealed class TopicInboxTests
 {
     private static readonly PeerId Publisher = PeerId.Derive(1, 1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
-    private readonly TopicInbox _inbox = new(Patience, newUntil: new Instant(1_000));
+    private static readonly TimeSpan ReorderTimeout = TimeSpan.FromSeconds(15);
+    private readonly TopicInbox _inbox = new(ReorderTimeout, newUntil: new Instant(1_000));
     private readonly List<string> _delivered = [];
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class TopicInboxTests
     {
         Hear(1, "a");
         Hear(3, "c");
-        Assert.Equal(new Instant(0) + Patience, _inbox.NextDeadline);
+        Assert.Equal(new Instant(0) + ReorderTimeout, _inbox.NextDeadline);
         _inbox.Advance(_inbox.NextDeadline, message => _delivered.Add(message.Topic));
         Hear(2, "b");
         Assert.Equal(["a", "c", "b"], _delivered);

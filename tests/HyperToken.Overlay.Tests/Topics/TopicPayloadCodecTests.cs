@@ -8,7 +8,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Tests.Topics;
 
 /// <summary>Released versions use the generated classes, so those decide what is right.</summary>
-[Properties(Replay = Fixed.Replay, MaxTest = 500)]
+[Properties(Replay = FixedSeed.Replay, MaxTest = 500)]
 public sealed class TopicPayloadCodecTests
 {
     private static readonly string[] Texts = ["", "orders", "größe 🙂", new('x', 200)];

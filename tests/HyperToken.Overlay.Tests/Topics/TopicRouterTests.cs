@@ -31,10 +31,10 @@ public sealed class TopicRouterTests
         }
 
         Array.ForEach(nodes, node => node.IsCutOff = false);
-        network.RunUntil(() => since.Keys.All(node => node.Heard.LastOrDefault()?.Trim() == "299"));
+        network.RunUntil(() => since.Keys.All(node => node.Received.LastOrDefault()?.Trim() == "299"));
 
         Assert.NotEmpty(since);
-        Assert.All(nodes.Skip(1), node => Assert.Equal(since.TryGetValue(node, out var first) ? Enumerable.Range(first, 300 - first) : [], node.Heard.Select(int.Parse)));
+        Assert.All(nodes.Skip(1), node => Assert.Equal(since.TryGetValue(node, out var first) ? Enumerable.Range(first, 300 - first) : [], node.Received.Select(int.Parse)));
         Assert.Empty(nodes[0].Broadcasts);
     }
 
@@ -51,7 +51,7 @@ public sealed class TopicRouterTests
         Talk(10);
         var before = nodes[0].Segments;
         Talk(100);
-        network.RunUntil(() => nodes[1].Heard.Count == 110);
+        network.RunUntil(() => nodes[1].Received.Count == 110);
 
         Assert.InRange(nodes[0].Segments - before, least, most);
 
@@ -136,8 +136,8 @@ public sealed class TopicRouterTests
                 static (_, _) => false));
 
         network.Run(5);
-        Assert.Equal(["0", "1", "2", "3"], nodes[2].Heard.Order());
-        Assert.Empty(nodes[1].Heard);
+        Assert.Equal(["0", "1", "2", "3"], nodes[2].Received.Order());
+        Assert.Empty(nodes[1].Received);
     }
 
     [Fact]
@@ -152,14 +152,14 @@ public sealed class TopicRouterTests
         for (var i = 0; i < 40; i++)
             nodes[0].Publish("tea", new string('x', 100_000));
 
-        Assert.False(nodes[0].Router.HasRoom);
+        Assert.False(nodes[0].Router.HasCapacity);
         network.Run(6);
-        Assert.True(nodes[0].Router.HasRoom);
+        Assert.True(nodes[0].Router.HasCapacity);
 
         nodes[1].IsCutOff = false;
         network.RunUntil(() => nodes[0].Router.Nodes.Single().Session!.IsIdle);
-        Assert.InRange(nodes[1].Heard.Count, 10, 25);
-        Assert.Equal(40, nodes[1].Heard.Count + nodes[0].Context.Counters.Dropped);
+        Assert.InRange(nodes[1].Received.Count, 10, 25);
+        Assert.Equal(40, nodes[1].Received.Count + nodes[0].Context.Counters.Dropped);
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class TopicRouterTests
         nodes[1].IsCutOff = false;
         nodes[1].Do(router => router.OnNeighbour(nodes[0].Id, isNewLink: true));
         network.Run(5);
-        Assert.Equal([.. Enumerable.Range(0, 10), .. Enumerable.Range(81, 119)], nodes[1].Heard.Select(int.Parse));
+        Assert.Equal([.. Enumerable.Range(0, 10), .. Enumerable.Range(81, 119)], nodes[1].Received.Select(int.Parse));
     }
 
     [Theory]
@@ -254,10 +254,10 @@ public sealed class TopicRouterTests
             nodes[0].Do(router => router.OnPacket(nodes[2].Id, packet));
         }
 
-        nodes[0].Heard.Clear();
+        nodes[0].Received.Clear();
         nodes[1].Publish("tea", "fine");
         network.Run(5);
-        Assert.Equal(["fine"], nodes[0].Heard);
+        Assert.Equal(["fine"], nodes[0].Received);
         Assert.True(nodes[0].Context.Counters.Dropped > 0);
     }
 

@@ -32,7 +32,7 @@ public sealed class FrameCodecTests
         Assert.Equal(kind, frame.Kind);
         Assert.Equal(hex, Convert.ToHexStringLower(Join(FrameCodec.Encode(frame))));
         Assert.Equal(FrameError.None, Decode(GoldenFrames.Bytes(kind), out var decoded));
-        Assert.Equal(Comparing.Describe(frame), Comparing.Describe(decoded!));
+        Assert.Equal(FrameComparison.Describe(frame), FrameComparison.Describe(decoded!));
     }
 
     [Theory]

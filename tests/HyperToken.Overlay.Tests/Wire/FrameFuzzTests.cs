@@ -9,7 +9,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Wire;
 
-[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay)]
+[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay)]
 public sealed class FrameFuzzTests
 {
     private const int Cases = 10_000;
@@ -26,8 +26,8 @@ public sealed class FrameFuzzTests
         Assert.Equal(FrameError.None, Decode(new EncodedFrame(joined, default), out var inOnePiece));
         Assert.Equal(joined.Length, encoded.Length);
         Assert.Equal(joined.Length, FrameCodec.LengthOf(frame));
-        Assert.Equal(Comparing.Describe(frame), Comparing.Describe(inTwoPieces!));
-        Assert.Equal(Comparing.Describe(frame), Comparing.Describe(inOnePiece!));
+        Assert.Equal(FrameComparison.Describe(frame), FrameComparison.Describe(inTwoPieces!));
+        Assert.Equal(FrameComparison.Describe(frame), FrameComparison.Describe(inOnePiece!));
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class FrameFuzzTests
             return false;
 
         Assert.Equal(FrameError.None, Decode(FrameCodec.Encode(frame), out var again));
-        Assert.Equal(Comparing.Describe(frame), Comparing.Describe(again!));
+        Assert.Equal(FrameComparison.Describe(frame), FrameComparison.Describe(again!));
         return true;
     }
 

@@ -20,11 +20,11 @@ public sealed class RegionWireTests
     public void A_contact_should_keep_its_region_in_another_role_and_stay_valid_without_it()
     {
         using var keys = KeyPair.Generate();
-        var record = ContactCodec.ToRecord(Contact.Sign(keys, "ws://a/overlay").In(RegionId.Of("eu")).In(ContactMode.Leaf));
+        var record = ContactCodec.ToRecord(Contact.Sign(keys, "ws://a/overlay").With(RegionId.Of("eu")).With(ContactMode.Leaf));
 
         Assert.True(ContactCodec.TryRead(record, out var read));
         Assert.Equal((RegionId.Of("eu"), true), (read.Region, read.Verify()));
-        Assert.True(read.In(default(RegionId)).Verify());
+        Assert.True(read.With(default(RegionId)).Verify());
     }
 
     [Theory]

@@ -5,7 +5,7 @@ namespace HyperToken.Relay.Tests.Admin;
 
 public sealed class AdminLimitsTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task More_requests_than_allowed_at_once_are_refused_and_later_ones_answered()
@@ -21,7 +21,7 @@ public sealed class AdminLimitsTests
         await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0") with { MaxRequests = 2 }, [slow, TestQuery.Echo()]);
         using var client = new AdminClient(server);
         Task<System.Text.Json.JsonElement>[] answers = [client.AnswerAsync("/admin/slow"), client.AnswerAsync("/admin/slow")];
-        Assert.True(await begun.WaitAsync(Patience) && await begun.WaitAsync(Patience));
+        Assert.True(await begun.WaitAsync(WaitTimeout) && await begun.WaitAsync(WaitTimeout));
 
         var refusal = await client.RefusalAsync("/admin/echo");
         end.SetResult();
@@ -41,7 +41,7 @@ public sealed class AdminLimitsTests
 
         var statuses = new List<HttpStatusCode>();
         var start = DateTime.UtcNow;
-        while (!statuses.Contains(HttpStatusCode.TooManyRequests) && DateTime.UtcNow - start < Patience)
+        while (!statuses.Contains(HttpStatusCode.TooManyRequests) && DateTime.UtcNow - start < WaitTimeout)
         {
             using var response = await client.SendAsync("/admin/costly");
             statuses.Add(response.StatusCode);

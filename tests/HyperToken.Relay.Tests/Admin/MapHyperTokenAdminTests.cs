@@ -42,8 +42,8 @@ public sealed class MapHyperTokenAdminTests
         http.Request.Host = new HostString("127.0.0.1");
         http.Connection.RemoteIpAddress = from is null ? null : IPAddress.Parse(from);
 
-        Assert.Equal(StatusCodes.Status403Forbidden, new AdminGate(AdminSettings.Parse("127.0.0.1:0")).Refuse(http)!.Status);
+        Assert.Equal(StatusCodes.Status403Forbidden, new AdminGate(AdminSettings.Parse("127.0.0.1:0")).Authorize(http)!.Status);
         http.Connection.RemoteIpAddress = IPAddress.Loopback;
-        Assert.Null(new AdminGate(AdminSettings.Parse("127.0.0.1:0")).Refuse(http));
+        Assert.Null(new AdminGate(AdminSettings.Parse("127.0.0.1:0")).Authorize(http));
     }
 }

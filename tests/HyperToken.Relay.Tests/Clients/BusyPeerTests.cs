@@ -44,7 +44,7 @@ public sealed class BusyPeerTests
 
         // The peer catches up while the actor stands still. So the later message is in the mailbox before that news.
         var caughtUp = new TaskCompletionSource();
-        var stoodStill = RunInActorAsync(relay.Relay, () => caughtUp.Task.Wait(Patience.Limit));
+        var stoodStill = RunInActorAsync(relay.Relay, () => caughtUp.Task.Wait(Poll.Timeout));
         var later = await SendFromNewConnectionAsync(relay.Relay);
         var heldUp = RunInActorAsync(relay.Relay, () => (earlier.Credit.Frames, later.Credit.Frames));
         pause.SetResult();
@@ -73,6 +73,6 @@ public sealed class BusyPeerTests
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         var lost = new ClientConnection(relay.Memory, Stream.Null, abort: () => result.SetResult(function()));
         relay.Actor.Tell(new RelayActor.Disconnected(lost, ReadEnd.Lost, default), ActorRefs.NoSender);
-        return result.Task.WaitAsync(Patience.Limit);
+        return result.Task.WaitAsync(Poll.Timeout);
     }
 }

@@ -15,7 +15,7 @@ public sealed class ClientConnectionTests
         while (taken.IsCompleted);
 
         connection.Abort();
-        await taken.AsTask().WaitAsync(Patience.Limit);
+        await taken.AsTask().WaitAsync(Poll.Timeout);
         Assert.True(isAborted);
     }
 }

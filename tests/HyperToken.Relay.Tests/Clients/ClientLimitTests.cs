@@ -21,7 +21,7 @@ public sealed class ClientLimitTests
         frozen.Dispose();
         await other.ReadUntilAsync("\"n99\"");
         Assert.Equal($"{{\"type\":\"peer:left\",\"peerId\":\"{eager.Id}\"}}", await other.ReadTextAsync());
-        await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.RateLimit) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.RateLimit) == 1, "the reason is counted");
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class ClientLimitTests
         for (var i = 0; i < 10; i++)
             await eager.SendAsync($"{{\"type\":\"n{i}\"}}");
 
-        await Patience.UntilAsync(() => relay.Counters.RateLimited == 7, "seven are dropped");
+        await Poll.UntilAsync(() => relay.Counters.RateLimited == 7, "seven are dropped");
         await other.SendAsync("{\"type\":\"still there?\"}");
         await eager.ReadUntilAsync("still there?");
         Assert.Equal(2, relay.Relay.Clients);
@@ -84,7 +84,7 @@ public sealed class ClientLimitTests
         Assert.Equal(1, relay.Counters.Refused(RefusalReason.Full));
 
         first.Dispose();
-        await Patience.UntilAsync(() => relay.Relay.Clients == 1, "there is room again");
+        await Poll.UntilAsync(() => relay.Relay.Clients == 1, "there is room again");
         using var fourth = await relay.ConnectAsync();
         Assert.NotEmpty(fourth.Id);
     }
@@ -122,7 +122,7 @@ public sealed class ClientLimitTests
         using var inHeader = await relay.ConnectAsync("Authorization: Bearer sixteen-letters-\r\n");
         Assert.NotEmpty(inHeader.Id);
         using (var inAddress = new ClientWebSocket())
-            await inAddress.ConnectAsync(new Uri($"ws://{relay.Endpoint}/?token=sixteen-letters-"), default).WaitAsync(Patience.Limit);
+            await inAddress.ConnectAsync(new Uri($"ws://{relay.Endpoint}/?token=sixteen-letters-"), default).WaitAsync(Poll.Timeout);
 
         using var none = await relay.ConnectAsync();
         using var wrong = await relay.ConnectAsync("Authorization: Bearer sixteen-letters+\r\n");
@@ -140,6 +140,6 @@ public sealed class ClientLimitTests
         Assert.NotEmpty(welcome.Id);
         Assert.Equal("HTTP/1.1 403 Forbidden", stranger.Status);
         Assert.NotEmpty(program.Id);
-        await Patience.UntilAsync(() => relay.Counters.Refused(RefusalReason.Origin) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.Refused(RefusalReason.Origin) == 1, "the reason is counted");
     }
 }

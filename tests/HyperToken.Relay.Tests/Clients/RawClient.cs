@@ -62,7 +62,7 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>Reads messages until one contains a text.</summary>
-    public Task<string> ReadUntilAsync(string text) => ReadOnUntilAsync(text).WaitAsync(Patience.Limit);
+    public Task<string> ReadUntilAsync(string text) => ReadOnUntilAsync(text).WaitAsync(Poll.Timeout);
 
     private async Task<string> ReadOnUntilAsync(string text)
     {
@@ -127,13 +127,13 @@ internal sealed class RawClient : IDisposable
     private async Task AnswerCloseAsync(byte[] content)
     {
         await SendAsync(Opcode.Close, content);
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         Assert.Equal(0, await _stream.ReadAsync(new byte[1], limit.Token));
     }
 
     private async Task<byte[]> ReadAsync(int length)
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         var bytes = new byte[length];
         await _stream.ReadExactlyAsync(bytes, limit.Token);
         return bytes;

@@ -47,7 +47,7 @@ public sealed class RelayServerTests
             Assert.DoesNotContain(client.Id, senders);
         }));
         clients.ForEach(client => client.Dispose());
-        await Patience.UntilAsync(() => relay.Relay.Clients == 0, "all have left");
+        await Poll.UntilAsync(() => relay.Relay.Clients == 0, "all have left");
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class RelayServerTests
         using var frozen = new FrozenClock(relay.Relay);
         await client.SendAsync(Opcode.Close, [0x0f, 0xa0, .. "done"u8]);
         Assert.Equal((4000, "done"), await client.ReadCloseAsync());
-        await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.Client) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.Client) == 1, "the reason is counted");
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class RelayServerTests
         await client.SendAsync((Opcode)7, [1, 2, 3]);
         var (opcode, content) = await client.ReadAsync();
         Assert.Equal((Opcode.Close, 0x03, 0xea), (opcode, content[0], content[1]));
-        await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.Misspoken) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.Misspoken) == 1, "the reason is counted");
     }
 
     [Theory]
@@ -94,7 +94,7 @@ public sealed class RelayServerTests
     {
         await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
         await using var other = await TestRelay.StartAsync(TestRelay.Lenient, seed: relay);
-        await Patience.UntilAsync(() => relay.Relay.Report.Relays == 1 && other.Relay.Report.Relays == 1, "the relays know each other");
+        await Poll.UntilAsync(() => relay.Relay.Report.Relays == 1 && other.Relay.Report.Relays == 1, "the relays know each other");
         using var near = await ProtocolClient.ConnectAsync(new Uri($"ws://{relay.Endpoint}"));
         using var far = await ProtocolClient.ConnectAsync(new Uri($"ws://{other.Endpoint}"));
         await near.NextAsync();
@@ -119,7 +119,7 @@ public sealed class RelayServerTests
         await using var other = await TestRelay.StartAsync(seed: relay, config: config);
         using var sender = await ProtocolClient.ConnectAsync(new Uri($"ws://{relay.Endpoint}"));
         using var receiver = await ProtocolClient.ConnectAsync(new Uri($"ws://{relay.Endpoint}"));
-        await Patience.UntilAsync(() => relay.Relay.Report.Relays == 1, "the relays know each other");
+        await Poll.UntilAsync(() => relay.Relay.Report.Relays == 1, "the relays know each other");
         await sender.NextAsync();
         await receiver.NextAsync();
 
@@ -128,7 +128,7 @@ public sealed class RelayServerTests
 
         Assert.Equal($$"""{"type":"document","payload":"{{document}}","fromPeerId":"{{sender.Id}}"}""", await receiver.NextAsync());
         Assert.Contains("too long for clients of other relays", await sender.NextAsync(), StringComparison.Ordinal);
-        await Patience.UntilAsync(() => relay.Relay.Report.Counters.TooLong == 1, "it is counted");
+        await Poll.UntilAsync(() => relay.Relay.Report.Counters.TooLong == 1, "it is counted");
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class RelayServerTests
         using var client = new ClientWebSocket();
         client.Options.AddSubProtocol("anything");
         client.Options.AddSubProtocol("else");
-        await client.ConnectAsync(new Uri($"ws://{relay.Endpoint}"), default).WaitAsync(Patience.Limit);
+        await client.ConnectAsync(new Uri($"ws://{relay.Endpoint}"), default).WaitAsync(Poll.Timeout);
         Assert.Equal("anything", client.SubProtocol);
     }
 
@@ -147,7 +147,7 @@ public sealed class RelayServerTests
     {
         await using var relay = await TestRelay.StartAsync();
         await using var other = await TestRelay.StartAsync(seed: relay);
-        await Patience.UntilAsync(() => relay.Relay.Report.Relays == 1, "the relays know each other");
+        await Poll.UntilAsync(() => relay.Relay.Report.Relays == 1, "the relays know each other");
         var address = new Uri($"ws://{relay.Endpoint}/?hypertoken-session=a-long-secret-of-its-own");
         using var witness = await ProtocolClient.ConnectAsync(new Uri($"ws://{relay.Endpoint}"));
         string id;
@@ -174,7 +174,7 @@ public sealed class RelayServerTests
         var stopping = relay.DisposeAsync().AsTask();
         Assert.Equal((1012, "Relay is stopping"), await polite.ReadCloseAsync());
         frozen.Dispose();
-        await stopping.WaitAsync(Patience.Limit);
+        await stopping.WaitAsync(Poll.Timeout);
         await Assert.ThrowsAsync<SocketException>(() => RawClient.OpenAsync(relay.Endpoint));
     }
 
@@ -242,7 +242,7 @@ public sealed class RelayServerTests
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/ready")).StatusCode);
 
         await relay.Peer.KillAsync();
-        await Patience.UntilAsync(async () => (await http.GetAsync("/ready")).StatusCode == HttpStatusCode.ServiceUnavailable, "it says so");
+        await Poll.UntilAsync(async () => (await http.GetAsync("/ready")).StatusCode == HttpStatusCode.ServiceUnavailable, "it says so");
         Assert.Equal("The relay has stopped.", await (await http.GetAsync("/health")).Content.ReadAsStringAsync());
     }
 
@@ -251,7 +251,7 @@ public sealed class RelayServerTests
     {
         await using var relay = await TestRelay.StartAsync();
         await relay.Relay.DisposeAsync();
-        await Patience.UntilAsync(() => relay.Relay.Stopped.IsCancellationRequested, "it has stopped");
+        await Poll.UntilAsync(() => relay.Relay.Stopped.IsCancellationRequested, "it has stopped");
 
         using var late = await relay.ConnectAsync();
 
@@ -264,7 +264,7 @@ public sealed class RelayServerTests
         await using var relay = await TestRelay.StartAsync();
         using var before = await relay.ConnectAsync();
         relay.Relay.Actor.Tell(new RelayActor.Connected(null!), ActorRefs.NoSender);
-        await Patience.UntilAsync(() => relay.Relay.Clients == 0, "its client is gone");
+        await Poll.UntilAsync(() => relay.Relay.Clients == 0, "its client is gone");
 
         using var after = await relay.ConnectAsync();
         using var other = await relay.ConnectAsync();
@@ -278,11 +278,11 @@ public sealed class RelayServerTests
         await using var relay = await TestRelay.StartAsync();
         await using var peer = await NetworkPeer.StartAsync();
         var heard = new System.Collections.Concurrent.ConcurrentQueue<MessageReceived>();
-        await peer.Peer.SubscribeAsync(happened => (happened as MessageReceived is { } message ? heard : []).Enqueue((happened as MessageReceived)!));
+        await peer.Peer.SubscribeAsync(peerEvent => (peerEvent as MessageReceived is { } message ? heard : []).Enqueue((peerEvent as MessageReceived)!));
         await peer.Peer.JoinAsync(await peer.Peer.IntroduceAsync(relay.Peer.Contact.Address));
         using var client = await relay.ConnectAsync();
         await client.SendAsync("{\"type\":\"chat\",\"payload\":1}");
-        await Patience.UntilAsync(() => heard.Any(message => message.Body.Type == "chat"), "the peer hears the client");
+        await Poll.UntilAsync(() => heard.Any(message => message.Body.Type == "chat"), "the peer hears the client");
 
         Assert.Equal(client.Id, Assert.Single(heard).Body.ClientId);
         await peer.Peer.BroadcastAsync("from a peer", "{\"type\":\"x\",\"payload\":2}"u8.ToArray());
@@ -295,7 +295,7 @@ public sealed class RelayServerTests
         await using var relay = await TestRelay.StartAsync();
         using var client = await relay.ConnectAsync();
         await client.SendAsync("{\"type\":\"chat\"}");
-        await Patience.UntilAsync(() => relay.Relay.Report.Counters.Broadcasts == 1, "the message is counted");
+        await Poll.UntilAsync(() => relay.Relay.Report.Counters.Broadcasts == 1, "the message is counted");
 
         var view = (RelayView)await new RelayQuery(relay.Relay).AnswerAsync("", default);
         Assert.Equal((relay.Peer.Id.ToString(), 1, 0, 0), (view.Id, view.Clients, view.Relays, view.RemoteClients));
@@ -324,7 +324,7 @@ public sealed class RelayServerTests
             await File.WriteAllTextAsync(files.Path, renewed.ExportCertificatePem()[..100]);
             (await ConnectAsync(new Uri($"wss://{relay.Endpoint}"), certificate => certificate?.GetCertHashString() == made.GetCertHashString())).Dispose();
             await File.WriteAllTextAsync(files.Path, renewed.ExportCertificatePem());
-            await Patience.UntilAsync(async () => await ServedAsync(relay) == renewed.GetCertHashString(), "the renewed certificate is served");
+            await Poll.UntilAsync(async () => await ServedAsync(relay) == renewed.GetCertHashString(), "the renewed certificate is served");
             await client.SendAsync("{}"u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, default);
         }
         finally
@@ -359,7 +359,7 @@ public sealed class RelayServerTests
             // Skip the notice of the first client.
         }
 
-        await first.CloseAsync(WebSocketCloseStatus.NormalClosure, "bye", default).WaitAsync(Patience.Limit);
+        await first.CloseAsync(WebSocketCloseStatus.NormalClosure, "bye", default).WaitAsync(Poll.Timeout);
         Assert.Equal("bye", first.CloseStatusDescription);
     }
 
@@ -381,14 +381,14 @@ public sealed class RelayServerTests
             (client.Options.HttpVersion, client.Options.HttpVersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
 
         using var invoker = protocol == HttpProtocols.Http2 ? new HttpMessageInvoker(new SocketsHttpHandler(), disposeHandler: false) : null;
-        await client.ConnectAsync(address, invoker, default).WaitAsync(Patience.Limit);
+        await client.ConnectAsync(address, invoker, default).WaitAsync(Poll.Timeout);
         return client;
     }
 
     private static async Task<string> ReadAsync(ClientWebSocket client)
     {
         var buffer = new byte[4096];
-        var received = await client.ReceiveAsync(buffer, default).WaitAsync(Patience.Limit);
+        var received = await client.ReceiveAsync(buffer, default).WaitAsync(Poll.Timeout);
         return Encoding.UTF8.GetString(buffer, 0, received.Count);
     }
 }

@@ -39,7 +39,7 @@ public sealed class SlowClientTests
     public async Task Clients_that_all_send_much_at_once_should_wait_and_lose_nothing()
     {
         // All clients read, but on a busy machine one may take more than a second for it.
-        await using var relay = await TestRelay.StartAsync(new ClientSettings { QueueBytes = 1 << 20, ReadsWithin = Patience.Limit });
+        await using var relay = await TestRelay.StartAsync(new ClientSettings { QueueBytes = 1 << 20, BackPressureTimeout = Poll.Timeout });
         var clients = new List<ClientWebSocket>();
         for (var i = 0; i < 8; i++)
         {
@@ -47,7 +47,7 @@ public sealed class SlowClientTests
             await clients[i].ConnectAsync(new Uri($"ws://{relay.Endpoint}"), default);
 
             // A client hears others from its welcome on.
-            await clients[i].ReceiveAsync(new byte[4096], default).WaitAsync(Patience.Limit);
+            await clients[i].ReceiveAsync(new byte[4096], default).WaitAsync(Poll.Timeout);
         }
 
         var message = Encoding.UTF8.GetBytes($"{{\"type\":\"much\",\"payload\":\"{new string('x', 2_000_000)}\"}}");
@@ -55,7 +55,7 @@ public sealed class SlowClientTests
         await Task.WhenAll(clients.Select(client => client.SendAsync(message, WebSocketMessageType.Text, endOfMessage: true, default)));
 
         var all = Task.WhenAll(reading);
-        await Patience.UntilAsync(() => all.IsCompleted || relay.Counters.Dropped > 0, "everything arrives");
+        await Poll.UntilAsync(() => all.IsCompleted || relay.Counters.Dropped > 0, "everything arrives");
         Assert.Equal(0, relay.Counters.Dropped);
         await all;
         clients.ForEach(client => client.Dispose());
@@ -104,8 +104,8 @@ public sealed class SlowClientTests
         for (var sent = 0; sent < 1000 && relay.Relay.Clients == 2; sent++)
             await sender.SendAsync($"{{\"type\":\"n\",\"payload\":\"{Long}\"}}");
 
-        await Patience.UntilAsync(() => relay.Relay.Clients < 2, "the stuck reader is let go");
-        await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.TooSlow) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Relay.Clients < 2, "the stuck reader is let go");
+        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.TooSlow) == 1, "the reason is counted");
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class SlowClientTests
     {
         await using var relay = await TestRelay.StartAsync(new ClientSettings { KeepAlive = TimeSpan.FromSeconds(1) });
         using var dead = await relay.ConnectAsync();
-        await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.Silent) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.Silent) == 1, "the reason is counted");
     }
 
     [Fact]
@@ -150,8 +150,8 @@ public sealed class SlowClientTests
                 await reader.ReadUntilAsync($"\"n{i}\"");
         }
 
-        await Patience.UntilAsync(() => relay.Relay.Clients == 2, "the others are gone");
-        await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.Lost) == 100, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Relay.Clients == 2, "the others are gone");
+        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.Lost) == 100, "the reason is counted");
         Assert.Equal(102, relay.Counters.Connected);
     }
 
@@ -162,7 +162,7 @@ public sealed class SlowClientTests
         using var slow = await RawClient.OpenAsync(relay.Endpoint);
         var stream = slow.GetStream();
         await stream.WriteAsync(Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\nHost: relay\r\n"));
-        var answer = await new StreamReader(stream).ReadToEndAsync().WaitAsync(Patience.Limit);
+        var answer = await new StreamReader(stream).ReadToEndAsync().WaitAsync(Poll.Timeout);
         Assert.StartsWith("HTTP/1.1 408", answer);
     }
 

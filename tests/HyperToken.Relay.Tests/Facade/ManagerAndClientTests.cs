@@ -28,7 +28,7 @@ public sealed class ManagerAndClientTests
 
         var order = $$"""{"type":"order","payload":{"count":2},"targetPeerId":"{{manager.LocalId}}"}""";
         await client.SendAsync(order);
-        await Patience.UntilAsync(() => !heard.IsEmpty, "the order arrives");
+        await Poll.UntilAsync(() => !heard.IsEmpty, "the order arrives");
         var received = Assert.Single(heard).Body;
         Assert.Equal(("order", client.Id, order), (received.Type, received.ClientId, Encoding.UTF8.GetString(received.Payload.Span)));
 

@@ -57,9 +57,9 @@ public sealed class RelayedManagerTests : IAsyncLifetime
         await relay.BroadcastAsync("from the relay");
         Assert.Equal(SendOutcome.Delivered, await a.SendToPeerAsync(b.LocalId, "for b", Payload));
         Assert.Equal(SendOutcome.Delivered, await relay.Peer.SendAsync(a.LocalId, "for a", Payload));
-        await Patience.UntilAsync(() => heard.Count >= 6, "everybody has everything");
+        await Poll.UntilAsync(() => heard.Count >= 6, "everybody has everything");
         Assert.Equal(["for a at a", "for b at b", "from a at b", "from b at a", "text at a", "text at b"], heard.Order(StringComparer.Ordinal));
-        await Patience.UntilAsync(() => relay.Received.Count == 2, "the relay has both broadcasts");
+        await Poll.UntilAsync(() => relay.Received.Count == 2, "the relay has both broadcasts");
     }
 
     [Fact]
@@ -74,9 +74,9 @@ public sealed class RelayedManagerTests : IAsyncLifetime
 
         // Without anybody else it would elect itself within half a second.
         await relay.CrashAsync();
-        await Patience.UntilAsync(async () => (await manager.GetRoutingStatsAsync()).ConnectedPeers == 0, "the relay is missed");
+        await Poll.UntilAsync(async () => (await manager.GetRoutingStatsAsync()).ConnectedPeers == 0, "the relay is missed");
         var back = await StartRelayAsync(Hybrid, port: new Uri(relay.Address).Port);
-        await Patience.UntilAsync(async () => (await manager.GetRoutingStatsAsync()).ConnectedPeers == 1, "the new relay is found");
+        await Poll.UntilAsync(async () => (await manager.GetRoutingStatsAsync()).ConnectedPeers == 1, "the new relay is found");
         Assert.Equal(PeerRole.Leaf, (await manager.GetRoutingStatsAsync()).Role);
         Assert.Equal((RoutingStrategy.Hybrid, 0), (manager.CurrentStrategy, (await back.Peer.InspectAsync()).Table.Count));
         await Assert.ThrowsAsync<InvalidOperationException>(() => manager.SwitchStrategyAsync(RoutingStrategy.Naive));
@@ -94,16 +94,16 @@ public sealed class RelayedManagerTests : IAsyncLifetime
         manager.PeerConnected += (_, contact) => events.Enqueue($"+{contact.Id.ShortId}");
         manager.PeerDisconnected += (_, contact) => events.Enqueue($"-{contact.Id.ShortId}");
         await manager.ConnectAsync();
-        await Patience.UntilAsync(() => events.Count == 1, "the relay is found");
+        await Poll.UntilAsync(() => events.Count == 1, "the relay is found");
         await relay.CrashAsync();
-        await Patience.UntilAsync(() => events.Count == 2, "the relay is missed");
+        await Poll.UntilAsync(() => events.Count == 2, "the relay is missed");
 
         var back = await StartRelayAsync(port: new Uri(relay.Address).Port, keys: keepsItsKey ? keys : null);
-        await Patience.UntilAsync(() => events.Count == 3, "the relay is found again");
+        await Poll.UntilAsync(() => events.Count == 3, "the relay is found again");
         Assert.Equal([$"+{relay.Peer.Id.ShortId}", $"-{relay.Peer.Id.ShortId}", $"+{back.Peer.Id.ShortId}"], events);
         var heard = 0;
         manager.MessageReceived += (_, _) => Interlocked.Increment(ref heard);
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () =>
             {
                 await back.BroadcastAsync("there again");
@@ -125,13 +125,13 @@ public sealed class RelayedManagerTests : IAsyncLifetime
         manager.PeerConnected += (_, _) => Interlocked.Increment(ref connected);
         manager.PeerDisconnected += (_, _) => Interlocked.Increment(ref disconnected);
         await manager.ConnectAsync();
-        await Patience.UntilAsync(() => Volatile.Read(ref connected) > 0, "the relay is connected");
+        await Poll.UntilAsync(() => Volatile.Read(ref connected) > 0, "the relay is connected");
 
         var before = (Connected: Volatile.Read(ref connected), Disconnected: Volatile.Read(ref disconnected));
         wire.Cut();
-        await Patience.UntilAsync(() => Volatile.Read(ref disconnected) > before.Disconnected, "the manager notices");
-        await Patience.UntilAsync(() => Volatile.Read(ref connected) > before.Connected, "it connects again");
-        await Patience.UntilAsync(async () => (await relay.Peer.InspectAsync()).Links.Count == 1, "the relay has one link to it");
+        await Poll.UntilAsync(() => Volatile.Read(ref disconnected) > before.Disconnected, "the manager notices");
+        await Poll.UntilAsync(() => Volatile.Read(ref connected) > before.Connected, "it connects again");
+        await Poll.UntilAsync(async () => (await relay.Peer.InspectAsync()).Links.Count == 1, "the relay has one link to it");
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class RelayedManagerTests : IAsyncLifetime
         var manager = Create(relay.Address);
         Assert.Equal(0, (await manager.ConnectAsync()).Contacts);
         var back = await StartRelayAsync(port: new Uri(relay.Address).Port);
-        await Patience.UntilAsync(async () => (await back.Peer.InspectAsync()).Links.Count == 1, "the relay is found");
+        await Poll.UntilAsync(async () => (await back.Peer.InspectAsync()).Links.Count == 1, "the relay is found");
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class DialFailureTests
     public async Task Silent_name_servers_should_not_be_taken_for_a_silent_peer()
     {
         await using var peer = await NetworkPeer.StartAsync();
-        var dialler = DiallerOf(peer, new TcpDialler(Patience.Limit) { Resolve = (_, _) => new TaskCompletionSource<IPAddress[]>().Task, ResolveLimit = TimeSpan.Zero });
+        var dialler = DiallerOf(peer, new TcpDialler(Poll.Timeout) { Resolve = (_, _) => new TaskCompletionSource<IPAddress[]>().Task, ResolveTimeout = TimeSpan.Zero });
 
         var failure = await Assert.ThrowsAsync<DialException>(() => dialler.DialAsync("ws://slow.test/overlay", expected: null, default));
         Assert.Contains("no name server has answered for slow.test", failure.Message);

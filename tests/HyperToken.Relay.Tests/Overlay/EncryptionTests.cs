@@ -65,15 +65,15 @@ public sealed class EncryptionTests
             await b.Peer.LeaveAsync();
         }
 
-        await Patience.UntilAsync(async () => await a.CarriersAsync() is [], "the link has closed");
+        await Poll.UntilAsync(async () => await a.CarriersAsync() is [], "the link has closed");
         var links = 0;
-        await a.Peer.SubscribeAsync(happened => links += happened is MembershipChanged { Change: MembershipChange.LinkOpened } ? 1 : 0);
+        await a.Peer.SubscribeAsync(peerEvent => links += peerEvent is MembershipChanged { Change: MembershipChange.LinkOpened } ? 1 : 0);
         using var replay = new TcpClient();
         await replay.ConnectAsync(a.Listener.Endpoint);
         await replay.GetStream().WriteAsync(wire.ToListener.SelectMany(piece => piece).ToArray());
 
         var closed = replay.GetStream().CopyToAsync(Stream.Null);
-        await Patience.UntilAsync(() => closed.IsCompleted, "the peer has hung up");
+        await Poll.UntilAsync(() => closed.IsCompleted, "the peer has hung up");
         Assert.Empty(await a.CarriersAsync());
         Assert.Equal(0, links);
     }
@@ -118,7 +118,7 @@ public sealed class EncryptionTests
         var near = await tls.OpenAsync((await middle.AcceptTcpClientAsync()).GetStream(), "b", isDialler: false, default);
         await onward.ConnectAsync(a.Listener.Endpoint);
         var far = await tls.OpenAsync(onward.GetStream(), "a", isDialler: true, default);
-        await Task.WhenAll(near.Input.CopyToAsync(far.Output), far.Input.CopyToAsync(near.Output)).WaitAsync(Patience.Limit);
+        await Task.WhenAll(near.Input.CopyToAsync(far.Output), far.Input.CopyToAsync(near.Output)).WaitAsync(Poll.Timeout);
         near.Close(LinkCloseReason.Gone);
         far.Close(LinkCloseReason.Gone);
 
@@ -151,7 +151,7 @@ public sealed class EncryptionTests
         for (var i = 0; i < Messages; i++)
             await b.Peer.BroadcastAcknowledgedAsync("text", new byte[1], TimeSpan.FromSeconds(20));
 
-        await Patience.UntilAsync(() => a.Received.Count == Messages, "the messages have arrived");
+        await Poll.UntilAsync(() => a.Received.Count == Messages, "the messages have arrived");
         Assert.Equal(isChecked, (await a.Peer.InspectAsync()).Counters.SignatureChecks >= Messages);
     }
 
@@ -159,12 +159,12 @@ public sealed class EncryptionTests
     private static async Task<string[]> OverheardAsync(NetworkPeer a, NetworkPeer b, Wire wire)
     {
         await b.Peer.JoinAsync(await b.Peer.IntroduceAsync(wire.Address));
-        await Patience.UntilAsync(async () => (await a.Peer.InspectAsync()).Table.Count == 1, "the first peer knows the second");
+        await Poll.UntilAsync(async () => (await a.Peer.InspectAsync()).Table.Count == 1, "the first peer knows the second");
         foreach (var (speaker, hearer) in ((NetworkPeer, NetworkPeer)[])[(a, b), (b, a)])
         {
             await (await HyperTokenTopics.StartAsync(speaker.Peer)).PublishAsync("the topic", new byte[1]);
             await speaker.Peer.BroadcastAsync("the type", "the payload"u8.ToArray());
-            await Patience.UntilAsync(() => hearer.Received.Contains("the payload"), "the message has arrived");
+            await Poll.UntilAsync(() => hearer.Received.Contains("the payload"), "the message has arrived");
         }
 
         return Array.FindAll(["the payload", "the type", "the topic"], wire.HasSeen);
@@ -178,13 +178,13 @@ public sealed class EncryptionTests
         await using var wire = new Wire(a.Listener.Endpoint) { RefusesTls = isProxy };
         await b.Peer.JoinAsync(await b.Peer.IntroduceAsync(wire.Address));
         var closed = new TaskCompletionSource<PeerId>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await a.Peer.SubscribeAsync(happened => _ = happened is MembershipChanged { Change: MembershipChange.LinkClosed } link && closed.TrySetResult(link.Contact.Id));
+        await a.Peer.SubscribeAsync(peerEvent => _ = peerEvent is MembershipChanged { Change: MembershipChange.LinkClosed } link && closed.TrySetResult(link.Contact.Id));
 
         wire.ChangeOnce(change);
         await b.BroadcastAsync("intact");
 
-        Assert.Equal(b.Peer.Id, await closed.Task.WaitAsync(Patience.Limit));
-        await Patience.UntilAsync(() => !a.Received.IsEmpty, "the message has come over another link");
+        Assert.Equal(b.Peer.Id, await closed.Task.WaitAsync(Poll.Timeout));
+        await Poll.UntilAsync(() => !a.Received.IsEmpty, "the message has come over another link");
         Assert.Equal(["intact"], a.Received);
         Assert.Empty((await a.Peer.InspectAsync()).FrameErrors);
         await bystander.ProbeAsync();

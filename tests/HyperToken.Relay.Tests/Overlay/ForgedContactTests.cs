@@ -42,7 +42,7 @@ public sealed class ForgedContactTests : IAsyncLifetime
 
         await RefusedAsync();
         await _target.BroadcastAsync("still there");
-        await Patience.UntilAsync(() => _third.Received.Contains("still there"), "the third is reached where it is");
+        await Poll.UntilAsync(() => _third.Received.Contains("still there"), "the third is reached where it is");
         Assert.Equal(_third.Address, (await _target.Peer.InspectAsync()).Table.Find(real.Id)!.Address);
         Assert.False(_trap.Pending());
     }
@@ -76,7 +76,7 @@ public sealed class ForgedContactTests : IAsyncLifetime
 
     private async Task RefusedAsync()
     {
-        await Patience.UntilAsync(async () => (await _target.Peer.InspectAsync()).FrameErrors.GetValueOrDefault(FrameError.Forged) == 1, "the frame is refused");
-        await Patience.UntilAsync(async () => (await _target.Peer.InspectAsync()).Links.All(link => link.Id == _third.Peer.Id), "the link is closed");
+        await Poll.UntilAsync(async () => (await _target.Peer.InspectAsync()).FrameErrors.GetValueOrDefault(FrameError.Forged) == 1, "the frame is refused");
+        await Poll.UntilAsync(async () => (await _target.Peer.InspectAsync()).Links.All(link => link.Id == _third.Peer.Id), "the link is closed");
     }
 }

@@ -17,14 +17,14 @@ public sealed class LostPeerTests
         await left.JoinAsync(asked);
         await left.Peer.LeaveAsync();
         await lost.CrashAsync();
-        await Patience.UntilAsync(async () => (await asked.Peer.InspectAsync()).Table.Count == 0, "both are gone");
+        await Poll.UntilAsync(async () => (await asked.Peer.InspectAsync()).Table.Count == 0, "both are gone");
 
-        await Patience.UntilAsync(async () => !(await status.AskAsync()).IsWhole, "the network is not whole");
+        await Poll.UntilAsync(async () => !(await status.AskAsync()).IsWhole, "the network is not whole");
         Assert.Equal(lost.Address, Assert.Single((await status.AskAsync()).Missing).Name);
 
         await using var restarted = await NetworkPeer.StartAsync(port: lost.Listener.Endpoint.Port);
         await restarted.JoinAsync(asked);
-        await Patience.UntilAsync(async () => (await status.AskAsync()).IsWhole, "the new peer at its address replaces it");
+        await Poll.UntilAsync(async () => (await status.AskAsync()).IsWhole, "the new peer at its address replaces it");
     }
 
     [Fact]
@@ -36,8 +36,8 @@ public sealed class LostPeerTests
         await using var keeper = await SeedKeeper.StartAsync(peer.Peer, new SeedOptions { Sources = [SeedSource.Parse(first.Address)] });
         await keeper.Tried;
         await first.Peer.LeaveAsync();
-        await Patience.UntilAsync(async () => (await peer.Peer.InspectAsync()).Table.Count == 0, "it is alone");
+        await Poll.UntilAsync(async () => (await peer.Peer.InspectAsync()).Table.Count == 0, "it is alone");
 
-        await Patience.UntilAsync(async () => !(await status.AskAsync()).IsWhole, "it says so");
+        await Poll.UntilAsync(async () => !(await status.AskAsync()).IsWhole, "it says so");
     }
 }

@@ -22,8 +22,8 @@ internal sealed class Neighbour : IAsyncDisposable
         keys ??= KeyPair.Generate();
         var channel = await DialAsync(peer, address, keys);
         var hello = new HelloFrame(Contact.Sign(keys, Contact.NoAddress, ContactMode.Leaf));
-        await new FrameWriter(channel.Output, flushBytes: 1 << 16).WriteAsync([FrameCodec.Encode(hello)], lastWord: null);
-        await Patience.UntilAsync(async () => (await peer.InspectAsync()).Links.Any(contact => contact.Id == keys.Id), "the peer has the link");
+        await new FrameWriter(channel.Output, flushBytes: 1 << 16).WriteAsync([FrameCodec.Encode(hello)], closeReason: null);
+        await Poll.UntilAsync(async () => (await peer.InspectAsync()).Links.Any(contact => contact.Id == keys.Id), "the peer has the link");
         return new Neighbour(keys, channel);
     }
 
@@ -34,8 +34,8 @@ internal sealed class Neighbour : IAsyncDisposable
     /// <summary>Sends a probe, and waits for its answer.</summary>
     public async Task ProbeAsync()
     {
-        await new FrameWriter(_channel.Output, flushBytes: 1 << 16).WriteAsync([KeepAlive.Probe], lastWord: null);
-        while (await _reader.NextAsync().AsTask().WaitAsync(Patience.Limit) is var read && !KeepAlive.Is(read.Frame, KeepAlive.Answer))
+        await new FrameWriter(_channel.Output, flushBytes: 1 << 16).WriteAsync([KeepAlive.Probe], closeReason: null);
+        while (await _reader.NextAsync().AsTask().WaitAsync(Poll.Timeout) is var read && !KeepAlive.Is(read.Frame, KeepAlive.Response))
             Assert.Null(read.End);
     }
 
@@ -46,7 +46,7 @@ internal sealed class Neighbour : IAsyncDisposable
         Frame? last = null;
         while (true)
         {
-            var read = await _reader.NextAsync().AsTask().WaitAsync(Patience.Limit);
+            var read = await _reader.NextAsync().AsTask().WaitAsync(Poll.Timeout);
             if (read.End is { } end)
                 return (last, end.Reason);
             if (KeepAlive.Is(read.Frame, KeepAlive.Probe))

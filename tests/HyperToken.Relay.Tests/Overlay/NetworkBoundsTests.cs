@@ -44,7 +44,7 @@ public sealed class NetworkBoundsTests
         }
 
         await using var other = await NetworkPeer.StartAsync();
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () =>
             {
                 try
@@ -65,9 +65,9 @@ public sealed class NetworkBoundsTests
         await using var a = await NetworkPeer.StartAsync("hypertoken.link.idle-timeout = 200 ms");
         await using var b = await NetworkPeer.StartAsync();
         await b.JoinAsync(a);
-        await Patience.UntilAsync(async () => (await b.Peer.InspectAsync()).Links.Count == 0, "the link is closed");
+        await Poll.UntilAsync(async () => (await b.Peer.InspectAsync()).Links.Count == 0, "the link is closed");
         await b.BroadcastAsync("again");
-        await Patience.UntilAsync(() => a.Received.Contains("again"), "the message has opened another");
+        await Poll.UntilAsync(() => a.Received.Contains("again"), "the message has opened another");
     }
 
     private static async Task<ClientWebSocket> ConnectAsync(NetworkPeer peer)
@@ -87,7 +87,7 @@ public sealed class NetworkBoundsTests
 
     private static async Task EndedAsync(ClientWebSocket socket)
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         var buffer = new byte[4096];
         try
         {

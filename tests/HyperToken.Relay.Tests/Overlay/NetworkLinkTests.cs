@@ -34,10 +34,10 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await using var second = await NetworkPeer.StartAsync(keys: keys);
         await first.JoinAsync(middle);
         await second.Peer.IntroduceAsync(middle.Address);
-        await Patience.UntilAsync(async () => (await second.Peer.InspectAsync()).Links.Count == 0, "the second is refused");
+        await Poll.UntilAsync(async () => (await second.Peer.InspectAsync()).Links.Count == 0, "the second is refused");
 
         await middle.BroadcastAsync("hello");
-        await Patience.UntilAsync(() => !first.Received.IsEmpty, "the first still hears everything");
+        await Poll.UntilAsync(() => !first.Received.IsEmpty, "the first still hears everything");
         Assert.Equal(first.Address, Assert.Single((await middle.Peer.InspectAsync()).Links).Address);
     }
 
@@ -48,10 +48,10 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await b.JoinAsync(a);
         await a.BroadcastAsync("from a");
         await b.BroadcastAsync("from b");
-        await Patience.UntilAsync(() => a.Received.Contains("from b") && b.Received.Contains("from a"), "both have the other's message");
+        await Poll.UntilAsync(() => a.Received.Contains("from b") && b.Received.Contains("from a"), "both have the other's message");
 
         Assert.Equal(SendOutcome.Delivered, await a.Peer.SendAsync(b.Peer.Id, "text", "to b"u8.ToArray()));
-        await Patience.UntilAsync(() => b.Received.Contains("to b"), "b has the message sent to it");
+        await Poll.UntilAsync(() => b.Received.Contains("to b"), "b has the message sent to it");
         Assert.Equal(b.Peer.Id, Assert.Single((await a.Peer.InspectAsync()).Links).Id);
     }
 
@@ -65,9 +65,9 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await third.JoinAsync(six);
 
         await four.BroadcastAsync("hello");
-        await Patience.UntilAsync(() => six.Received.Contains("hello") && third.Received.Contains("hello"), "both have the message");
+        await Poll.UntilAsync(() => six.Received.Contains("hello") && third.Received.Contains("hello"), "both have the message");
         await third.BroadcastAsync("answer");
-        await Patience.UntilAsync(() => four.Received.Contains("answer") && six.Received.Contains("answer"), "both have the answer");
+        await Poll.UntilAsync(() => four.Received.Contains("answer") && six.Received.Contains("answer"), "both have the answer");
     }
 
     [Theory]
@@ -82,7 +82,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await peer.Peer.JoinAsync(await peer.Peer.IntroduceAsync($"ws://{relay.Endpoint}{path}"));
 
         await client.SendAsync("{\"type\":\"hello\"}");
-        await Patience.UntilAsync(() => peer.Received.Any(text => text.Contains("hello", StringComparison.Ordinal)), "the peer has the client's message");
+        await Poll.UntilAsync(() => peer.Received.Any(text => text.Contains("hello", StringComparison.Ordinal)), "the peer has the client's message");
         Assert.Equal(1, relay.Relay.Clients);
     }
 
@@ -95,7 +95,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await using var stranger = await NetworkPeer.StartAsync();
         await b.JoinAsync(a);
         await a.BroadcastAsync("hello");
-        await Patience.UntilAsync(() => b.Received.Contains("hello"), "b has the message");
+        await Poll.UntilAsync(() => b.Received.Contains("hello"), "b has the message");
 
         Assert.Contains("it belongs to a network with a secret, and this peer has none", (await Assert.ThrowsAsync<DialException>(() => stranger.JoinAsync(a))).Message);
         Assert.Contains("it and this peer do not have the same secret", (await Assert.ThrowsAsync<DialException>(() => a.JoinAsync(stranger))).Message);
@@ -115,7 +115,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         member.Peer.Actor.Tell(new TransportActor.InboundChannel(accepted, guest), ActorRefs.NoSender);
 
         var reader = new FrameReader((await dialling).Channel.Input, FrameCodec.DefaultMaxFrameBytes);
-        Assert.NotNull((await reader.NextAsync().AsTask().WaitAsync(Patience.Limit)).End);
+        Assert.NotNull((await reader.NextAsync().AsTask().WaitAsync(Poll.Timeout)).End);
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         foreach (var peer in _peers)
             await peer.BroadcastAsync(peer.Address);
 
-        await Patience.UntilAsync(() => _peers.All(peer => peer.Received.Count == 19), "everybody has everything");
+        await Poll.UntilAsync(() => _peers.All(peer => peer.Received.Count == 19), "everybody has everything");
         Assert.All(_peers, peer => Assert.Equal(19, peer.Received.Distinct().Count()));
         var found = await _peers[7].Peer.FindNodeAsync(_peers[13].Peer.Id);
         Assert.Equal(_peers[13].Peer.Id, found.Closest[0].Id);
@@ -156,7 +156,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
             await Task.WhenAll(a.Peer.JoinAsync(b.Peer.Contact), b.Peer.JoinAsync(a.Peer.Contact));
             await a.BroadcastAsync("a");
             await b.BroadcastAsync("b");
-            await Patience.UntilAsync(() => a.Received.Count == 1 && b.Received.Count == 1, "both have the other's message");
+            await Poll.UntilAsync(() => a.Received.Count == 1 && b.Received.Count == 1, "both have the other's message");
             Assert.Single((await a.Peer.InspectAsync()).Links);
             Assert.Single((await b.Peer.InspectAsync()).Links);
         }
@@ -170,13 +170,13 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await b.JoinAsync(a);
         var port = b.Listener.Endpoint.Port;
         await b.CrashAsync();
-        await Patience.UntilAsync(async () => (await a.Peer.InspectAsync()).Links.Count == 0, "a notices");
+        await Poll.UntilAsync(async () => (await a.Peer.InspectAsync()).Links.Count == 0, "a notices");
 
         var back = await NetworkPeer.StartAsync(keys: keys, port: port);
         _peers.Add(back);
         await back.JoinAsync(a);
         await a.BroadcastAsync("again");
-        await Patience.UntilAsync(() => back.Received.Contains("again"), "the one that is back has the message");
+        await Poll.UntilAsync(() => back.Received.Contains("again"), "the one that is back has the message");
         await b.DisposeAsync();
     }
 
@@ -205,7 +205,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
             await b.BroadcastAsync($"{i}");
 
         await b.Peer.LeaveAsync();
-        await Patience.UntilAsync(() => a.Received.Count == 200, "all is there");
+        await Poll.UntilAsync(() => a.Received.Count == 200, "all is there");
     }
 
     [Fact]
@@ -240,9 +240,9 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         using var socket = new ClientWebSocket();
         await socket.ConnectAsync(new Uri(a.Address), default);
         await socket.SendAsync(Encoding.UTF8.GetBytes("{\"type\":\"hello\"}"), isText ? WebSocketMessageType.Text : WebSocketMessageType.Binary, true, default);
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         var buffer = new byte[4096];
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () =>
             {
                 try

@@ -70,9 +70,9 @@ internal sealed class NetworkPeer : IAsyncDisposable
         _keys.Dispose();
     }
 
-    private void Hear(IPeerEvent happened)
+    private void Hear(IPeerEvent peerEvent)
     {
-        if (happened is MessageReceived message)
+        if (peerEvent is MessageReceived message)
             Received.Enqueue(Encoding.UTF8.GetString(message.Body.Payload.Span));
     }
 }

@@ -20,7 +20,7 @@ public sealed class SameKeyTests
         await using var killed = await Neighbour.ConnectAsync(survivor.Peer, survivor.Address, keys);
         await using var back = await NetworkPeer.StartAsync(Config, keys);
 
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () => await TryDialAsync(back, survivor) is null && await AddressOfLinkAsync(survivor) == back.Address,
             "the survivor has a link to the new address");
     }
@@ -35,9 +35,9 @@ public sealed class SameKeyTests
         var log = RecordedLog.Start(other.Peer.Extension.System);
         await first.JoinAsync(other);
 
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(
             async () => (await TryDialAsync(twin, other))?.Message.Contains("has closed the last links at once") == true, "it backs off");
-        await log.SaysAsync("which is still there");
+        await log.WaitForTextAsync("which is still there");
         Assert.Equal(first.Address, await AddressOfLinkAsync(other));
     }
 

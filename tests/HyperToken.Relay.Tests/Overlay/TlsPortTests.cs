@@ -96,7 +96,7 @@ public sealed class TlsPortTests
             : stream.AuthenticateAsClientAsync(Options(certificate)));
 
         // The peer sends its challenge when it has dealt with the certificate.
-        Assert.Equal(1, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Patience.Limit));
+        Assert.Equal(1, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Poll.Timeout));
         Assert.False(issuer.Pending());
     }
 
@@ -113,7 +113,7 @@ public sealed class TlsPortTests
         options.CipherSuitesPolicy = new CipherSuitesPolicy([TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256]);
         await stream.AuthenticateAsClientAsync(options);
 
-        Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Patience.Limit));
+        Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Poll.Timeout));
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class TlsPortTests
         using var keys = KeyPair.Generate();
         using var connection = new TcpClient("127.0.0.1", a.Listener.Endpoint.Port) { NoDelay = true };
 
-        var channel = await new TlsHandshake(keys, a.Peer.Settings.Link).OpenAsync(new Trickle(connection.Client), "a", isDialler: true, default).WaitAsync(Patience.Limit);
+        var channel = await new TlsHandshake(keys, a.Peer.Settings.Link).OpenAsync(new Trickle(connection.Client), "a", isDialler: true, default).WaitAsync(Poll.Timeout);
         channel.Close(LinkCloseReason.Gone);
         Assert.Equal(a.Peer.Id, channel.Remote);
     }

@@ -8,7 +8,7 @@ public class EncodingTests : ProtocolTests
     [Fact]
     public async Task MessagePack_reaches_others_as_JSON()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         await clients[0].SendAsync(Binary.Chat);
 
@@ -18,28 +18,28 @@ public class EncodingTests : ProtocolTests
     [Fact]
     public async Task A_client_that_speaks_MessagePack_is_still_sent_JSON()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
         await clients[0].SendAsync(Binary.Chat);
         await clients[1].NextAsync();
 
-        await clients[1].HasToldNothingMoreToAsync(clients[0]);
+        await clients[1].AssertNothingMoreSentToAsync(clients[0]);
     }
 
     [Fact]
     public async Task MessagePack_names_its_target_too()
     {
-        var clients = await Relay.GatherAsync(3);
+        var clients = await Relay.ConnectManyAsync(3);
 
         await clients[0].SendAsync(Binary.To(clients[1]));
 
         Assert.Equal($$"""{"type":"p2p","targetPeerId":"{{clients[1].Id}}","fromPeerId":"{{clients[0].Id}}"}""", await clients[1].NextAsync());
-        await clients[0].HasToldNothingMoreToAsync(clients);
+        await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 
     [Fact]
     public async Task A_message_may_be_compressed_however_short_it_is()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         await clients[0].SendAsync(Binary.Compress(Binary.Chat));
 
@@ -49,7 +49,7 @@ public class EncodingTests : ProtocolTests
     [Fact]
     public async Task Reserved_flags_are_ignored()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         await clients[0].SendAsync(Binary.WithFlags(Binary.Chat, 0x80));
 
@@ -59,18 +59,18 @@ public class EncodingTests : ProtocolTests
     [Fact]
     public async Task Encrypted_messages_are_refused()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         await clients[0].SendAsync(Binary.WithFlags(Binary.Chat, 0x02));
 
         Assert.StartsWith("""{"cmd":"error","message":""", await clients[0].NextAsync());
-        await clients[0].HasToldNothingMoreToAsync(clients);
+        await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 
     [Fact]
     public async Task JSON_may_come_in_a_binary_message()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         await clients[0].SendAsync("""{"type":"chat"}"""u8.ToArray(), WebSocketMessageType.Binary);
 
@@ -80,18 +80,18 @@ public class EncodingTests : ProtocolTests
     [Fact]
     public async Task JSON_after_a_blank_is_none()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         await clients[0].SendAsync(""" {"type":"chat"}""");
 
         Assert.StartsWith("""{"cmd":"error","message":""", await clients[0].NextAsync());
-        await clients[0].HasToldNothingMoreToAsync(clients);
+        await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 
     [Fact]
     public async Task What_JSON_has_no_word_for_arrives_as_JavaScript_writes_it()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         // {bin: two bytes, nil: nil, day: 0 seconds as timestamp, big: 2^53 as uint64}
         await clients[0].SendAsync(Convert.FromHexString(

@@ -11,7 +11,7 @@ public sealed class HttpTests : ProtocolTests
     [InlineData("/health", "POST")]
     public async Task Health_says_how_many_are_connected(string path, string method)
     {
-        await Relay.GatherAsync(2);
+        await Relay.ConnectManyAsync(2);
 
         using var answer = await Relay.AskAsync(path, new HttpMethod(method));
 
@@ -28,9 +28,9 @@ public sealed class HttpTests : ProtocolTests
     [Fact]
     public async Task Health_counts_those_whose_messages_are_counted()
     {
-        var clients = await Relay.GatherAsync(2);
-        await clients[0].HasToldNothingMoreToAsync(clients);
-        await clients[1].HasToldNothingMoreToAsync(clients);
+        var clients = await Relay.ConnectManyAsync(2);
+        await clients[0].AssertNothingMoreSentToAsync(clients);
+        await clients[1].AssertNothingMoreSentToAsync(clients);
 
         Assert.Equal(2, (await Relay.HealthAsync()).GetProperty("rateLimit").GetProperty("connections").GetInt32());
     }

@@ -8,7 +8,7 @@ public sealed class MessagePackRelayTests : ProtocolTests
     [Fact]
     public async Task Who_has_sent_MessagePack_is_sent_it_from_then_on()
     {
-        var clients = await Relay.GatherAsync(3);
+        var clients = await Relay.ConnectManyAsync(3);
         await clients[0].SendAsync(Binary.Chat);
         Assert.Equal(Binary.ChatFrom(clients[0]), await clients[1].NextAsync());
 
@@ -38,7 +38,7 @@ public sealed class MessagePackRelayTests : ProtocolTests
     [InlineData(1100, 1)]
     public async Task Long_messages_are_compressed(int length, byte flags)
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
         await clients[0].SendAsync(Binary.Chat);
         await clients[1].NextAsync();
 

@@ -68,9 +68,9 @@ public sealed class ModuleTests : IAsyncLifetime
         await receiver.NextAsync();
         await sender.SendAsync("""{"type":"relay:paths","payload":{"roundTrip":12.5,"relay":0,"direct":1,"turn":0}}""");
         await sender.SendAsync($$"""{"type":"stroke","directPeerIds":["{{receiver.Id}}"]}""");
-        await sender.HasToldNothingMoreToAsync(receiver);
+        await sender.AssertNothingMoreSentToAsync(receiver);
 
-        await Patience.UntilAsync(() => _relay.Relay.Report.Counters.Direct > 0, "the relay has reported");
+        await Poll.UntilAsync(() => _relay.Relay.Report.Counters.Direct > 0, "the relay has reported");
 
         var view = (RelayView)await new RelayQuery(_relay.Relay).AnswerAsync("", default);
         Assert.Equal(new PathsView(1, 0, 0, RoundTripMs: 12.5), view.Paths);

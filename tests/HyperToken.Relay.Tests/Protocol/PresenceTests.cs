@@ -7,7 +7,7 @@ public class PresenceTests : ProtocolTests
     [Fact]
     public async Task A_client_is_first_welcomed_by_its_id_and_the_number_of_clients()
     {
-        var there = await Relay.GatherAsync(2);
+        var there = await Relay.ConnectManyAsync(2);
 
         var newcomer = await Relay.ConnectAsync();
 
@@ -21,43 +21,43 @@ public class PresenceTests : ProtocolTests
     [Fact]
     public async Task A_newcomer_is_told_of_everybody_who_is_there()
     {
-        var there = await Relay.GatherAsync(3);
+        var there = await Relay.ConnectManyAsync(3);
 
         var newcomer = await Relay.ConnectAsync();
 
         var told = new[] { await newcomer.NextAsync(), await newcomer.NextAsync(), await newcomer.NextAsync() };
         Assert.Equal(there.Select(Joined).Order(), told.Order());
-        await newcomer.HasToldNothingMoreToAsync(newcomer);
+        await newcomer.AssertNothingMoreSentToAsync(newcomer);
     }
 
     [Fact]
     public async Task Everybody_who_is_there_is_told_of_a_newcomer_once()
     {
-        var there = await Relay.GatherAsync(2);
+        var there = await Relay.ConnectManyAsync(2);
 
         var newcomer = await Relay.ConnectAsync();
 
         Assert.Equal(Joined(newcomer), await there[0].NextAsync());
         Assert.Equal(Joined(newcomer), await there[1].NextAsync());
-        await newcomer.HasToldNothingMoreToAsync(there);
+        await newcomer.AssertNothingMoreSentToAsync(there);
     }
 
     [Fact]
     public async Task The_others_are_told_once_of_a_client_that_leaves()
     {
-        var clients = await Relay.GatherAsync(3);
+        var clients = await Relay.ConnectManyAsync(3);
 
         await clients[0].LeaveAsync();
 
         Assert.Equal(Left(clients[0]), await clients[1].NextAsync());
         Assert.Equal(Left(clients[0]), await clients[2].NextAsync());
-        await clients[1].HasToldNothingMoreToAsync(clients[2]);
+        await clients[1].AssertNothingMoreSentToAsync(clients[2]);
     }
 
     [Fact]
     public async Task The_others_are_told_of_a_client_whose_connection_breaks()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         clients[0].Dispose();
 

@@ -26,7 +26,7 @@ internal sealed class ProtocolClient : IDisposable
     {
         var socket = new ClientWebSocket();
         configure?.Invoke(socket.Options);
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         await socket.ConnectAsync(url, limit.Token);
         var client = new ProtocolClient(socket);
         client.Welcome = JsonDocument.Parse(await client.NextAsync()).RootElement;
@@ -37,7 +37,7 @@ internal sealed class ProtocolClient : IDisposable
 
     public async Task SendAsync(ReadOnlyMemory<byte> bytes, WebSocketMessageType type = WebSocketMessageType.Binary)
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         await _socket.SendAsync(bytes, type, endOfMessage: true, limit.Token);
     }
 
@@ -78,7 +78,7 @@ internal sealed class ProtocolClient : IDisposable
     /// <summary>Leaves as clients do.</summary>
     public async Task LeaveAsync()
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         await _socket.CloseAsync(WebSocketCloseStatus.NormalClosure, "", limit.Token);
     }
 
@@ -86,7 +86,7 @@ internal sealed class ProtocolClient : IDisposable
     /// The other has heard nothing more from this one, nor from anybody the relay has served before it: what this one sends to the other now is the next
     /// that arrives.
     /// </summary>
-    public async Task HasToldNothingMoreToAsync(params ProtocolClient[] others)
+    public async Task AssertNothingMoreSentToAsync(params ProtocolClient[] others)
     {
         foreach (var other in others)
         {
@@ -100,7 +100,7 @@ internal sealed class ProtocolClient : IDisposable
 
     private async Task<(WebSocketMessageType Type, byte[] Bytes)> ReceiveAsync()
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Poll.Timeout);
         using var message = new MemoryStream();
         while (true)
         {

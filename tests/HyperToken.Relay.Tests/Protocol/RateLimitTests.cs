@@ -8,7 +8,7 @@ public sealed class RateLimitTests : ProtocolTests
     [Fact]
     public async Task A_hundred_messages_at_once_are_taken()
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         for (var i = 0; i < 100; i++)
             await clients[0].SendAsync("{}");
@@ -16,7 +16,7 @@ public sealed class RateLimitTests : ProtocolTests
         for (var i = 0; i < 100; i++)
             await clients[1].NextAsync();
 
-        await clients[1].HasToldNothingMoreToAsync(clients);
+        await clients[1].AssertNothingMoreSentToAsync(clients);
     }
 
     [Theory]
@@ -24,7 +24,7 @@ public sealed class RateLimitTests : ProtocolTests
     [InlineData("what cannot be read counts as well", 0)]
     public async Task More_end_the_connection(string message, int passedOn)
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         for (var i = 0; i < 101; i++)
             await clients[0].SendAsync(message);

@@ -37,9 +37,9 @@ internal sealed class RelayUnderTest : IAsyncDisposable
     /// <summary>Two of ours that act as one, however slow the machine is; clients connect to them in turns.</summary>
     public static async Task<RelayUnderTest> StartNetworkAsync()
     {
-        var patient = new ClientSettings { Relay = new RelaySettings { RoomPatience = TimeSpan.FromSeconds(10), SilenceLimit = TimeSpan.FromMinutes(1) } };
-        var first = await TestRelay.StartAsync(patient);
-        var second = await TestRelay.StartAsync(patient, seed: first);
+        var longTimeouts = new ClientSettings { Relay = new RelaySettings { RoomPatience = TimeSpan.FromSeconds(10), SilenceLimit = TimeSpan.FromMinutes(1) } };
+        var first = await TestRelay.StartAsync(longTimeouts);
+        var second = await TestRelay.StartAsync(longTimeouts, seed: first);
         return new RelayUnderTest([UrlOf(first), UrlOf(second)], [first, second]);
     }
 
@@ -52,7 +52,7 @@ internal sealed class RelayUnderTest : IAsyncDisposable
     }
 
     /// <summary>Connects clients that have all heard of each other, and of nothing else.</summary>
-    public async Task<ProtocolClient[]> GatherAsync(int count)
+    public async Task<ProtocolClient[]> ConnectManyAsync(int count)
     {
         var gathered = new List<ProtocolClient>();
         while (gathered.Count < count)
@@ -85,7 +85,7 @@ internal sealed class RelayUnderTest : IAsyncDisposable
         foreach (var client in _clients)
             client.Dispose();
 
-        await Patience.UntilAsync(async () => (await HealthAsync()).GetProperty("connections").GetInt32() == 0, "all clients have left");
+        await Poll.UntilAsync(async () => (await HealthAsync()).GetProperty("connections").GetInt32() == 0, "all clients have left");
         _http.Dispose();
         foreach (var relay in _own)
             await relay.DisposeAsync();

@@ -30,7 +30,7 @@ public class RoomTests : ProtocolTests
         Assert.Equal(Joined(_host), await _guest.NextAsync());
         Assert.Equal($$"""{"type":"room:joined","roomCode":"{{code}}"}""", await _guest.NextAsync());
         Assert.Equal(Joined(_guest), await _host.NextAsync());
-        await _guest.HasToldNothingMoreToAsync(_host, _guest, _outsider);
+        await _guest.AssertNothingMoreSentToAsync(_host, _guest, _outsider);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public class RoomTests : ProtocolTests
 
         Assert.Equal("""{"type":"room:left"}""", await _guest.NextAsync());
         Assert.Equal(Left(_guest), await _host.NextAsync());
-        await _guest.HasToldNothingMoreToAsync(_host, _guest, _outsider);
+        await _guest.AssertNothingMoreSentToAsync(_host, _guest, _outsider);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public class RoomTests : ProtocolTests
         await _guest.SendAsync(message.Replace("OTHER", other, StringComparison.Ordinal));
 
         Assert.Equal(Left(_guest), await _host.NextAsync());
-        await _guest.HasToldNothingMoreToAsync(_host);
+        await _guest.AssertNothingMoreSentToAsync(_host);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public class RoomTests : ProtocolTests
         await _guest.LeaveAsync();
 
         Assert.Equal(Left(_guest), await _host.NextAsync());
-        await _host.HasToldNothingMoreToAsync(_outsider);
+        await _host.AssertNothingMoreSentToAsync(_outsider);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public class RoomTests : ProtocolTests
         await _host.SendAsync("""{"type":"inside"}""");
 
         Assert.Equal($$"""{"type":"inside","fromPeerId":"{{_host.Id}}"}""", await _guest.NextAsync());
-        await _host.HasToldNothingMoreToAsync(_host, _guest, _outsider);
+        await _host.AssertNothingMoreSentToAsync(_host, _guest, _outsider);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public class RoomTests : ProtocolTests
             Assert.StartsWith("""{"type":"peer:joined",""", await second.NextAsync());
 
         Assert.Equal($$"""{"type":"outside","fromPeerId":"{{_outsider.Id}}"}""", await second.NextAsync());
-        await _outsider.HasToldNothingMoreToAsync(_host, _guest);
+        await _outsider.AssertNothingMoreSentToAsync(_host, _guest);
     }
 
     [Fact]
@@ -147,13 +147,13 @@ public class RoomTests : ProtocolTests
         await GatherAsync();
         await ShareRoomAsync();
 
-        await _outsider.HasToldNothingMoreToAsync(_host, _guest);
-        await _host.HasToldNothingMoreToAsync(_outsider);
+        await _outsider.AssertNothingMoreSentToAsync(_host, _guest);
+        await _host.AssertNothingMoreSentToAsync(_outsider);
     }
 
     private async Task GatherAsync()
     {
-        var clients = await Relay.GatherAsync(3);
+        var clients = await Relay.ConnectManyAsync(3);
         (_host, _guest, _outsider) = (clients[0], clients[1], clients[2]);
     }
 

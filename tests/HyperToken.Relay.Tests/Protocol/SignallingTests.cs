@@ -11,23 +11,23 @@ public class SignallingTests : ProtocolTests
     [MemberData(nameof(Signals))]
     public async Task Signals_reach_the_peer_they_are_for(string signal)
     {
-        var clients = await Relay.GatherAsync(3);
+        var clients = await Relay.ConnectManyAsync(3);
 
         await clients[0].SendAsync($$"""{"type":"p2p","targetPeerId":"{{clients[1].Id}}","payload":{{signal}}}""");
 
         Assert.Equal(
             $$"""{"type":"p2p","targetPeerId":"{{clients[1].Id}}","payload":{{signal}},"fromPeerId":"{{clients[0].Id}}"}""", await clients[1].NextAsync());
-        await clients[0].HasToldNothingMoreToAsync(clients);
+        await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 
     [Theory]
     [MemberData(nameof(Signals))]
     public async Task Signals_for_nobody_are_dropped(string signal)
     {
-        var clients = await Relay.GatherAsync(2);
+        var clients = await Relay.ConnectManyAsync(2);
 
         await clients[0].SendAsync($$"""{"type":"p2p","payload":{{signal}}}""");
 
-        await clients[0].HasToldNothingMoreToAsync(clients);
+        await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 }

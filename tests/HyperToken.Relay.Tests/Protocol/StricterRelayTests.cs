@@ -26,14 +26,14 @@ public sealed class StricterRelayTests
     public async Task Nobody_can_speak_as_the_relay(string type)
     {
         await using var relay = await RelayUnderTest.StartOwnAsync(new ClientSettings());
-        var clients = await relay.GatherAsync(3);
+        var clients = await relay.ConnectManyAsync(3);
 
         await clients[0].SendAsync($$"""{"type":"{{type}}","peerId":"{{clients[1].Id}}"}""");
         await clients[0].SendAsync($$"""{"type":"{{type}}","peerId":"{{clients[1].Id}}","targetPeerId":"{{clients[2].Id}}"}""");
 
         Assert.StartsWith("""{"cmd":"error","message":""", await clients[0].NextAsync());
         Assert.StartsWith("""{"cmd":"error","message":""", await clients[0].NextAsync());
-        await clients[0].HasToldNothingMoreToAsync(clients);
+        await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class StricterRelayTests
     {
         await using var relay = await RelayUnderTest.StartOwnAsync(
             new ClientSettings { MessageLimit = new MessageLimit { MaxMessages = 2, Window = TimeSpan.FromHours(1), IsDropping = true } });
-        var clients = await relay.GatherAsync(2);
+        var clients = await relay.ConnectManyAsync(2);
 
         for (var i = 0; i < 10; i++)
             await clients[0].SendAsync($$"""{"n":{{i}}}""");
@@ -56,7 +56,7 @@ public sealed class StricterRelayTests
     public async Task A_message_that_is_too_long_ends_its_senders_connection()
     {
         await using var relay = await RelayUnderTest.StartOwnAsync(new ClientSettings { MaxMessageBytes = 1000 });
-        var clients = await relay.GatherAsync(2);
+        var clients = await relay.ConnectManyAsync(2);
 
         await clients[0].SendAsync(new byte[1000]);
         Assert.StartsWith("""{"cmd":"error","message":""", await clients[0].NextAsync());
@@ -71,7 +71,7 @@ public sealed class StricterRelayTests
     public async Task Who_does_not_read_what_it_must_have_is_let_go_and_the_others_hear_all()
     {
         await using var relay = await RelayUnderTest.StartOwnAsync(TestRelay.Lenient with { QueueBytes = 1 << 16 });
-        var clients = await relay.GatherAsync(3);
+        var clients = await relay.ConnectManyAsync(3);
         var text = new string('a', 1 << 14);
 
         // The system itself keeps some megabytes for a connection.
@@ -97,7 +97,7 @@ public sealed class StricterRelayTests
     public async Task Who_does_not_read_loses_broadcasts_first_and_stays()
     {
         await using var relay = await RelayUnderTest.StartOwnAsync(TestRelay.Lenient with { QueueBytes = 1 << 16 });
-        var clients = await relay.GatherAsync(3);
+        var clients = await relay.ConnectManyAsync(3);
         var text = new string('a', 1 << 14);
 
         const int messages = 1000;

@@ -52,7 +52,7 @@ public sealed class RoomFolderTests : TestKit
     [Fact]
     public void The_draft_that_a_crash_has_left_is_deleted_and_the_file_counts()
     {
-        File.WriteAllText($"{_file}.0123{WholeFile.DraftExtension}", "half");
+        File.WriteAllText($"{_file}.0123{AtomicFile.TemporaryExtension}", "half");
 
         Assert.Equal(2, Start().Rooms.Find("PLAN")!.State.Entries.Count);
         Assert.Equal([_file], Directory.GetFiles(_folder.FullName));
@@ -78,11 +78,11 @@ public sealed class RoomFolderTests : TestKit
             _folder.Delete(recursive: true);
     }
 
-    private (RoomFolder Folder, RoomList Rooms, RoomCopies Copies) Start(RoomSettings? limits = null)
+    private (RoomFolder Folder, RoomList Rooms, RoomSnapshots Copies) Start(RoomSettings? limits = null)
     {
         var counters = new RelayCounters();
         var rooms = new RoomList(new RelaySettings { Rooms = limits ?? new() }, counters);
-        var copies = new RoomCopies(rooms, new OwnStream(() => 1), counters);
+        var copies = new RoomSnapshots(rooms, new OwnStream(() => 1), counters);
         var folder = new RoomFolder(_folder.FullName, rooms, copies, Log);
         folder.Load(Instant.Zero);
         return (folder, rooms, copies);

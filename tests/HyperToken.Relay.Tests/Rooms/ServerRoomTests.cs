@@ -15,7 +15,7 @@ public sealed class ServerRoomTests
 {
     private readonly ConcurrentQueue<RoomEvent> _events = new();
 
-    private RoomOptions Recording => new() { Handler = happened => Task.Run(() => _events.Enqueue(happened)) };
+    private RoomOptions Recording => new() { Handler = roomEvent => Task.Run(() => _events.Enqueue(roomEvent)) };
 
     private IEnumerable<int> Numbers => _events.OfType<RoomEvent.Message>().Select(message => message.Payload.GetInt32());
 
@@ -34,7 +34,7 @@ public sealed class ServerRoomTests
         await client.ReadUntilAsync("room:joined");
 
         await client.SendAsync("""{"type":"move","payload":7}""");
-        await Patience.UntilAsync(() => Numbers.Any() && second.Get<int>("score") == 41, "the node has the move and the score");
+        await Poll.UntilAsync(() => Numbers.Any() && second.Get<int>("score") == 41, "the node has the move and the score");
         await second.BroadcastAsync("tick", new { RoundNumber = 2 });
 
         Assert.Equal($$"""{"type":"tick","payload":{"roundNumber":2},"fromPeerId":"{{second.Id}}"}""", await client.ReadUntilAsync("tick"));
@@ -49,10 +49,10 @@ public sealed class ServerRoomTests
         var mayGoOn = new TaskCompletionSource();
         await using var slow = await relay.Peer.JoinRoomAsync("room", new RoomOptions
         {
-            Handler = async happened =>
+            Handler = async roomEvent =>
             {
                 await mayGoOn.Task;
-                _events.Enqueue(happened);
+                _events.Enqueue(roomEvent);
                 throw new InvalidOperationException("The handler fails.");
             },
         });
@@ -60,10 +60,10 @@ public sealed class ServerRoomTests
         for (var number = 0; number < 2000; number++)
             await speaker.BroadcastAsync("number", number);
 
-        await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.TooSlow) > 0, "the relay gives up the slow member");
+        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.TooSlow) > 0, "the relay gives up the slow member");
         mayGoOn.SetResult();
 
-        await Patience.UntilAsync(() => Numbers.Contains(1999), "it has the last");
+        await Poll.UntilAsync(() => Numbers.Contains(1999), "it has the last");
         Assert.Equal(Enumerable.Range(0, 2000), Numbers);
     }
 
@@ -76,10 +76,10 @@ public sealed class ServerRoomTests
         var id = room.Id;
 
         relay.Relay.Actor.Tell(PoisonPill.Instance);
-        await Patience.UntilAsync(() => relay.Relay.Stopped.IsCancellationRequested, "the relay has stopped");
+        await Poll.UntilAsync(() => relay.Relay.Stopped.IsCancellationRequested, "the relay has stopped");
         await using var newcomer = await relay.Peer.JoinRoomAsync("room");
 
-        await Patience.UntilAsync(() => newcomer.Get<int>("score") == 41, "the state is back");
+        await Poll.UntilAsync(() => newcomer.Get<int>("score") == 41, "the state is back");
         Assert.Equal(id, Assert.Single(newcomer.Peers).Id);
     }
 
@@ -135,7 +135,7 @@ public sealed class ServerRoomTests
         await speaker.BroadcastAsync("end", 0);
 
         var types = _events.OfType<RoomEvent.Message>().Select(message => message.Type);
-        await Patience.UntilAsync(() => types.Contains("end"), "it has the last");
+        await Poll.UntilAsync(() => types.Contains("end"), "it has the last");
         Assert.Equal(["call", "end"], types);
     }
 
@@ -150,10 +150,10 @@ public sealed class ServerRoomTests
         await other.SetAsync("score", 1);
         await other.DisposeAsync();
 
-        Assert.Equal(other.Id, Assert.IsType<RoomEvent.Joined>(await inbox.ReceiveAsync(Patience.Limit)).Peer.Id);
-        Assert.Equal("ann", Assert.IsType<RoomEvent.Message>(await inbox.ReceiveAsync(Patience.Limit)).User);
-        Assert.Equal("score", Assert.IsType<RoomEvent.StateChanged>(await inbox.ReceiveAsync(Patience.Limit)).Key);
-        Assert.IsType<RoomEvent.Left>(await inbox.ReceiveAsync(Patience.Limit));
+        Assert.Equal(other.Id, Assert.IsType<RoomEvent.Joined>(await inbox.ReceiveAsync(Poll.Timeout)).Peer.Id);
+        Assert.Equal("ann", Assert.IsType<RoomEvent.Message>(await inbox.ReceiveAsync(Poll.Timeout)).User);
+        Assert.Equal("score", Assert.IsType<RoomEvent.StateChanged>(await inbox.ReceiveAsync(Poll.Timeout)).Key);
+        Assert.IsType<RoomEvent.Left>(await inbox.ReceiveAsync(Poll.Timeout));
     }
 
     [Fact]

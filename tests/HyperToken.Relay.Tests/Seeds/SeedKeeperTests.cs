@@ -36,7 +36,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         var keeper = await KeepAsync(peer, new SeedOptions { Sources = [SeedSource.Parse(gone.Address), SeedSource.Parse(seed.Address)], Report = events.Enqueue });
 
         Assert.Equal(1, (await keeper.Tried).Contacts);
-        await Patience.UntilAsync(() => events.Count >= 2, "both were tried");
+        await Poll.UntilAsync(() => events.Count >= 2, "both were tried");
         Assert.Equal(seed.Address, Assert.Single(events.OfType<SeedJoined>()).Address);
         Assert.StartsWith($"{gone.Address} cannot be reached: ", events.OfType<SeedFailed>().First().Message);
     }
@@ -54,7 +54,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
     {
         var source = new SlowSource();
         var keeper = await KeepAsync(await StartAsync(), new SeedOptions { Sources = [source] });
-        await source.Asked.Task.WaitAsync(Patience.Limit);
+        await source.Asked.Task.WaitAsync(Poll.Timeout);
 
         Assert.Null(await Record.ExceptionAsync(() => keeper.DisposeAsync().AsTask()));
     }
@@ -71,7 +71,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
 
         var second = await StartAsync();
         await KeepAsync(second, new SeedOptions { Sources = [SeedSource.Parse(peer.Address)] });
-        await Patience.UntilAsync(async () => (await peer.Peer.InspectAsync()).Table.Count == 1, "the second has found the first");
+        await Poll.UntilAsync(async () => (await peer.Peer.InspectAsync()).Table.Count == 1, "the second has found the first");
         Assert.Empty(events);
     }
 
@@ -87,7 +87,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
 
         var moved = await StartAsync();
         File.WriteAllText(_path, moved.Address);
-        await Patience.UntilAsync(() => events.OfType<SeedJoined>().Any(joined => joined.Address == moved.Address), "the new seed is found");
+        await Poll.UntilAsync(() => events.OfType<SeedJoined>().Any(joined => joined.Address == moved.Address), "the new seed is found");
     }
 
     [Fact]
@@ -99,12 +99,12 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         foreach (var other in others)
             await (await KeepAsync(other, new SeedOptions { Sources = [SeedSource.Parse(seed.Address)] })).Tried;
 
-        await Patience.UntilAsync(async () => (await others[0].Peer.InspectAsync()).Table.Count == 3, "all know each other");
+        await Poll.UntilAsync(async () => (await others[0].Peer.InspectAsync()).Table.Count == 3, "all know each other");
         await seed.CrashAsync();
         await using var restarted = await NetworkPeer.StartAsync(port: seed.Listener.Endpoint.Port);
         await restarted.Peer.JoinAsync();
 
-        await Patience.UntilAsync(async () => (await restarted.Peer.InspectAsync()).Table.Count == 3, "it knows all others");
+        await Poll.UntilAsync(async () => (await restarted.Peer.InspectAsync()).Table.Count == 3, "it knows all others");
     }
 
     [Fact]
@@ -123,12 +123,12 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/health")).StatusCode);
 
         var back = await StartAsync(port: gone.Listener.Endpoint.Port);
-        await Patience.UntilAsync(async () => (await http.GetAsync("/ready")).StatusCode == HttpStatusCode.OK, "it has joined");
+        await Poll.UntilAsync(async () => (await http.GetAsync("/ready")).StatusCode == HttpStatusCode.OK, "it has joined");
 
         // The last of a network goes on taking clients.
         await back.CrashAsync();
         events.Clear();
-        await Patience.UntilAsync(() => events.OfType<SeedFailed>().Count() > 1, "it has looked for its network twice");
+        await Poll.UntilAsync(() => events.OfType<SeedFailed>().Count() > 1, "it has looked for its network twice");
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/ready")).StatusCode);
     }
 
@@ -153,7 +153,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         var events = new ConcurrentQueue<ISeedEvent>();
         await KeepAsync(twin, new SeedOptions { Sources = [SeedSource.Parse(one.Address)], Report = events.Enqueue });
 
-        await Patience.UntilAsync(() => !events.IsEmpty, "it is told");
+        await Poll.UntilAsync(() => !events.IsEmpty, "it is told");
         Assert.Contains("runs with the same key as this peer", Assert.IsType<SeedFailed>(events.First()).Message, StringComparison.Ordinal);
     }
 
@@ -167,22 +167,22 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         using var keys = KeyPair.Generate();
         await using var leaf = await HyperTokenExtension.For(system).StartPeerAsync(new PeerOptions { Keys = keys });
         var heard = new ConcurrentQueue<string>();
-        await leaf.SubscribeAsync(happened =>
+        await leaf.SubscribeAsync(peerEvent =>
         {
-            if (happened is MessageReceived message)
+            if (peerEvent is MessageReceived message)
                 heard.Enqueue(message.Body.Type);
         });
         await using var keeper = await SeedKeeper.StartAsync(leaf, new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = _path });
         await keeper.Tried;
-        await Patience.UntilAsync(async () => (await leaf.InspectAsync()).Links.Count == 3, "the leaf has met the others");
-        await Patience.UntilAsync(
+        await Poll.UntilAsync(async () => (await leaf.InspectAsync()).Links.Count == 3, "the leaf has met the others");
+        await Poll.UntilAsync(
             () => Array.TrueForAll([seed, second, third], peer => File.ReadAllText(_path).Contains(peer.Address, StringComparison.Ordinal)),
             "they are saved for its next start");
 
         await seed.CrashAsync();
         await second.Peer.BroadcastAsync("at once", new byte[1]);
         await third.Peer.BroadcastAsync("then", new byte[1]);
-        await Patience.UntilAsync(() => heard.Count == 2, "the leaf hears them");
+        await Poll.UntilAsync(() => heard.Count == 2, "the leaf hears them");
     }
 
     [Fact]
@@ -197,14 +197,14 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         await using var leaf = await HyperTokenExtension.For(system).StartPeerAsync(new PeerOptions { Keys = keys });
         File.WriteAllText(_path, seed.Address);
         await using var keeper = await SeedKeeper.StartAsync(leaf, new SeedOptions { Sources = [SeedSource.Parse($"file:{_path}")] });
-        await Patience.UntilAsync(async () => (await leaf.InspectAsync()).Links.Count == 1, "the seed has answered");
+        await Poll.UntilAsync(async () => (await leaf.InspectAsync()).Links.Count == 1, "the seed has answered");
         Assert.False(keeper.Tried.IsCompleted);
 
         var other = await StartAsync();
         File.WriteAllText(_path, other.Address);
         await seed.CrashAsync();
         await Assert.ThrowsAsync<PeerUnavailableException>(() => joining);
-        await Patience.UntilAsync(async () => (await leaf.InspectAsync()).Links.Any(link => link.Id == other.Peer.Id), "the other is joined through");
+        await Poll.UntilAsync(async () => (await leaf.InspectAsync()).Links.Any(link => link.Id == other.Peer.Id), "the other is joined through");
     }
 
     [Fact]
@@ -215,7 +215,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         await other.JoinAsync(seed);
         var options = new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = _path };
         await using (await SeedKeeper.StartAsync(peer.Peer, options))
-            await Patience.UntilAsync(() => File.ReadAllText(_path).Contains(other.Address, StringComparison.Ordinal), "the contacts are saved");
+            await Poll.UntilAsync(() => File.ReadAllText(_path).Contains(other.Address, StringComparison.Ordinal), "the contacts are saved");
 
         await seed.CrashAsync();
         await peer.CrashAsync();
@@ -234,7 +234,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         {
             var (seed, peer) = (await StartAsync(), await StartAsync());
             await using (await SeedKeeper.StartAsync(peer.Peer, new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = path }))
-                await Patience.UntilAsync(() => File.ReadLines(path).LastOrDefault() == seed.Address, "the contacts are saved");
+                await Poll.UntilAsync(() => File.ReadLines(path).LastOrDefault() == seed.Address, "the contacts are saved");
         }
         finally
         {
@@ -253,8 +253,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         folder.Delete(recursive: true);
 
         await Assert.ThrowsAsync<SeedException>(() => saved.SaveAsync(known, known.Time));
-        await saved.SaveAsync(known, known.Time + (SavedContacts.SaveEvery / 2));
-        await Assert.ThrowsAsync<SeedException>(() => saved.SaveAsync(known, known.Time + SavedContacts.SaveEvery));
+        await saved.SaveAsync(known, known.Time + (SavedContacts.SaveInterval / 2));
+        await Assert.ThrowsAsync<SeedException>(() => saved.SaveAsync(known, known.Time + SavedContacts.SaveInterval));
     }
 
     [Fact]
@@ -267,7 +267,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         var keeper = await KeepAsync(peer, new SeedOptions { ContactsPath = _path, Report = events.Enqueue });
 
         Assert.Equal(1, (await keeper.Tried).Contacts);
-        var failures = events.TakeWhile(happened => happened is SeedFailed).Cast<SeedFailed>().Select(failed => failed.Message).ToArray();
+        var failures = events.TakeWhile(seedEvent => seedEvent is SeedFailed).Cast<SeedFailed>().Select(failed => failed.Message).ToArray();
         Assert.NotEmpty(failures);
         Assert.Equal(failures.Distinct(), failures);
     }
@@ -283,7 +283,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         File.WriteAllLines(_path, [.. Enumerable.Range(1, 20).Select(i => $"ws://{silent.LocalEndpoint}/{i}"), last.Address]);
         await using var keeper = await SeedKeeper.StartAsync(peer.Peer, new SeedOptions { ContactsPath = _path });
 
-        await Patience.UntilAsync(async () => (await peer.Peer.InspectAsync()).Table.Count == 1, "it has found the last one");
+        await Poll.UntilAsync(async () => (await peer.Peer.InspectAsync()).Table.Count == 1, "it has found the last one");
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class BatchRunTests
 
         batch.Run(CancellationToken.None);
 
-        Assert.Equal((3, 2), (batch.Builds, batch.MostAtOnce));
+        Assert.Equal((3, 2), (batch.Builds, batch.PeakConcurrency));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class BatchRunTests
 
         var results = tight.Run(CancellationToken.None);
 
-        Assert.Equal((3, 1), (tight.Builds, tight.MostAtOnce));
+        Assert.Equal((3, 1), (tight.Builds, tight.PeakConcurrency));
         Assert.Equal(FiguresOf(SimulationBatch.RunSimulationBatch(runs)), FiguresOf(results));
     }
 

@@ -42,10 +42,10 @@ public sealed class EventLoopTests
     public void What_a_peer_throws_is_called_a_defect(int threads)
     {
         var world = new SimulationWorld(Fault.Quiet with { Threads = threads });
-        world.Orders.Add(1, world.Loop.Now, new PeerCommand.Join([]));
+        world.Commands.Add(1, world.Loop.Now, new PeerCommand.Join([]));
 
         // Publishing fails, because the simulation has not prepared a log for it.
-        world.Orders.Add(1, world.Loop.Now, new PeerCommand.Publish(0));
+        world.Commands.Add(1, world.Loop.Now, new PeerCommand.Publish(0));
         var thrown = Assert.Throws<InvalidOperationException>(() => world.Loop.RunUntil(() => world.Loop.Now.Micros > 1_000_000));
         Assert.Contains("defect", thrown.Message, StringComparison.Ordinal);
         Assert.IsType<NullReferenceException>(thrown.InnerException);
@@ -56,7 +56,7 @@ public sealed class EventLoopTests
     {
         var world = new SimulationWorld(Fault.Quiet);
         world.Loop.RunUntil(() => world.Loop.Now.Micros > 100_000);
-        Assert.Throws<InvalidOperationException>(() => world.Orders.Add(0, new(world.Loop.Now.Micros - 1), PeerCommand.Crash.Instance));
+        Assert.Throws<InvalidOperationException>(() => world.Commands.Add(0, new(world.Loop.Now.Micros - 1), PeerCommand.Crash.Instance));
     }
 
     private static EventLoop Loop(int count)

@@ -23,8 +23,8 @@ public sealed class BrokenLinkTests
         var world = new SimulationWorld(options);
         world.Links.Partition!.BeginAt(Instant.Zero);
         Assert.False(world.Links.Partition.Passes(0, 1, Instant.Zero));
-        world.Orders.Add(0, Instant.Zero, new PeerCommand.Join([]));
-        world.Orders.Add(1, Instant.Zero, new PeerCommand.Join([world.Contacts[0]]));
+        world.Commands.Add(0, Instant.Zero, new PeerCommand.Join([]));
+        world.Commands.Add(1, Instant.Zero, new PeerCommand.Join([world.Contacts[0]]));
         world.Loop.RunUntil(() => world.Loop.Now > Instant.Zero + TimeSpan.FromMilliseconds(400));
         Assert.True(world.Peers[1].Local!.Peer.Neighbours.HasLink(world.Contacts[0].Id));
         Assert.False(world.Peers[0].Local!.Peer.Neighbours.HasLink(world.Contacts[1].Id));
@@ -50,8 +50,8 @@ public sealed class BrokenLinkTests
         var linked = world.Peers[7].Local!.Peer.Neighbours.Linked.Select(contact => world.Directory.IndexOf(contact.Id)).ToArray();
         Assert.NotEmpty(linked);
         var now = world.Loop.Now;
-        world.Orders.Add(7, now, PeerCommand.Crash.Instance);
-        world.Orders.Add(7, now + TimeSpan.FromMilliseconds(1), new PeerCommand.Join([]));
+        world.Commands.Add(7, now, PeerCommand.Crash.Instance);
+        world.Commands.Add(7, now + TimeSpan.FromMilliseconds(1), new PeerCommand.Join([]));
         var resets = 0;
         world.Loop.RunUntil(() =>
         {

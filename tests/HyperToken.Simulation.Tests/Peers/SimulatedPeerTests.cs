@@ -49,11 +49,11 @@ public sealed class SimulatedPeerTests
     public void Frames_of_a_narrow_line_leave_one_after_the_other()
     {
         var world = Joining(Options with { Topology = Topology.Naive, Bandwidth = 10_000, Size = 1_000 });
-        world.Orders.Add(2, world.Loop.Now, new PeerCommand.Join([world.Contacts[0]]));
+        world.Commands.Add(2, world.Loop.Now, new PeerCommand.Join([world.Contacts[0]]));
         Run(world, until: 5_000_000);
         world.Deliveries = new DeliveryLog(3, 1);
         var now = world.Loop.Now;
-        world.Orders.Add(0, now, new PeerCommand.Publish(0));
+        world.Commands.Add(0, now, new PeerCommand.Publish(0));
         Run(world, until: now.Micros);
 
         var frames = world.Workers[0].Pending().Where(item => item.Content is BroadcastFrame).OrderBy(item => item.Time).ToArray();
@@ -103,12 +103,12 @@ public sealed class SimulatedPeerTests
         Run(world, until: 3_000_000);
         Assert.Equal(1, world.Peers[0].Local!.Peer.Neighbours.Table.Count);
         var now = world.Loop.Now;
-        world.Orders.Add(0, now, PeerCommand.Crash.Instance);
+        world.Commands.Add(0, now, PeerCommand.Crash.Instance);
         Run(world, until: now.Micros);
         Assert.False(world.Peers[0].IsUp);
         Assert.False(world.Peers[0].TryProcess(new SimulatedEvent(now, 0, 1, 999, new PingFrame(1))));
 
-        world.Orders.Add(0, world.Loop.Now, new PeerCommand.Join([]));
+        world.Commands.Add(0, world.Loop.Now, new PeerCommand.Join([]));
         var returned = world.Loop.Now;
         Run(world, until: returned.Micros);
         Assert.True(world.Peers[0].IsUp);
@@ -122,7 +122,7 @@ public sealed class SimulatedPeerTests
     {
         var world = Joining(Options);
         world.Deliveries = new DeliveryLog(3, 1);
-        world.Orders.Add(2, world.Loop.Now, new PeerCommand.Publish(0));
+        world.Commands.Add(2, world.Loop.Now, new PeerCommand.Publish(0));
         Run(world, until: world.Loop.Now.Micros);
         Assert.False(world.Deliveries.IsPublished(0));
         Assert.Equal(0, world.Peers[2].PayloadsSent);
@@ -159,8 +159,8 @@ public sealed class SimulatedPeerTests
     private static SimulationWorld Joining(SimulationOptions options)
     {
         var world = new SimulationWorld(options);
-        world.Orders.Add(0, Instant.Zero, new PeerCommand.Join([]));
-        world.Orders.Add(1, Instant.Zero, new PeerCommand.Join([world.Contacts[0]]));
+        world.Commands.Add(0, Instant.Zero, new PeerCommand.Join([]));
+        world.Commands.Add(1, Instant.Zero, new PeerCommand.Join([world.Contacts[0]]));
         Run(world, until: 0);
         return world;
     }

@@ -113,7 +113,7 @@ public sealed class ArrivalsTests
     private static void Order(SimulationWorld world, int peer, PeerCommand command)
     {
         var now = world.Loop.Now;
-        world.Orders.Add(peer, now, command);
+        world.Commands.Add(peer, now, command);
         world.Loop.RunUntil(() => world.Loop.Now > now);
     }
 }

@@ -97,16 +97,16 @@ public sealed class ChurnTests
         var schedule = new ChurnSchedule(Options, 1);
         for (var peer = 0; peer < 20; peer++)
         {
-            var seeds = schedule.SeedsOf(peer, 1, up, contacts);
-            Assert.Equal(ChurnSchedule.Seeds, seeds.Length);
+            var seeds = schedule.BootstrapPeersOf(peer, 1, up, contacts);
+            Assert.Equal(ChurnSchedule.BootstrapPeerCount, seeds.Length);
             Assert.Distinct(seeds);
             Assert.All(seeds, seed => Assert.InRange(Array.IndexOf(contacts, seed), 0, 19));
             Assert.DoesNotContain(contacts[peer], seeds);
         }
 
-        Assert.NotEqual(schedule.SeedsOf(3, 1, up, contacts), schedule.SeedsOf(3, 2, up, contacts));
-        Assert.Empty(schedule.SeedsOf(3, 1, [3], contacts));
-        Assert.Equal([contacts[4]], schedule.SeedsOf(3, 1, [3, 4], contacts));
+        Assert.NotEqual(schedule.BootstrapPeersOf(3, 1, up, contacts), schedule.BootstrapPeersOf(3, 2, up, contacts));
+        Assert.Empty(schedule.BootstrapPeersOf(3, 1, [3], contacts));
+        Assert.Equal([contacts[4]], schedule.BootstrapPeersOf(3, 1, [3, 4], contacts));
     }
 
     [Fact]

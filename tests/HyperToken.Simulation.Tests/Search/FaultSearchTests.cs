@@ -18,7 +18,7 @@ public sealed class FaultSearchTests
 
     /// <summary>Here the simulator itself was wrong: links to dead peers stayed open, and all peers in a full mesh went on naming them.</summary>
     [Fact]
-    public void What_was_once_found_is_not_found_again() => Assert.Empty(new Examination(RandomScenario.PlainOf(20113), default).Run());
+    public void What_was_once_found_is_not_found_again() => Assert.Empty(new InvariantRun(RandomScenario.PlainOf(20113), default).Run());
 
     [Fact]
     public void A_seed_really_sends_packs_chunks_and_contradictions()
@@ -26,7 +26,7 @@ public sealed class FaultSearchTests
         var scenario = Enumerable.Range(1, 1_000).Select(seed => FaultSearch.ScenarioOf((ulong)seed))
             .Where(drawn => drawn is { Publishers: not null, Claims: > 0 } && drawn.Large?.Size > drawn.MaxWholeBytes)
             .MinBy(drawn => drawn.Peers)!;
-        var examination = new Examination(scenario, default);
+        var examination = new InvariantRun(scenario, default);
 
         Assert.Empty(examination.Run());
         Assert.InRange(examination.Ledger.Packs, 1, scenario.Broadcasts / 2);
@@ -114,7 +114,7 @@ public sealed class FaultSearchTests
         using var stop = new CancellationTokenSource();
         stop.Cancel();
         for (var seed = 1UL; seed <= 60; seed++)
-            Assert.Empty(new Examination(FaultSearch.ScenarioOf(seed), stop.Token).Run());
+            Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(seed), stop.Token).Run());
     }
 
     [Theory]

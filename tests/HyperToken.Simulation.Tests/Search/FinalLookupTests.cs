@@ -16,7 +16,7 @@ public sealed class FinalLookupTests
     /// <summary>Starts a network in which the newcomer's only bootstrap peer has never run.</summary>
     public FinalLookupTests()
     {
-        World.Watch = _ledger = new PayloadLedger(World);
+        World.Observer = _ledger = new PayloadLedger(World);
         Join(0);
         foreach (var peer in Enumerable.Range(1, 19).Except([Bootstrap, Newcomer]))
             Join(peer, 0);
@@ -33,7 +33,7 @@ public sealed class FinalLookupTests
         _run.LookUp(100);
         Assert.True(World.Lookups!.Figures()!.ClosestFoundRate < 0.99);
 
-        _run.LookUp(100, Tables.Members(World, _ledger));
+        _run.LookUp(100, TableInvariants.Members(World, _ledger));
         Assert.Equal(1, World.Lookups.Figures()!.ClosestFoundRate);
     }
 
@@ -42,20 +42,20 @@ public sealed class FinalLookupTests
     {
         Join(Bootstrap, 0);
         Assert.Equal(0, World.Peers[Newcomer].Local!.Peer.Neighbours.Table.Count);
-        Assert.Contains(World.Peers[Newcomer], Tables.Members(World, _ledger));
+        Assert.Contains(World.Peers[Newcomer], TableInvariants.Members(World, _ledger));
     }
 
     [Fact]
     public void A_peer_that_joined_before_its_bootstrap_peer_crashed_takes_part()
     {
-        World.Orders.Add(0, World.Loop.Now, PeerCommand.Crash.Instance);
+        World.Commands.Add(0, World.Loop.Now, PeerCommand.Crash.Instance);
         World.Loop.RunUntil(() => !World.Peers[0].IsUp);
-        Assert.Equal([World.Peers[Newcomer]], World.Alive.Except(Tables.Members(World, _ledger)));
+        Assert.Equal([World.Peers[Newcomer]], World.Alive.Except(TableInvariants.Members(World, _ledger)));
     }
 
     private void Join(int peer, params int[] bootstrapPeers)
     {
-        World.Orders.Add(peer, World.Loop.Now, new PeerCommand.Join([.. bootstrapPeers.Select(index => World.Contacts[index])]));
+        World.Commands.Add(peer, World.Loop.Now, new PeerCommand.Join([.. bootstrapPeers.Select(index => World.Contacts[index])]));
         World.Loop.RunUntil(() => World.Peers[peer].IsUp);
     }
 }

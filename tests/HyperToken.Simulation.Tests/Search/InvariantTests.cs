@@ -26,7 +26,7 @@ public sealed class InvariantTests
         _run = new SimulationRun(_options, null, default);
         _ledger = new PayloadLedger(World);
         _findings = new Findings(_options with { MaxLinks = null });
-        World.Watch = _ledger;
+        World.Observer = _ledger;
         _run.Run();
     }
 
@@ -44,7 +44,7 @@ public sealed class InvariantTests
     [Fact]
     public void A_copy_that_vanishes_is_found()
     {
-        ((IPayloadWatch)_ledger).Sent(7, AnyFrame());
+        ((IPayloadObserver)_ledger).Sent(7, AnyFrame());
         Assert.Contains("every copy sent arrives or is lost", Found());
     }
 
@@ -52,7 +52,7 @@ public sealed class InvariantTests
     public void A_message_that_arrived_and_was_not_delivered_is_found()
     {
         World.Deliveries!.Forget(7);
-        ((IPayloadWatch)_ledger).Arrived(7, AnyFrame(), isUp: true, World.Loop.Now);
+        ((IPayloadObserver)_ledger).Arrived(7, AnyFrame(), isUp: true, World.Loop.Now);
         Assert.Contains("a payload that reaches a live peer is delivered", Found());
     }
 
@@ -61,11 +61,11 @@ public sealed class InvariantTests
     {
         World.Deliveries!.Forget(7);
         var frame = AnyFrame();
-        var chunks = Chunk.Cut(frame.Envelope.OpenAll()[0] with { Payload = new byte[2 * Chunk.MaxBytes] }, first: 1);
+        var chunks = Chunk.Split(frame.Envelope.OpenAll()[0] with { Payload = new byte[2 * Chunk.MaxBytes] }, first: 1);
         foreach (var chunk in new[] { chunks[0], chunks[0], chunks[1] })
         {
             Assert.Equal(0, _ledger.Undelivered);
-            ((IPayloadWatch)_ledger).Arrived(7, new(frame.Header with { Id = chunk.Id }, Overlay.Broadcast.Envelope.Seal(chunk)), isUp: true, World.Loop.Now);
+            ((IPayloadObserver)_ledger).Arrived(7, new(frame.Header with { Id = chunk.Id }, Overlay.Broadcast.Envelope.Seal(chunk)), isUp: true, World.Loop.Now);
         }
 
         Assert.Equal(1, _ledger.Undelivered);
@@ -85,11 +85,11 @@ public sealed class InvariantTests
         run.Run();
         run.World.Claims!.Find(0, run.World.Loop.Now);
         run.World.Claims.EndSearches();
-        KeptClaims.Check(run.World, _findings);
+        ClaimInvariants.Check(run.World, _findings);
 
         World.Claims = new Simulation.Claims.ClaimLog(_options with { Claims = 1, SecondClaims = 1 });
         World.Claims.Make(0, isSecond: true, World.Loop.Now);
-        KeptClaims.Check(World, _findings);
+        ClaimInvariants.Check(World, _findings);
 
         Assert.Equal(["every claim is found in the end", "everybody is told of every contradiction"], _findings.All.Select(finding => finding.Invariant));
     }
@@ -107,7 +107,7 @@ public sealed class InvariantTests
             log.Completed(new(claim.Key, [claim], keepers, Answers: keepers), Instant.Zero);
         }
 
-        Assert.Equal(isDue, log.IsUntold(7));
+        Assert.Equal(isDue, log.AwaitsNotification(7));
     }
 
     [Fact]
@@ -128,8 +128,8 @@ public sealed class InvariantTests
     public void A_peer_without_anybody_in_its_table_is_found()
     {
         _run.LookUp(5);
-        World.Orders.Add(7, World.Loop.Now, PeerCommand.Crash.Instance);
-        World.Orders.Add(7, World.Loop.Now, new PeerCommand.Join([]));
+        World.Commands.Add(7, World.Loop.Now, PeerCommand.Crash.Instance);
+        World.Commands.Add(7, World.Loop.Now, new PeerCommand.Join([]));
         var now = World.Loop.Now;
         World.Loop.RunUntil(() => World.Loop.Now > now && Peer.IsUp);
         Assert.Contains("nobody is left alone", Found());
@@ -163,11 +163,11 @@ public sealed class InvariantTests
     {
         var run = new SimulationRun(Fault.Quiet with { Topology = Topology.Naive, TimeToLive = 1 }, null, default);
         var ledger = new PayloadLedger(run.World);
-        run.World.Watch = ledger;
+        run.World.Observer = ledger;
         run.Run();
         run.World.Deliveries!.Forget(7);
         var findings = new Findings(run.World.Options);
-        Deliveries.Check(run.World, ledger, findings);
+        DeliveryInvariants.Check(run.World, ledger, findings);
         Assert.Contains("a full mesh without faults reaches everybody", findings.All.Select(finding => finding.Invariant));
     }
 
@@ -178,11 +178,11 @@ public sealed class InvariantTests
     {
         var run = new SimulationRun(Fault.Quiet with { Plan = plan }, null, default);
         var ledger = new PayloadLedger(run.World);
-        run.World.Watch = ledger;
+        run.World.Observer = ledger;
         run.Run();
         run.World.Deliveries!.Forget(7);
         var findings = new Findings(run.World.Options);
-        Deliveries.Check(run.World, ledger, findings);
+        DeliveryInvariants.Check(run.World, ledger, findings);
         Assert.Contains(invariant, findings.All.Select(finding => finding.Invariant));
     }
 
@@ -201,7 +201,7 @@ public sealed class InvariantTests
             World.Deliveries!.Forget(peer.Index);
 
         foreach (var origin in Enumerable.Range(0, 3).Select(World.Deliveries!.OriginOf).Distinct())
-            World.Orders.Add(origin, World.Loop.Now, PeerCommand.Crash.Instance);
+            World.Commands.Add(origin, World.Loop.Now, PeerCommand.Crash.Instance);
 
         var now = World.Loop.Now;
         World.Loop.RunUntil(() => World.Loop.Now > now);
@@ -217,14 +217,14 @@ public sealed class InvariantTests
         var run = new SimulationRun(options with { Duration = TimeSpan.FromSeconds(1) }, null, default);
         run.Run();
         var findings = new Findings(options);
-        Reached.Check(run.World, run.FirstBroadcast + TimeSpan.FromSeconds(seconds), findings);
+        RepairInvariants.Check(run.World, run.FirstBroadcast + TimeSpan.FromSeconds(seconds), findings);
         Assert.Equal(isFound, findings.All.Any(finding => finding.Invariant == EverybodyHasEverything));
     }
 
     private IEnumerable<string> FoundInTheEnd(Instant healed)
     {
         var findings = new Findings(_options);
-        Reached.Check(World, healed, findings);
+        RepairInvariants.Check(World, healed, findings);
         return findings.All.Select(finding => finding.Invariant);
     }
 
@@ -237,13 +237,13 @@ public sealed class InvariantTests
 
     private IEnumerable<string> Found()
     {
-        Deliveries.Check(World, _ledger, _findings);
+        DeliveryInvariants.Check(World, _ledger, _findings);
         if (World.Lookups is null)
             _run.LookUp(5);
 
-        Deliveries.CheckDelivered(World, _ledger, _findings);
-        Tables.Check(World, _ledger, _findings);
-        Bounds.Check(World, _ledger, _findings);
+        DeliveryInvariants.CheckDelivered(World, _ledger, _findings);
+        TableInvariants.Check(World, _ledger, _findings);
+        CapacityInvariants.Check(World, _ledger, _findings);
         return _findings.All.Select(finding => finding.Invariant);
     }
 }

@@ -25,7 +25,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     /// <summary>An upper estimate of the overhead of a row.</summary>
     private const int RowBytes = 256;
 
-    private static readonly TimeSpan WarnEvery = TimeSpan.FromHours(1);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromHours(1);
 
     /// <summary>The large entries of the last batch, if that batch failed. Their publishers know that they are not stored.</summary>
     private HashSet<(StreamId, ulong)> _refused = [];
@@ -86,13 +86,13 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     private bool TryCommit(LogBatch batch, long bytes, bool canSplit, Instant now)
     {
         space.RewindWal();
-        MakeRoom(bytes, now);
+        FreeSpace(bytes, now);
         try
         {
             tables.Commit(batch, now, StepBytes);
             return true;
         }
-        catch (SqliteException failure) when ((canSplit || WouldBlock(batch)) && space.IsCauseOf(failure))
+        catch (SqliteException failure) when ((canSplit || IsKnownTooLarge(batch)) && space.IsCauseOf(failure))
         {
             if (canSplit)
                 return false;
@@ -104,10 +104,10 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     }
 
     /// <summary>Whether the batch is a single large entry that has failed before, although the file has space for small entries.</summary>
-    private bool WouldBlock(LogBatch batch) => batch.Entries is [var entry] && _refused.Contains((entry.Stream, entry.Last))
+    private bool IsKnownTooLarge(LogBatch batch) => batch.Entries is [var entry] && _refused.Contains((entry.Stream, entry.Last))
         && space.WalBytes >= DiskSpace.MinWalBytes && space.FileBytes >= MinFileBytes;
 
-    private void MakeRoom(long bytes, Instant now)
+    private void FreeSpace(long bytes, Instant now)
     {
         var needed = bytes + SlackBytes;
         if (space.TryGrow(tables.Bytes + needed) || (space.TryShrinkWal() && space.TryGrow(tables.Bytes + needed)))
@@ -128,7 +128,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
 
     private void WarnOfDeleting(Instant now)
     {
-        if (_warnedAt is { } last && (now - last).Duration() < WarnEvery)
+        if (_warnedAt is { } last && (now - last).Duration() < WarningInterval)
             return;
 
         _warnedAt = now;

@@ -26,7 +26,7 @@ internal sealed class DiskSpace
     public DiskSpace(SqliteConnection connection, Statements sql, long maxWalBytes)
     {
         (_connection, _sql, _walPath) = (connection, sql, $"{connection.DataSource}-wal");
-        (_maxWalBytes, PageBytes) = (Math.Max(maxWalBytes, MinWalBytes), connection.Number("PRAGMA page_size"));
+        (_maxWalBytes, PageBytes) = (Math.Max(maxWalBytes, MinWalBytes), connection.QueryInt64("PRAGMA page_size"));
         FileBytes = CanCheckpoint(connection) ? ReadSize().Total : 0;
 
         // Without this reservation the file can still be read, and a write reports the full disk.
@@ -43,8 +43,8 @@ internal sealed class DiskSpace
     /// <summary>Allocates the pages that are only in the -wal file so far. An earlier version may have left no space for them.</summary>
     public static bool CanCheckpoint(SqliteConnection connection)
     {
-        var pageBytes = connection.Number("PRAGMA page_size");
-        return connection.TryAllocate(connection.Number("PRAGMA page_count") * pageBytes, pageBytes);
+        var pageBytes = connection.QueryInt64("PRAGMA page_size");
+        return connection.TryAllocate(connection.QueryInt64("PRAGMA page_count") * pageBytes, pageBytes);
     }
 
     public (long Total, long Used) ReadSize()
@@ -61,12 +61,12 @@ internal sealed class DiskSpace
 
     /// <summary>Whether a lack of space explains a failure. SQLite reports an exceeded quota as an I/O error.</summary>
     public bool IsCauseOf(SqliteException failure) =>
-        failure.SqliteErrorCode is SQLITE_FULL or SQLITE_IOERR && !FileSpace.HasRoom(_walPath, MinWalBytes);
+        failure.SqliteErrorCode is SQLITE_FULL or SQLITE_IOERR && !FileSpace.CanGrow(_walPath, MinWalBytes);
 
     /// <summary>Runs a checkpoint, so that the next commit has the whole -wal file. Throws if a reader prevents that.</summary>
     public void RewindWal()
     {
-        if (_connection.Number("PRAGMA wal_checkpoint(RESTART)") != 0)
+        if (_connection.QueryInt64("PRAGMA wal_checkpoint(RESTART)") != 0)
             SqliteException.ThrowExceptionForRC(SQLITE_FULL, db: null);
     }
 

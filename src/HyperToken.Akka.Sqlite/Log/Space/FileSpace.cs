@@ -16,13 +16,13 @@ internal static class FileSpace
     }
 
     /// <summary>Whether a file could grow by the given number of bytes.</summary>
-    public static bool HasRoom(string path, long bytes)
+    public static bool CanGrow(string path, long bytes)
     {
         using var file = Open(path);
         var length = file.Length;
-        var hasRoom = TryExtend(file, length + bytes);
+        var canGrow = TryExtend(file, length + bytes);
         file.SetLength(length);
-        return hasRoom;
+        return canGrow;
     }
 
     public static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite, bufferSize: 0);

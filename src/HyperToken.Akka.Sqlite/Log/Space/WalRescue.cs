@@ -34,7 +34,7 @@ internal static class WalRescue
             Truncate(wal, committed);
         }
 
-        if (!FileSpace.HasRoom(walPath, (PagesPerStep + 1) * pageBytes))
+        if (!FileSpace.CanGrow(walPath, (PagesPerStep + 1) * pageBytes))
             return false;
 
         File.Move(walPath, PathOfFrames(path));

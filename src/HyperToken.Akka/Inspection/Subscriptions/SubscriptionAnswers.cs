@@ -31,7 +31,7 @@ internal sealed record FailedView(string Subscription, IReadOnlyList<FailedLine>
 internal sealed record FailedLine(string Id, string State, int Attempts, string? PublishedAt, string? Type, string Cause)
 {
     public static FailedLine Of(FailedDelivery failed) => new(
-        failed.Id, failed.IsParked ? "parked" : "failing", failed.Attempts, failed.PublishedAt is { } time ? Words.Of(time) : null,
+        failed.Id, failed.IsParked ? "parked" : "failing", failed.Attempts, failed.PublishedAt is { } time ? ViewFormat.Of(time) : null,
         failed.MessageType, failed.Cause);
 }
 

@@ -26,26 +26,26 @@ internal static class SubscriptionChoice
     public static string? NodeOf(SubscriptionStatus status) => string.IsNullOrEmpty(status.Id.Node) ? status.RunsOn : status.Id.Node;
 
     /// <summary>Filters by topic and node, if the command names them.</summary>
-    public static SubscriptionStatus[] Narrow(IEnumerable<SubscriptionStatus> all, SubscriptionCommand command) =>
+    public static SubscriptionStatus[] Filter(IEnumerable<SubscriptionStatus> all, SubscriptionCommand command) =>
     [
         .. all.Where(each => command.Topic.Length == 0 || each.Id.Topic == command.Topic)
             .Where(each => command.Node.Length == 0 || NodeOf(each) == command.Node),
     ];
 
     /// <exception cref="InspectionException">No subscription matches, or several do.</exception>
-    public static SubscriptionId Choose(IReadOnlyList<SubscriptionStatus> all, IReadOnlyList<string> unheard, SubscriptionCommand command)
+    public static SubscriptionId Choose(IReadOnlyList<SubscriptionStatus> all, IReadOnlyList<string> silentNodes, SubscriptionCommand command)
     {
         SubscriptionStatus[] named = [.. all.Where(each => each.Id.Name == command.Name || KeyOf(each.Id) == command.Name)];
-        var silence = unheard.Count == 0 ? "" : $" These nodes have not answered: {Some(unheard)}.";
-        return Narrow(named, command) switch
+        var silence = silentNodes.Count == 0 ? "" : $" These nodes have not answered: {FormatList(silentNodes)}.";
+        return Filter(named, command) switch
         {
             [var only] => only.Id,
             [] when named.Length == 0 => throw new InspectionException(
                 $"No subscription or group is named '{command.Name}'. 'hypertoken subscriptions' lists them.{silence}"),
-            [] => throw new InspectionException($"No '{command.Name}' has that topic and node. There is: {Some(named)}.{silence}"),
+            [] => throw new InspectionException($"No '{command.Name}' has that topic and node. There is: {FormatList(named)}.{silence}"),
             var several => throw new InspectionException(
                 $"{several.Length} subscriptions are named '{command.Name}'. Type one of these keys in place of the name, " +
-                $"or name the topic or the node too: {Some(several)}."),
+                $"or name the topic or the node too: {FormatList(several)}."),
         };
     }
 
@@ -53,22 +53,22 @@ internal static class SubscriptionChoice
     /// <exception cref="InspectionException">No message matches, or several do.</exception>
     public static FailedDelivery Choose(IEnumerable<FailedDelivery> failed, SubscriptionId subscription, string digits)
     {
-        return failed.Where(each => Fits(each.Id)).DistinctBy(each => each.Id).ToArray() switch
+        return failed.Where(each => Matches(each.Id)).DistinctBy(each => each.Id).ToArray() switch
         {
             [var only] => only,
             [] => throw new InspectionException(
                 $"The {Describe(subscription)} has no failed message whose id begins or ends with {digits}."),
             var several => throw new InspectionException(
-                $"{several.Length} ids begin or end with {digits}; add more digits: {Some([.. several.Select(each => each.Id)])}."),
+                $"{several.Length} ids begin or end with {digits}; add more digits: {FormatList([.. several.Select(each => each.Id)])}."),
         };
 
-        bool Fits(string id) =>
+        bool Matches(string id) =>
             id.StartsWith(digits, StringComparison.OrdinalIgnoreCase) || id.EndsWith(digits, StringComparison.OrdinalIgnoreCase);
     }
 
-    private static string Some(SubscriptionStatus[] candidates) =>
-        Some([.. candidates.Select(each => $"{KeyOf(each.Id)} ({Describe(each.Id)})")]);
+    private static string FormatList(SubscriptionStatus[] candidates) =>
+        FormatList([.. candidates.Select(each => $"{KeyOf(each.Id)} ({Describe(each.Id)})")]);
 
-    private static string Some(IReadOnlyList<string> items) =>
+    private static string FormatList(IReadOnlyList<string> items) =>
         string.Join(", ", items.Take(MaxCandidates)) + (items.Count > MaxCandidates ? $" and {items.Count - MaxCandidates} more" : "");
 }

@@ -8,7 +8,7 @@ namespace HyperToken.Inspection;
 internal static partial class SubscriptionTroubles
 {
     /// <summary>One or two failures are routine: a database restarts, or a member leaves.</summary>
-    private const int AttemptsOfTrouble = 3;
+    private const int AttemptsThreshold = 3;
 
     /// <summary>A status holds at most 8 problems of 400 characters, including those of the host.</summary>
     private const int MaxSentences = 5, MaxNameLength = 40;
@@ -33,14 +33,14 @@ internal static partial class SubscriptionTroubles
     }
 
     /// <summary>Returns a name for a command that an operator may paste into a shell, or a placeholder if that would not be safe.</summary>
-    public static string ToType(string name) => Typeable().Match(name) is { Success: true } match ? match.Groups[1].Value : "NAME";
+    public static string ShellSafeName(string name) => ShellSafePattern().Match(name) is { Success: true } match ? match.Groups[1].Value : "NAME";
 
     private static bool IsUnattended(SubscriptionReport report) => report is { State: SubscriptionState.NoSubscriber, Behind: > 0 };
 
     private static IEnumerable<string> Of(SubscriptionReport report, string? whyStuck)
     {
-        var subject = $"Subscription '{Cut(report.Name)}'{(report.Topic.Length == 0 ? "" : $" of '{Cut(report.Topic)}'")}";
-        var name = ToType(report.Name);
+        var subject = $"Subscription '{Truncate(report.Name)}'{(report.Topic.Length == 0 ? "" : $" of '{Truncate(report.Topic)}'")}";
+        var name = ShellSafeName(report.Name);
         if (IsUnattended(report))
         {
             yield return $"{subject} has no subscriber, and is {Count(report.Behind, "broadcast")} behind. " +
@@ -52,7 +52,7 @@ internal static partial class SubscriptionTroubles
             yield return $"{subject} has been stuck at message {id} for {Span(stuck.For)}. " + (whyStuck ??
                 "Its handler has not returned, or its actor or stream has not confirmed. Unless it is still working, fix it and restart.");
         }
-        else if (report.OldestFailure is { IsParked: false } failure && (report.IsStalled || failure.Attempts >= AttemptsOfTrouble))
+        else if (report.OldestFailure is { IsParked: false } failure && (report.IsStalled || failure.Attempts >= AttemptsThreshold))
         {
             var id = ObjectStamp.Format(failure.Id);
             yield return $"{subject} {(report.IsStalled ? "is stalled behind" : "keeps failing at")} message {id}, " +
@@ -73,11 +73,11 @@ internal static partial class SubscriptionTroubles
 
     private static string Span(TimeSpan span) => span.TotalMinutes < 2 ? $"{(long)span.TotalSeconds} s" : $"{(long)span.TotalMinutes} min";
 
-    private static string Cut(string name) => name.Length <= MaxNameLength
+    private static string Truncate(string name) => name.Length <= MaxNameLength
         ? name
         : $"{name[..(MaxNameLength - (char.IsLowSurrogate(name[MaxNameLength]) ? 1 : 0))]}…";
 
     /// <summary>Matches a name that needs no quotes, and the remark that a report adds for a group or another node.</summary>
     [GeneratedRegex(@"^([A-Za-z0-9_][A-Za-z0-9_.:/-]{0,39})(?: \((?:group|of .*)\))?\z")]
-    private static partial Regex Typeable();
+    private static partial Regex ShellSafePattern();
 }

@@ -2,24 +2,24 @@ namespace HyperToken.Inspection;
 
 /// <summary>Something that an operator can do with subscriptions. The admin endpoint, the command line and pbm share these.</summary>
 /// <param name="Name">The word to type.</param>
-/// <param name="Does">Describes it in a help text.</param>
-internal sealed record SubscriptionVerb(string Name, string Does)
+/// <param name="Description">Describes it in a help text.</param>
+internal sealed record SubscriptionVerb(string Name, string Description)
 {
     /// <summary>The names of the values that follow a subscription's name.</summary>
     public const string Id = "id", Since = "since";
 
     public static readonly SubscriptionVerb List = new("list", "Lists the named subscriptions and groups of all nodes.");
     public static readonly SubscriptionVerb Failed = new("failed", "Lists the parked and failing messages of a subscription.");
-    public static readonly SubscriptionVerb Show = new("show", "Shows a failed message with its cause and its content.") { Takes = Id };
+    public static readonly SubscriptionVerb Show = new("show", "Shows a failed message with its cause and its content.") { ValueName = Id };
 
     public static readonly SubscriptionVerb Retry =
-        new("retry", "Delivers a failed message again now, or all parked ones.") { Takes = Id, IsChange = true };
+        new("retry", "Delivers a failed message again now, or all parked ones.") { ValueName = Id, IsChange = true };
 
     public static readonly SubscriptionVerb Skip =
-        new("skip", "Drops a failed message, or all parked ones.") { Takes = Id, IsChange = true };
+        new("skip", "Drops a failed message, or all parked ones.") { ValueName = Id, IsChange = true };
 
     public static readonly SubscriptionVerb Rewind =
-        new("rewind", "Moves a subscription's cursor to a point in time.") { Takes = Since, IsChange = true };
+        new("rewind", "Moves a subscription's cursor to a point in time.") { ValueName = Since, IsChange = true };
 
     public static readonly SubscriptionVerb Delete =
         new("delete", "Deletes a subscription that has no subscriber, with its backlog.") { IsChange = true };
@@ -29,7 +29,7 @@ internal sealed record SubscriptionVerb(string Name, string Does)
     public static string Names => string.Join(", ", All.Select(verb => verb.Name));
 
     /// <summary><see cref="Id"/>, <see cref="Since"/>, or null if the subscription is all that it needs.</summary>
-    public string? Takes { get; private init; }
+    public string? ValueName { get; private init; }
 
     /// <summary>Whether the verb changes state, and so needs the permission for changes.</summary>
     public bool IsChange { get; private init; }

@@ -29,19 +29,19 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
     /// <exception cref="InspectionException">The arguments are invalid, or the command was rejected.</exception>
     public async Task<object> RunAsync(SubscriptionCommand command, CancellationToken stop)
     {
-        var now = peer.Extension.Clock.Calendar.GetUtcNow();
-        if (command.FindMistake(now) is { } mistake)
+        var now = peer.Extension.Clock.WallClock.GetUtcNow();
+        if (command.FindError(now) is { } mistake)
             throw new InspectionException(mistake);
 
         try
         {
-            var (all, unheard) = await _admin.SurveyAsync().ConfigureAwait(false);
+            var (all, silentNodes) = await _admin.SurveyAsync().ConfigureAwait(false);
             if (command.Verb != SubscriptionVerb.List)
-                return await RunOnAsync(SubscriptionChoice.Choose(all, unheard, command), command, now, stop).ConfigureAwait(false);
+                return await RunOnAsync(SubscriptionChoice.Choose(all, silentNodes, command), command, now, stop).ConfigureAwait(false);
 
-            var listed = SubscriptionChoice.Narrow(all, command);
+            var listed = SubscriptionChoice.Filter(all, command);
             return new SubscriptionsView(
-                peer.Id.ToString(), [.. listed.Take(MaxRows).Select(SubscriptionLine.Of)], Math.Max(0, listed.Length - MaxRows), unheard);
+                peer.Id.ToString(), [.. listed.Take(MaxRows).Select(SubscriptionLine.Of)], Math.Max(0, listed.Length - MaxRows), silentNodes);
         }
         catch (InvalidOperationException refused) when (refused.GetType() == typeof(InvalidOperationException))
         {
@@ -60,7 +60,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
             return FailedMessageView.Of(name, await FindAsync(subscription, command.Value).ConfigureAwait(false));
         if (verb == SubscriptionVerb.Retry || verb == SubscriptionVerb.Skip)
         {
-            var (count, id) = await SteerAsync(subscription, command, stop).ConfigureAwait(false);
+            var (count, id) = await RetryOrSkipAsync(subscription, command, stop).ConfigureAwait(false);
             return verb == SubscriptionVerb.Retry
                 ? new ChangeView(name) { Retried = count, Id = id }
                 : new ChangeView(name) { Skipped = count, Id = id };
@@ -70,20 +70,20 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         {
             var time = PastTime.TryParse(command.Value, now)!.Value;
             await _admin.RewindAsync(subscription, time).ConfigureAwait(false);
-            return new ChangeView(name) { RewoundTo = Words.Of(time) };
+            return new ChangeView(name) { RewoundTo = ViewFormat.Of(time) };
         }
 
         await _admin.DeleteAsync(subscription).ConfigureAwait(false);
         return new ChangeView(name) { Deleted = true };
     }
 
-    private async Task<(int Count, string? Id)> SteerAsync(SubscriptionId subscription, SubscriptionCommand command, CancellationToken stop)
+    private async Task<(int Count, string? Id)> RetryOrSkipAsync(SubscriptionId subscription, SubscriptionCommand command, CancellationToken stop)
     {
         var isRetry = command.Verb == SubscriptionVerb.Retry;
         if (command.IsForAll)
         {
-            var steering = isRetry ? _admin.RetryParkedAsync(subscription) : _admin.SkipParkedAsync(subscription);
-            return (await steering.ConfigureAwait(false), null);
+            var change = isRetry ? _admin.RetryParkedAsync(subscription) : _admin.SkipParkedAsync(subscription);
+            return (await change.ConfigureAwait(false), null);
         }
 
         // A whole id can also skip a message whose handler hangs, and which has not failed yet.

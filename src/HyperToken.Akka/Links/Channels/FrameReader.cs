@@ -13,7 +13,7 @@ namespace HyperToken.Links.Channels;
 /// </summary>
 internal sealed class FrameReader
 {
-    private const int LastWordBytes = FrameWriter.LengthBytes + 1;
+    private const int CloseFrameBytes = FrameWriter.LengthBytes + 1;
     private readonly PipeReader _input;
     private readonly int _maxFrameBytes;
     private ReadOnlySequence<byte> _buffer;
@@ -84,7 +84,7 @@ internal sealed class FrameReader
         _buffer.Slice(0, FrameWriter.LengthBytes).CopyTo(start);
         var length = BinaryPrimitives.ReadInt32BigEndian(start);
         if (length == 0)
-            return TryTakeLastWord(out read);
+            return TryTakeCloseFrame(out read);
 
         if (length < 0 || length > _maxFrameBytes)
         {
@@ -104,10 +104,10 @@ internal sealed class FrameReader
         return true;
     }
 
-    private bool TryTakeLastWord(out FrameRead read)
+    private bool TryTakeCloseFrame(out FrameRead read)
     {
         read = default;
-        if (_buffer.Length < LastWordBytes)
+        if (_buffer.Length < CloseFrameBytes)
             return false;
 
         var reason = (LinkCloseReason)_buffer.Slice(FrameWriter.LengthBytes, 1).FirstSpan[0];

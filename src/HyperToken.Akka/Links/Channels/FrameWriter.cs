@@ -42,7 +42,7 @@ internal sealed class FrameWriter
 
     /// <summary>Writes frames, then a close frame if a reason is given. The task completes when the stream can accept more data.</summary>
     /// <returns>False if the stream has ended: by its close frame, by an abort, or because the other side has stopped reading.</returns>
-    public async ValueTask<bool> WriteAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? lastWord)
+    public async ValueTask<bool> WriteAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? closeReason)
     {
         lock (_lock)
         {
@@ -52,17 +52,17 @@ internal sealed class FrameWriter
             _isWriting = true;
         }
 
-        var goesOn = false;
+        var staysOpen = false;
         try
         {
-            goesOn = await WriteAllAsync(frames, lastWord).ConfigureAwait(false) && lastWord is null;
+            staysOpen = await WriteAllAsync(frames, closeReason).ConfigureAwait(false) && closeReason is null;
         }
         finally
         {
-            goesOn = EndWriting(goesOn);
+            staysOpen = EndWriting(staysOpen);
         }
 
-        return goesOn;
+        return staysOpen;
     }
 
     /// <summary>Ends the stream immediately, and cancels any write in progress.</summary>
@@ -84,7 +84,7 @@ internal sealed class FrameWriter
             Complete();
     }
 
-    private async ValueTask<bool> WriteAllAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? lastWord)
+    private async ValueTask<bool> WriteAllAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? closeReason)
     {
         for (var i = 0; i < frames.Count; i++)
         {
@@ -106,7 +106,7 @@ internal sealed class FrameWriter
             Volatile.Write(ref _bytes, _bytes + frame.Length);
         }
 
-        if (lastWord is { } reason)
+        if (closeReason is { } reason)
         {
             WriteLength(0);
             _output.Write([(byte)reason]);
@@ -149,12 +149,12 @@ internal sealed class FrameWriter
         return !flushed.IsCanceled && !flushed.IsCompleted;
     }
 
-    private bool EndWriting(bool goesOn)
+    private bool EndWriting(bool staysOpen)
     {
         lock (_lock)
         {
             _isWriting = false;
-            if (goesOn && !_isEnded)
+            if (staysOpen && !_isEnded)
                 return true;
 
             _isEnded = true;

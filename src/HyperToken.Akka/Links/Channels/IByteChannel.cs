@@ -7,7 +7,7 @@ namespace HyperToken.Links.Channels;
 /// One side of a connection that carries bytes in both directions, in order. It is bounded: a writer waits when the other side reads too slowly.
 /// Its user reads and writes one operation at a time, and completes both pipes at the end.
 /// </summary>
-internal interface IByteChannel : IAttachment
+internal interface IByteChannel : IPeerConnection
 {
     /// <summary>A name for the other side before its id is known, such as its address. For actors and logs.</summary>
     string RemoteName { get; }
@@ -18,7 +18,7 @@ internal interface IByteChannel : IAttachment
     Carrier? Carrier => null;
 
     /// <summary>The number of bytes received so far, for the link's keep-alive; null if the channel needs none.</summary>
-    long? SignsOfLife => null;
+    long? BytesReceived => null;
 
     /// <summary>The bytes from the other side.</summary>
     PipeReader Input { get; }
@@ -27,7 +27,7 @@ internal interface IByteChannel : IAttachment
     PipeWriter Output { get; }
 
     /// <summary>Called when the other side's hello has arrived and the link is up.</summary>
-    void OnGreeted()
+    void OnHelloReceived()
     {
     }
 

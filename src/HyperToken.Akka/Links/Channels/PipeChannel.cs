@@ -31,8 +31,8 @@ internal sealed class PipeChannel : IByteChannel
             pauseWriterThreshold: bytes,
             resumeWriterThreshold: bytes / 2,
             useSynchronizationContext: false);
-        var (there, back) = (new Pipe(options), new Pipe(options));
-        return (new PipeChannel(far, back.Reader, there.Writer), new PipeChannel(near, there.Reader, back.Writer));
+        var (nearToFar, farToNear) = (new Pipe(options), new Pipe(options));
+        return (new PipeChannel(far, farToNear.Reader, nearToFar.Writer), new PipeChannel(near, nearToFar.Reader, farToNear.Writer));
     }
 
     /// <summary>Does nothing: the pipes are the only resource, and they are already completed.</summary>

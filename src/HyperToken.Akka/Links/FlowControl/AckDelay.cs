@@ -24,7 +24,7 @@ internal sealed class AckDelay : IDisposable
     /// <summary>Records a queued acknowledgement. A quiet link sends it immediately, because no other frame is likely to follow.</summary>
     /// <param name="isFirst">Whether the queue was empty, which means that the writer is asleep.</param>
     /// <param name="now">The current time.</param>
-    public void Queued(bool isFirst, Instant now)
+    public void OnQueued(bool isFirst, Instant now)
     {
         lock (_lock)
         {
@@ -34,7 +34,7 @@ internal sealed class AckDelay : IDisposable
             else if (isFirst)
                 _timer.Change(AckPolicy.MaxDelay, Timeout.InfiniteTimeSpan);
 
-            _busyUntil = now + AckPolicy.BusyFor;
+            _busyUntil = now + AckPolicy.IdleAfter;
         }
     }
 

@@ -7,14 +7,14 @@ namespace HyperToken.Links;
 /// <summary>The thresholds of a link's send queue: when it overflows, and when back-pressure starts and ends.</summary>
 internal static class LinkLoad
 {
-    private const int KindAt = 1;
+    private const int KindOffset = 1;
 
     /// <summary>Shorter broadcast frames may overtake frames above this size, such as the chunks of large messages.</summary>
     private const int LargeBytes = 8 << 10;
 
     /// <summary>Whether a frame carries a broadcast, which may be dropped: repair fetches it again. All others are control frames.</summary>
     public static bool IsPayload(in EncodedFrame frame) =>
-        frame.Head.Length > KindAt && frame.Head.Span[KindAt] == (byte)FrameKind.Broadcast;
+        frame.Head.Length > KindOffset && frame.Head.Span[KindOffset] == (byte)FrameKind.Broadcast;
 
     /// <summary>Whether a broadcast frame is so long that shorter frames may overtake it. Packs keep their order.</summary>
     public static bool IsLarge(in EncodedFrame frame) => frame.Length > LargeBytes && frame.Envelope?.IsPack != true;
@@ -27,14 +27,14 @@ internal static class LinkLoad
     }
 
     /// <summary>Whether one more frame would exceed a limit. An empty queue accepts any frame.</summary>
-    public static bool Exceeds(long frames, long bytes, int more, long maxFrames, long maxBytes) =>
-        frames > 0 && (frames >= maxFrames || bytes + more > maxBytes);
+    public static bool Exceeds(long frames, long bytes, int frameBytes, long maxFrames, long maxBytes) =>
+        frames > 0 && (frames >= maxFrames || bytes + frameBytes > maxBytes);
 
     /// <summary>Whether back-pressure starts: the queue is at least half full.</summary>
-    public static bool IsFull(long frames, long bytes, LinkSettings limits) =>
+    public static bool IsAtHighWatermark(long frames, long bytes, LinkSettings limits) =>
         frames > 0 && (frames >= limits.QueueFrames / 2 || bytes >= limits.QueueBytes / 2);
 
     /// <summary>Whether back-pressure ends: the queue is at most a quarter full.</summary>
-    public static bool IsRelieved(long frames, long bytes, LinkSettings limits) =>
+    public static bool IsAtLowWatermark(long frames, long bytes, LinkSettings limits) =>
         frames <= limits.QueueFrames / 4 && bytes <= limits.QueueBytes / 4;
 }

@@ -22,8 +22,8 @@ internal sealed class LinkQueue
     private long _payloadBytes;
     private long _dropped;
     private bool _isAwake = true;
-    private bool _wantsRoom;
-    private LinkCloseReason? _lastWord;
+    private bool _isPublisherWaiting;
+    private LinkCloseReason? _closeReason;
     private bool _isClosed;
 
     /// <param name="limits">The queue's limits.</param>
@@ -35,7 +35,7 @@ internal sealed class LinkQueue
     }
 
     /// <summary>The result of adding a frame.</summary>
-    public enum Offer
+    public enum AddResult
     {
         /// <summary>The frame is queued, and the writer is already awake.</summary>
         Queued,
@@ -76,12 +76,12 @@ internal sealed class LinkQueue
     private int Payloads => _small.Count + _large.Count;
 
     /// <summary>Queues a frame. A payload frame evicts older payload frames if the queue is full.</summary>
-    public Offer Add(in EncodedFrame frame)
+    public AddResult Add(in EncodedFrame frame)
     {
         lock (_lock)
         {
-            if (_isClosed || _lastWord is not null)
-                return Offer.Closed;
+            if (_isClosed || _closeReason is not null)
+                return AddResult.Closed;
 
             if (LinkLoad.IsPayload(frame))
             {
@@ -94,26 +94,26 @@ internal sealed class LinkQueue
             else
             {
                 if (LinkLoad.Exceeds(_control.Count, _controlBytes, frame.Length, _limits.ControlFrames, _limits.ControlBytes))
-                    return Offer.Overflow;
+                    return AddResult.Overflow;
 
                 _control.Enqueue(frame);
                 _controlBytes += frame.Length;
             }
 
-            return WakeUp() ? Offer.Wake : Offer.Queued;
+            return WakeUp() ? AddResult.Wake : AddResult.Queued;
         }
     }
 
     /// <summary>Stops accepting frames. The queued frames are still written, followed by the close frame.</summary>
     /// <returns>Whether the writer has to be woken.</returns>
-    public bool Complete(LinkCloseReason lastWord)
+    public bool Complete(LinkCloseReason closeReason)
     {
         lock (_lock)
         {
-            if (_isClosed || _lastWord is not null)
+            if (_isClosed || _closeReason is not null)
                 return false;
 
-            _lastWord = lastWord;
+            _closeReason = closeReason;
             return WakeUp();
         }
     }
@@ -132,14 +132,14 @@ internal sealed class LinkQueue
     }
 
     /// <summary>
-    /// Whether a publisher may continue. If not, a later batch signals the free capacity with <see cref="Batch.MakesRoom"/>.
+    /// Whether a publisher may continue. If not, a later batch signals the free capacity with <see cref="Batch.FreesCapacity"/>.
     /// </summary>
-    public bool HasRoom()
+    public bool HasCapacity()
     {
         lock (_lock)
         {
-            _wantsRoom = LinkLoad.IsFull(Payloads, _payloadBytes, _limits);
-            return !_wantsRoom;
+            _isPublisherWaiting = LinkLoad.IsAtHighWatermark(Payloads, _payloadBytes, _limits);
+            return !_isPublisherWaiting;
         }
     }
 
@@ -164,10 +164,10 @@ internal sealed class LinkQueue
             for (var isFirst = true; (isFirst || bytes < _limits.BatchBytes) && _large.TryDequeue(out var frame); isFirst = false)
                 bytes += TakePayload(frame);
 
-            var makesRoom = _wantsRoom && LinkLoad.IsRelieved(Payloads, _payloadBytes, _limits);
-            _wantsRoom &= !makesRoom;
+            var freesCapacity = _isPublisherWaiting && LinkLoad.IsAtLowWatermark(Payloads, _payloadBytes, _limits);
+            _isPublisherWaiting &= !freesCapacity;
             var isLast = _control.Count + Payloads == 0;
-            return new Batch(_batch, isLast ? _lastWord : null, makesRoom);
+            return new Batch(_batch, isLast ? _closeReason : null, freesCapacity);
         }
     }
 
@@ -175,18 +175,18 @@ internal sealed class LinkQueue
     public bool StaysAwake()
     {
         lock (_lock)
-            return _isAwake = !_isClosed && (_lastWord is not null || _control.Count + Payloads > 0);
+            return _isAwake = !_isClosed && (_closeReason is not null || _control.Count + Payloads > 0);
     }
 
     /// <summary>Counts the payload frames of a batch as dropped, starting at the first frame that could not be written.</summary>
-    public void Lost(List<EncodedFrame> batch, int from)
+    public void DropUnwritten(List<EncodedFrame> batch, int from)
     {
         lock (_lock)
         {
             for (var i = from; i < batch.Count; i++)
             {
                 if (LinkLoad.IsPayload(batch[i]))
-                    Count(batch[i]);
+                    RecordDrop(batch[i]);
             }
         }
     }
@@ -209,10 +209,10 @@ internal sealed class LinkQueue
     {
         var oldest = _large.Count > 0 ? _large.Dequeue() : _small.Dequeue();
         _payloadBytes -= oldest.Length;
-        Count(oldest);
+        RecordDrop(oldest);
     }
 
-    private void Count(in EncodedFrame dropped)
+    private void RecordDrop(in EncodedFrame dropped)
     {
         _dropped += dropped.Envelope?.Count ?? 1;
         _onDropped(dropped);
@@ -220,7 +220,7 @@ internal sealed class LinkQueue
 
     /// <summary>The frames for one write.</summary>
     /// <param name="Frames">Frames, in order; may be empty.</param>
-    /// <param name="LastWord">If set, a close frame with this reason follows the frames and ends the stream.</param>
-    /// <param name="MakesRoom">Whether a publisher that waited for capacity may now continue.</param>
-    internal readonly record struct Batch(List<EncodedFrame> Frames, LinkCloseReason? LastWord, bool MakesRoom);
+    /// <param name="CloseReason">If set, a close frame with this reason follows the frames and ends the stream.</param>
+    /// <param name="FreesCapacity">Whether a publisher that waited for capacity may now continue.</param>
+    internal readonly record struct Batch(List<EncodedFrame> Frames, LinkCloseReason? CloseReason, bool FreesCapacity);
 }

@@ -10,7 +10,7 @@ namespace HyperToken.Links;
 /// </summary>
 internal sealed class InProcessEndpoint
 {
-    private readonly HashSet<IAttachment> _links = [];
+    private readonly HashSet<IPeerConnection> _links = [];
     private volatile Contact _contact;
     private volatile bool _isClosed;
     private volatile bool _isRestarting;
@@ -31,7 +31,7 @@ internal sealed class InProcessEndpoint
     public IPeerObserver? Observer { get; }
 
     /// <summary>A snapshot of the open links and channels.</summary>
-    public IReadOnlyList<IAttachment> Open
+    public IReadOnlyList<IPeerConnection> Open
     {
         get
         {
@@ -49,7 +49,7 @@ internal sealed class InProcessEndpoint
     }
 
     /// <summary>Registers an open connection. Returns false if the peer has stopped.</summary>
-    public bool TryAttach(IAttachment link)
+    public bool TryAttach(IPeerConnection link)
     {
         lock (_links)
             return !_isClosed && _links.Add(link);
@@ -58,13 +58,13 @@ internal sealed class InProcessEndpoint
     /// <summary>
     /// Replaces a channel with the link that runs on it. Returns false if the peer has stopped or the channel has closed.
     /// </summary>
-    public bool TryReplace(IAttachment channel, IAttachment link)
+    public bool TryReplace(IPeerConnection channel, IPeerConnection link)
     {
         lock (_links)
             return !_isClosed && _links.Remove(channel) && _links.Add(link);
     }
 
-    public void Detach(IAttachment link)
+    public void Detach(IPeerConnection link)
     {
         lock (_links)
             _links.Remove(link);

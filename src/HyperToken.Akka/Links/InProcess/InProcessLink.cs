@@ -24,7 +24,7 @@ internal sealed class InProcessLink : ILink
     private long _bytesIn;
     private long _bytesOut;
     private long _dropped;
-    private Action? _onRoom;
+    private Action? _onCapacity;
     private volatile bool _isFaulty;
 
     private InProcessLink(InProcessEndpoint near, InProcessEndpoint remote, LinkSettings limits, Connection connection)
@@ -76,7 +76,7 @@ internal sealed class InProcessLink : ILink
         if (_connection.IsClosed)
             return false;
 
-        Used(now);
+        MarkUsed(now);
         if (LinkLoad.IsPayload(frame))
         {
             if (LinkLoad.Exceeds(QueuedFrames, QueuedBytes, frame.Length, _limits.QueueFrames, _limits.QueueBytes))
@@ -94,36 +94,36 @@ internal sealed class InProcessLink : ILink
             return true;
         }
 
-        HandOver(frame);
+        Deliver(frame);
         return true;
     }
 
     /// <summary>Puts a frame into the other peer's mailbox, even if the link has closed.</summary>
-    public void HandOver(in EncodedFrame frame)
+    public void Deliver(in EncodedFrame frame)
     {
         Interlocked.Increment(ref _framesOut);
         Interlocked.Add(ref _bytesOut, frame.Length);
         _remote.Peer.Tell(new PeerActor.FrameArrived(_other, frame), ActorRefs.NoSender);
     }
 
-    public bool HasRoom(Action onRoom)
+    public bool HasCapacity(Action onCapacity)
     {
         if (!IsFull)
             return true;
 
         // Register the callback, then check again: the other side may have freed capacity before the callback was set.
-        Interlocked.Exchange(ref _onRoom, onRoom);
+        Interlocked.Exchange(ref _onCapacity, onCapacity);
         return _connection.IsClosed || !IsFull;
     }
 
-    public void Used(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
+    public void MarkUsed(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
 
-    public void Consumed(in EncodedFrame frame, Instant now)
+    public void OnConsumed(in EncodedFrame frame, Instant now)
     {
-        Used(now);
+        MarkUsed(now);
         Interlocked.Add(ref _bytesIn, frame.Length);
         Interlocked.Increment(ref _framesIn);
-        _other.MakeRoom();
+        _other.SignalCapacity();
     }
 
     /// <summary>Does nothing, because <see cref="Remote"/> reads the other peer's record directly.</summary>
@@ -148,17 +148,17 @@ internal sealed class InProcessLink : ILink
 
         _remote.Detach(_other);
         _near.Detach(this);
-        MakeRoom();
-        _other.MakeRoom();
+        SignalCapacity();
+        _other.SignalCapacity();
         _remote.Peer.Tell(new PeerActor.LinkDown(_other, reason), ActorRefs.NoSender);
     }
 
-    private bool IsFull => LinkLoad.IsFull(QueuedFrames, QueuedBytes, _limits);
+    private bool IsFull => LinkLoad.IsAtHighWatermark(QueuedFrames, QueuedBytes, _limits);
 
-    private void MakeRoom()
+    private void SignalCapacity()
     {
-        if (Volatile.Read(ref _onRoom) is not null && (_connection.IsClosed || LinkLoad.IsRelieved(QueuedFrames, QueuedBytes, _limits)))
-            Interlocked.Exchange(ref _onRoom, null)?.Invoke();
+        if (Volatile.Read(ref _onCapacity) is not null && (_connection.IsClosed || LinkLoad.IsAtLowWatermark(QueuedFrames, QueuedBytes, _limits)))
+            Interlocked.Exchange(ref _onCapacity, null)?.Invoke();
     }
 
     /// <summary>The state that both sides share.</summary>

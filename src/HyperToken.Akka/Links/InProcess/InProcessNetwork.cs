@@ -59,9 +59,9 @@ internal sealed class InProcessNetwork
             return false;
 
         // If both peers have dialled, the other side may already have closed this link. It still reads the frame.
-        near.Used(now);
+        near.MarkUsed(now);
         if (first is { } frame)
-            near.HandOver(frame);
+            near.Deliver(frame);
 
         link = near;
         return true;

@@ -33,8 +33,8 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
 
     /// <summary>Connects to the peer that listens at an address.</summary>
     /// <param name="address">The address.</param>
-    /// <param name="asker">Receives any failure. On success, the transport replies instead.</param>
-    public async Task ConnectAsync(string address, IActorRef asker)
+    /// <param name="replyTo">Receives any failure. On success, the transport replies instead.</param>
+    public async Task ConnectAsync(string address, IActorRef replyTo)
     {
         try
         {
@@ -46,11 +46,11 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
                 throw new DialException($"{address} is no address of a peer; those look like ws://host:port/overlay.");
 
             var (channel, remote) = await dialler.DialAsync(address, expected: null, _stop.Token).ConfigureAwait(false);
-            transport.Tell(new Dialled(new Contact(remote, address), channel, asker));
+            transport.Tell(new Dialled(new Contact(remote, address), channel, replyTo));
         }
         catch (Exception failure)
         {
-            asker.Tell(new Status.Failure(failure.GetBaseException() as DialException ?? failure));
+            replyTo.Tell(new Status.Failure(failure.GetBaseException() as DialException ?? failure));
         }
     }
 
@@ -68,12 +68,12 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
     /// <summary>Cancels all pending connection attempts.</summary>
     public void Stop() => _stop.Cancel();
 
-    private IDialler? DiallerFor(string address) => diallers.FirstOrDefault(dialler => dialler.Reaches(address));
+    private IDialler? DiallerFor(string address) => diallers.FirstOrDefault(dialler => dialler.CanDial(address));
 
     private void Begin(Contact contact) =>
         DiallerFor(contact.Address)!.DialAsync(contact.Address, contact.Id, _stop.Token).PipeTo(
             transport,
-            success: reached => new Dialled(contact, reached.Channel, IntroducedTo: null),
+            success: reached => new Dialled(contact, reached.Channel, ReplyTo: null),
             failure: failure => Failed(contact, failure));
 
     private DialFailed Failed(Contact contact, Exception failure)
@@ -86,7 +86,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
     }
 
     /// <summary>A connection is open, and the other side has proven its id.</summary>
-    internal sealed record Dialled(Contact Contact, IByteChannel Channel, IActorRef? IntroducedTo)
+    internal sealed record Dialled(Contact Contact, IByteChannel Channel, IActorRef? ReplyTo)
         : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>A connection to a contact could not be opened.</summary>

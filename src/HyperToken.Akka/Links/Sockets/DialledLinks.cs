@@ -8,37 +8,37 @@ namespace HyperToken.Links.Sockets;
 /// <param name="isLinked">Whether some link to a peer is open.</param>
 internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
 {
-    private static readonly TimeSpan Brief = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinUsefulLifetime = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<PeerId, (StreamLink Link, string Address, Instant At)> _latest = [];
 
     public void Add(StreamLink link, Contact dialled, Instant now)
     {
-        Review(dialled.Id, now);
+        ReportIfClosed(dialled.Id, now);
         _latest[dialled.Id] = (link, dialled.Address, now);
     }
 
     /// <summary>
     /// Reports the latest link to a peer if it has closed. Also call it before a dial, because a closed link takes time to end.
     /// </summary>
-    public void Review(in PeerId peer, Instant now)
+    public void ReportIfClosed(in PeerId peer, Instant now)
     {
         if (!_latest.TryGetValue(peer, out var latest) || latest.Link.IsOpen)
             return;
 
         _latest.Remove(peer);
-        if (latest.Link.IsClosedByChoice || now - latest.At >= Brief || isLinked(peer))
+        if (latest.Link.IsClosedByChoice || now - latest.At >= MinUsefulLifetime || isLinked(peer))
             dials.OnUsefulLink(latest.Address);
         else
-            dials.OnBriefLink(latest.Address, now);
+            dials.OnShortLivedLink(latest.Address, now);
     }
 
     /// <summary>Whether an address is in back-off, for a caller that does not know the peer's id.</summary>
-    public bool IsPaused(string address, Instant now)
+    public bool IsInBackoff(string address, Instant now)
     {
         foreach (var (peer, _) in _latest.Where(each => each.Value.Address == address).ToArray())
-            Review(peer, now);
+            ReportIfClosed(peer, now);
 
-        return dials.IsPausedAfterBriefLinks(address, now);
+        return dials.IsInShortLivedBackoff(address, now);
     }
 }

@@ -17,18 +17,18 @@ internal sealed class Dials
     private const int MaxAddresses = 4096;
 
     /// <summary>The back-off for an unreachable address starts at one second and doubles up to this limit.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// The limit for an address whose links close immediately. It is lower, because a peer runs there and may soon accept.
     /// </summary>
-    private static readonly TimeSpan LongestBriefPause = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan MaxShortLivedBackoff = TimeSpan.FromSeconds(8);
 
     private readonly Dictionary<PeerId, List<Frame?>> _dials = [];
     private readonly Queue<Contact> _waiting = new();
     private readonly DialBackoff _backoff;
-    private readonly DialBackoff _briefBackoff;
-    private readonly HashSet<string> _lastWasBrief = [];
+    private readonly DialBackoff _shortLivedBackoff;
+    private readonly HashSet<string> _lastWasShortLived = [];
     private readonly int _maxDialling;
     private readonly int _maxWaiting;
     private int _dialling;
@@ -37,8 +37,8 @@ internal sealed class Dials
     {
         _maxDialling = maxDialling;
         _maxWaiting = maxWaiting;
-        _backoff = new DialBackoff(MaxAddresses, random) { Limit = LongestPause };
-        _briefBackoff = new DialBackoff(MaxAddresses, random) { Limit = LongestBriefPause };
+        _backoff = new DialBackoff(MaxAddresses, random) { Limit = MaxBackoff };
+        _shortLivedBackoff = new DialBackoff(MaxAddresses, random) { Limit = MaxShortLivedBackoff };
     }
 
     /// <summary>The action that the caller must take for a frame.</summary>
@@ -69,7 +69,7 @@ internal sealed class Dials
             return Verdict.Wait;
         }
 
-        if (!_backoff.MayDial(contact.Address, now) || IsPausedAfterBriefLinks(contact.Address, now) || IsFull)
+        if (!_backoff.MayDial(contact.Address, now) || IsInShortLivedBackoff(contact.Address, now) || IsFull)
             return Verdict.Refuse;
 
         _dials.Add(contact.Id, [frame]);
@@ -103,27 +103,27 @@ internal sealed class Dials
     /// Records a link that closed immediately. The first causes no back-off: both sides may have dialled, or the other peer may be
     /// restarting.
     /// </summary>
-    public void OnBriefLink(string address, Instant now)
+    public void OnShortLivedLink(string address, Instant now)
     {
-        if (_lastWasBrief.Contains(address))
+        if (_lastWasShortLived.Contains(address))
         {
-            _briefBackoff.Failed(address, now);
+            _shortLivedBackoff.Failed(address, now);
             return;
         }
 
-        if (_lastWasBrief.Count >= MaxAddresses)
-            _lastWasBrief.Clear();
+        if (_lastWasShortLived.Count >= MaxAddresses)
+            _lastWasShortLived.Clear();
 
-        _lastWasBrief.Add(address);
+        _lastWasShortLived.Add(address);
     }
 
-    public bool IsPausedAfterBriefLinks(string address, Instant now) => !_briefBackoff.MayDial(address, now);
+    public bool IsInShortLivedBackoff(string address, Instant now) => !_shortLivedBackoff.MayDial(address, now);
 
     /// <summary>Resets the back-off for short-lived links after a link has worked.</summary>
     public void OnUsefulLink(string address)
     {
-        _lastWasBrief.Remove(address);
-        _briefBackoff.Succeeded(address);
+        _lastWasShortLived.Remove(address);
+        _shortLivedBackoff.Succeeded(address);
     }
 
     /// <summary>Returns the next contact to dial, or null if none waits or too many are being dialled.</summary>

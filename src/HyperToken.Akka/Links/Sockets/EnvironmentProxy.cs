@@ -12,7 +12,7 @@ namespace HyperToken.Links.Sockets;
 internal sealed class EnvironmentProxy : IWebProxy
 {
     private readonly Uri? _proxy;
-    private readonly string[] _direct;
+    private readonly string[] _bypassList;
 
     /// <param name="read">Reads an environment variable.</param>
     public EnvironmentProxy(Func<string, string?> read)
@@ -22,7 +22,7 @@ internal sealed class EnvironmentProxy : IWebProxy
             && _proxy.UserInfo.Split(':', 2) is [{ Length: > 0 } user, .. var password])
             Credentials = new NetworkCredential(Uri.UnescapeDataString(user), Uri.UnescapeDataString(string.Concat(password)));
 
-        _direct = (First("no_proxy", "NO_PROXY") ?? "").Split([',', ' '], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        _bypassList = (First("no_proxy", "NO_PROXY") ?? "").Split([',', ' '], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
         string? First(params string[] names) => names.Select(read).FirstOrDefault(value => !string.IsNullOrWhiteSpace(value));
     }
@@ -36,20 +36,20 @@ internal sealed class EnvironmentProxy : IWebProxy
     public Uri? GetProxy(Uri destination) => IsBypassed(destination) ? null : _proxy;
 
     public bool IsBypassed(Uri host) =>
-        _proxy is null || host.Scheme is not ("wss" or "https") || host.IsLoopback || _direct.Any(direct => Matches(direct, host));
+        _proxy is null || host.Scheme is not ("wss" or "https") || host.IsLoopback || _bypassList.Any(entry => Matches(entry, host));
 
     /// <summary>
     /// Whether a <c>NO_PROXY</c> entry matches a host. An entry is <c>*</c>, a domain with its subdomains, an IP address or a CIDR range. A
     /// domain or an address may be restricted to one port.
     /// </summary>
-    private static bool Matches(string direct, Uri host)
+    private static bool Matches(string entry, Uri host)
     {
-        if (direct == "*")
+        if (entry == "*")
             return true;
         if (IPAddress.TryParse(host.IdnHost, out var address))
-            return (IPNetwork.TryParse(direct, out var range) && range.Contains(address)) || (IPEndPoint.TryParse(direct, out var one) && one.Address.Equals(address) && IsPort(one.Port));
+            return (IPNetwork.TryParse(entry, out var range) && range.Contains(address)) || (IPEndPoint.TryParse(entry, out var endpoint) && endpoint.Address.Equals(address) && IsPort(endpoint.Port));
 
-        var (name, port) = direct.LastIndexOf(':') is var colon and > 0 && int.TryParse(direct.AsSpan(colon + 1), out var number) ? (direct[..colon], number) : (direct, 0);
+        var (name, port) = entry.LastIndexOf(':') is var colon and > 0 && int.TryParse(entry.AsSpan(colon + 1), out var number) ? (entry[..colon], number) : (entry, 0);
         name = name.TrimStart('*').TrimStart('.');
         return IsPort(port)
             && (host.IdnHost.Equals(name, StringComparison.OrdinalIgnoreCase) || host.IdnHost.EndsWith($".{name}", StringComparison.OrdinalIgnoreCase));

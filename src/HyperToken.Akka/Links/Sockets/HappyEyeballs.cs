@@ -16,14 +16,14 @@ internal static class HappyEyeballs
     /// <exception cref="SocketException">There is no address, or none of them answers.</exception>
     public static async ValueTask<Stream> ConnectAsync(IReadOnlyList<IPAddress> addresses, int port, CancellationToken stop)
     {
-        return await RaceAsync(InTurns(addresses), HeadStart, OpenAsync, stop).ConfigureAwait(false);
+        return await RaceAsync(Interleave(addresses), HeadStart, OpenAsync, stop).ConfigureAwait(false);
 
-        async Task<Stream> OpenAsync(IPAddress address, CancellationToken lost)
+        async Task<Stream> OpenAsync(IPAddress address, CancellationToken raceOver)
         {
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
-                await socket.ConnectAsync(address, port, lost).ConfigureAwait(false);
+                await socket.ConnectAsync(address, port, raceOver).ConfigureAwait(false);
                 return new NetworkStream(socket, ownsSocket: true);
             }
             catch
@@ -37,7 +37,7 @@ internal static class HappyEyeballs
     /// <summary>
     /// Alternates IPv6 and IPv4 addresses, so that a machine that lacks one family does not try all of its addresses first.
     /// </summary>
-    internal static IReadOnlyList<IPAddress> InTurns(IReadOnlyList<IPAddress> addresses) =>
+    internal static IReadOnlyList<IPAddress> Interleave(IReadOnlyList<IPAddress> addresses) =>
     [
         .. addresses.GroupBy(address => address.AddressFamily)
             .SelectMany(family => family.Select((address, rank) => (address, rank)))
@@ -49,7 +49,7 @@ internal static class HappyEyeballs
     internal static async Task<Stream> RaceAsync(
         IReadOnlyList<IPAddress> addresses, TimeSpan headStart, Func<IPAddress, CancellationToken, Task<Stream>> open, CancellationToken stop)
     {
-        using var lost = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var raceOver = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var running = new List<Task<Stream>>();
         var next = 0;
         Exception failure = new SocketException((int)SocketError.HostNotFound);
@@ -58,9 +58,9 @@ internal static class HappyEyeballs
             while (next < addresses.Count || running.Count > 0)
             {
                 if (next < addresses.Count)
-                    running.Add(open(addresses[next++], lost.Token));
+                    running.Add(open(addresses[next++], raceOver.Token));
 
-                var wait = next < addresses.Count ? Task.Delay(headStart, lost.Token) : Task.Delay(Timeout.Infinite, lost.Token);
+                var wait = next < addresses.Count ? Task.Delay(headStart, raceOver.Token) : Task.Delay(Timeout.Infinite, raceOver.Token);
                 var first = await Task.WhenAny([.. running, wait]).ConfigureAwait(false);
                 stop.ThrowIfCancellationRequested();
                 if (first is not Task<Stream> ended)
@@ -77,16 +77,16 @@ internal static class HappyEyeballs
         }
         finally
         {
-            await lost.CancelAsync().ConfigureAwait(false);
-            foreach (var late in running)
-                _ = CloseAsync(late);
+            await raceOver.CancelAsync().ConfigureAwait(false);
+            foreach (var loser in running)
+                _ = CloseAsync(loser);
         }
     }
 
-    private static async Task CloseAsync(Task<Stream> late)
+    private static async Task CloseAsync(Task<Stream> loser)
     {
-        await ((Task)late).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (late.IsCompletedSuccessfully)
-            await (await late.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+        await ((Task)loser).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (loser.IsCompletedSuccessfully)
+            await (await loser.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
     }
 }

@@ -9,7 +9,7 @@ namespace HyperToken.Links.Sockets;
 /// </summary>
 internal abstract class SocketChannel : IByteChannel
 {
-    private static readonly TimeSpan LastSends = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Pipe _in;
     private readonly Pipe _out;
@@ -47,7 +47,7 @@ internal abstract class SocketChannel : IByteChannel
     public void Finish()
     {
         _isFinished = true;
-        _stop.CancelAfter(_isSent ? TimeSpan.Zero : LastSends);
+        _stop.CancelAfter(_isSent ? TimeSpan.Zero : FlushTimeout);
     }
 
     /// <summary>Closes a channel that no link uses yet.</summary>
@@ -59,7 +59,7 @@ internal abstract class SocketChannel : IByteChannel
     }
 
     /// <summary>Ends both directions immediately. The reader sees the stream end without a close frame.</summary>
-    public void Cut() => _stop.CancelAfter(TimeSpan.Zero);
+    public void Abort() => _stop.CancelAfter(TimeSpan.Zero);
 
     /// <summary>Starts sending and receiving. Each subclass calls it at the end of its constructor.</summary>
     protected void Start() => Ended = RunAsync();
@@ -79,7 +79,7 @@ internal abstract class SocketChannel : IByteChannel
     protected abstract void Release();
 
     /// <summary>Whether an exception only means that the connection has ended.</summary>
-    protected virtual bool IsLoss(Exception failure) => failure is OperationCanceledException or IOException or InvalidOperationException;
+    protected virtual bool IsConnectionLost(Exception failure) => failure is OperationCanceledException or IOException or InvalidOperationException;
 
     private async Task RunAsync()
     {
@@ -114,7 +114,7 @@ internal abstract class SocketChannel : IByteChannel
                     break;
             }
         }
-        catch (Exception lost) when (IsLoss(lost))
+        catch (Exception lost) when (IsConnectionLost(lost))
         {
             // The reader notices: its stream ends without a close frame.
         }
@@ -142,7 +142,7 @@ internal abstract class SocketChannel : IByteChannel
 
             await EndSendingAsync(_stop.Token).ConfigureAwait(false);
         }
-        catch (Exception lost) when (IsLoss(lost))
+        catch (Exception lost) when (IsConnectionLost(lost))
         {
             // The writer notices at its next flush.
         }

@@ -13,21 +13,21 @@ internal sealed class TcpDialler(TimeSpan timeout)
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
 
     /// <summary>The time-out for name resolution. A resolver waits 5 s for each dead name server before it asks the next.</summary>
-    public TimeSpan ResolveLimit { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan ResolveTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <param name="host">The other side.</param>
-    /// <param name="limit">Cancels the attempt. Its timer restarts when the name is resolved.</param>
-    public async ValueTask<Stream> OpenAsync(DnsEndPoint host, CancellationTokenSource limit)
+    /// <param name="deadline">Cancels the attempt. Its timer restarts when the name is resolved.</param>
+    public async ValueTask<Stream> OpenAsync(DnsEndPoint host, CancellationTokenSource deadline)
     {
         IPAddress[] addresses;
-        limit.CancelAfter(Timeout.InfiniteTimeSpan);
+        deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         try
         {
-            addresses = await Resolve(host.Host, limit.Token).WaitAsync(ResolveLimit, limit.Token).ConfigureAwait(false);
+            addresses = await Resolve(host.Host, deadline.Token).WaitAsync(ResolveTimeout, deadline.Token).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            throw new TimeoutException($"no name server has answered for {host.Host} within {ResolveLimit.TotalSeconds:0.#} s.");
+            throw new TimeoutException($"no name server has answered for {host.Host} within {ResolveTimeout.TotalSeconds:0.#} s.");
         }
         catch (SocketException unknown)
         {
@@ -35,9 +35,9 @@ internal sealed class TcpDialler(TimeSpan timeout)
         }
         finally
         {
-            limit.CancelAfter(timeout);
+            deadline.CancelAfter(timeout);
         }
 
-        return await HappyEyeballs.ConnectAsync(addresses, host.Port, limit.Token).ConfigureAwait(false);
+        return await HappyEyeballs.ConnectAsync(addresses, host.Port, deadline.Token).ConfigureAwait(false);
     }
 }

@@ -14,45 +14,45 @@ namespace HyperToken.Links.Sockets;
 internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings settings) : IDialler
 {
     private const int MaxWebSocketHosts = 1024;
-    private static readonly TimeSpan TryTcpAgainAfter = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan TcpRetryInterval = TimeSpan.FromMinutes(10);
 
     /// <summary>The hosts that accepted only a WebSocket, with timestamps. Further TLS attempts would only clutter their logs.</summary>
     private readonly ConcurrentDictionary<string, long> _webSocketHosts = new();
 
     public TcpDialler Tcp { get; init; } = new(settings.HandshakeTimeout);
 
-    public static bool Reaches(string address) =>
+    public static bool CanDial(string address) =>
         address.StartsWith("ws://", StringComparison.Ordinal) || address.StartsWith("wss://", StringComparison.Ordinal);
 
-    bool IDialler.Reaches(string address) => Reaches(address);
+    bool IDialler.CanDial(string address) => CanDial(address);
 
     public async Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
     {
         // The part after a # is for members of the same Akka cluster.
-        if (!Uri.TryCreate(address.Split('#')[0], UriKind.Absolute, out var uri) || !Reaches(address))
+        if (!Uri.TryCreate(address.Split('#')[0], UriKind.Absolute, out var uri) || !CanDial(address))
             throw new DialException($"{address} is no address of a peer; those look like ws://host:port/overlay.");
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(settings.HandshakeTimeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        deadline.CancelAfter(settings.HandshakeTimeout);
         try
         {
-            return await authentication.RunAsync(await OpenAsync(uri, limit).ConfigureAwait(false), isDialler: true, expected, limit.Token).ConfigureAwait(false);
+            return await authentication.RunAsync(await OpenAsync(uri, deadline).ConfigureAwait(false), isDialler: true, expected, deadline.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not DialException)
         {
-            var cause = limit.IsCancellationRequested ? $"it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s" : failure.GetBaseException().Message.TrimEnd('.');
+            var cause = deadline.IsCancellationRequested ? $"it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s" : failure.GetBaseException().Message.TrimEnd('.');
             throw new DialException($"{address} cannot be reached: {cause}.", failure);
         }
     }
 
-    private async Task<IByteChannel> OpenAsync(Uri uri, CancellationTokenSource limit)
+    private async Task<IByteChannel> OpenAsync(Uri uri, CancellationTokenSource deadline)
     {
         var triesTcp = uri.Scheme == Uri.UriSchemeWs && settings.Encryption != EncryptionPolicy.Off
-            && !(_webSocketHosts.TryGetValue(uri.Authority, out var since) && TimeProvider.System.GetElapsedTime(since) < TryTcpAgainAfter);
-        if (triesTcp && await TryTcpAsync(uri, limit).ConfigureAwait(false) is { } encrypted)
+            && !(_webSocketHosts.TryGetValue(uri.Authority, out var since) && TimeProvider.System.GetElapsedTime(since) < TcpRetryInterval);
+        if (triesTcp && await TryTcpAsync(uri, deadline).ConfigureAwait(false) is { } encrypted)
             return encrypted;
 
-        var socket = await new WebSocketDialler(Tcp, settings).OpenAsync(uri, limit).ConfigureAwait(false);
+        var socket = await new WebSocketDialler(Tcp, settings).OpenAsync(uri, deadline).ConfigureAwait(false);
         if (_webSocketHosts.Count >= MaxWebSocketHosts)
             _webSocketHosts.Clear();
         if (triesTcp)
@@ -62,18 +62,18 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
     }
 
     /// <summary>Returns null if the server accepts the connection but does not complete a peer's TLS handshake.</summary>
-    private async Task<IByteChannel?> TryTcpAsync(Uri uri, CancellationTokenSource limit)
+    private async Task<IByteChannel?> TryTcpAsync(Uri uri, CancellationTokenSource deadline)
     {
-        var connection = await Tcp.OpenAsync(new DnsEndPoint(uri.IdnHost, uri.Port), limit).ConfigureAwait(false);
+        var connection = await Tcp.OpenAsync(new DnsEndPoint(uri.IdnHost, uri.Port), deadline).ConfigureAwait(false);
 
         // Most web servers refuse TLS at once, but one may wait for the rest of a request.
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
-        patience.CancelAfter(settings.HandshakeTimeout / 2);
+        using var tlsDeadline = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
+        tlsDeadline.CancelAfter(settings.HandshakeTimeout / 2);
         try
         {
-            return await authentication.Tls.OpenAsync(connection, uri.Authority, isDialler: true, patience.Token).ConfigureAwait(false);
+            return await authentication.Tls.OpenAsync(connection, uri.Authority, isDialler: true, tlsDeadline.Token).ConfigureAwait(false);
         }
-        catch (Exception refused) when (refused is AuthenticationException or OperationCanceledException && !limit.IsCancellationRequested)
+        catch (Exception refused) when (refused is AuthenticationException or OperationCanceledException && !deadline.IsCancellationRequested)
         {
             return null;
         }

@@ -35,5 +35,5 @@ internal sealed class WebSocketChannel : SocketChannel, IByteChannel
 
     protected override void Release() => _socket.Dispose();
 
-    protected override bool IsLoss(Exception failure) => failure is WebSocketException || base.IsLoss(failure);
+    protected override bool IsConnectionLost(Exception failure) => failure is WebSocketException || base.IsConnectionLost(failure);
 }

@@ -14,40 +14,40 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
     /// </summary>
     public const string Protocol = "hypertoken-overlay";
 
-    public async Task<WebSocketChannel> OpenAsync(Uri uri, CancellationTokenSource limit)
+    public async Task<WebSocketChannel> OpenAsync(Uri uri, CancellationTokenSource deadline)
     {
         try
         {
-            return new WebSocketChannel(await ConnectAsync(uri, limit).ConfigureAwait(false), uri.Authority, settings.PipeBytes, uri.Scheme == Uri.UriSchemeWss);
+            return new WebSocketChannel(await ConnectAsync(uri, deadline).ConfigureAwait(false), uri.Authority, settings.PipeBytes, uri.Scheme == Uri.UriSchemeWss);
         }
-        catch (WebSocketException failure) when (!limit.IsCancellationRequested && Explain(failure, uri) is { } reason)
+        catch (WebSocketException failure) when (!deadline.IsCancellationRequested && Explain(failure, uri) is { } reason)
         {
             throw new DialException($"{uri} cannot be reached: {reason}", failure) { NeedsOperator = IsTlsFailure(failure) };
         }
     }
 
-    private async Task<WebSocket> ConnectAsync(Uri uri, CancellationTokenSource limit)
+    private async Task<WebSocket> ConnectAsync(Uri uri, CancellationTokenSource deadline)
     {
         if (EnvironmentProxy.Instance.IsBypassed(uri))
-            return await ConnectAsync(uri, proxy: null, limit).ConfigureAwait(false);
+            return await ConnectAsync(uri, proxy: null, deadline).ConfigureAwait(false);
 
         try
         {
-            return await ConnectAsync(uri, EnvironmentProxy.Instance, limit).ConfigureAwait(false);
+            return await ConnectAsync(uri, EnvironmentProxy.Instance, deadline).ConfigureAwait(false);
         }
-        catch (WebSocketException) when (!limit.IsCancellationRequested)
+        catch (WebSocketException) when (!deadline.IsCancellationRequested)
         {
             // Retry directly: the host may be internal, unknown to the proxy, and missing from NO_PROXY.
-            return await ConnectAsync(uri, proxy: null, limit).ConfigureAwait(false);
+            return await ConnectAsync(uri, proxy: null, deadline).ConfigureAwait(false);
         }
     }
 
-    private async Task<WebSocket> ConnectAsync(Uri uri, IWebProxy? proxy, CancellationTokenSource limit)
+    private async Task<WebSocket> ConnectAsync(Uri uri, IWebProxy? proxy, CancellationTokenSource deadline)
     {
         using var http = new HttpMessageInvoker(new SocketsHttpHandler
         {
-            ConnectCallback = (context, _) => tcp.OpenAsync(context.DnsEndPoint, limit),
-            ConnectTimeout = tcp.ResolveLimit + settings.HandshakeTimeout,
+            ConnectCallback = (context, _) => tcp.OpenAsync(context.DnsEndPoint, deadline),
+            ConnectTimeout = tcp.ResolveTimeout + settings.HandshakeTimeout,
             PooledConnectionLifetime = TimeSpan.Zero,
             Proxy = proxy,
             UseProxy = proxy is not null,
@@ -61,7 +61,7 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
         socket.Options.AddSubProtocol(Protocol);
         try
         {
-            await socket.ConnectAsync(uri, http, limit.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(uri, http, deadline.Token).ConfigureAwait(false);
             return socket;
         }
         catch (Exception refused)

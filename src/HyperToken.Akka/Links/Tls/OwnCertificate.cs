@@ -30,7 +30,7 @@ internal sealed class OwnCertificate(Func<SslStreamCertificateContext> create) :
             {
                 return _isDisposed ? throw new AuthenticationException("This peer has stopped.") : _context ??= create();
             }
-            catch (Exception refused) when (refused is Win32Exception || KeyImport.IsRefusal(refused))
+            catch (Exception refused) when (refused is Win32Exception || KeyImport.IsInvalidKey(refused))
             {
                 var problem = $"This system refuses the peer's key for TLS: {refused.Message} On Windows, load the user's profile. "
                     + "With hypertoken.link.encryption = off, links need no certificate.";

@@ -17,7 +17,7 @@ internal static class PeerCertificate
     {
         using var key = ECDsa.Create();
         var secret = keys.ExportPrivateKey();
-        KeyImport.Private(key, secret);
+        KeyImport.ImportPrivate(key, secret);
         CryptographicOperations.ZeroMemory(secret);
         var certificate = Loadable(new CertificateRequest("CN=HyperToken peer", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, Never));
 

@@ -15,18 +15,18 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
     private const int PieceBytes = 32 << 10;
 
     private readonly SslStream _stream;
-    private readonly IByteChannel? _below;
+    private readonly IByteChannel? _inner;
 
     /// <param name="stream">An authenticated stream. The channel owns it from now on.</param>
     /// <param name="remote">The id of the key in the other side's certificate.</param>
-    /// <param name="below">The underlying channel, which the stream closes; null over TCP.</param>
+    /// <param name="inner">The underlying channel, which the stream closes; null over TCP.</param>
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
     /// <param name="bytes">The approximate buffer size for each direction.</param>
-    public TlsChannel(SslStream stream, PeerId remote, IByteChannel? below, string remoteName, int bytes)
+    public TlsChannel(SslStream stream, PeerId remote, IByteChannel? inner, string remoteName, int bytes)
         : base(remoteName, bytes, PieceBytes)
     {
-        (_stream, Remote, _below) = (stream, remote, below);
-        Carrier = (below?.Carrier ?? Carrier.Tcp) with { Encryption = stream.SslProtocol >= SslProtocols.Tls13 ? "tls1.3" : "tls1.2" };
+        (_stream, Remote, _inner) = (stream, remote, inner);
+        Carrier = (inner?.Carrier ?? Carrier.Tcp) with { Encryption = stream.SslProtocol >= SslProtocols.Tls13 ? "tls1.3" : "tls1.2" };
         Start();
     }
 
@@ -35,14 +35,14 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
     public Carrier Carrier { get; }
 
     /// <summary>Whether a member of this node's cluster has announced the other side's key.</summary>
-    public bool IsOfMember { get; set; }
+    public bool IsClusterMember { get; set; }
 
-    public LinkTrust Trust => IsOfMember || _below?.Trust == LinkTrust.Cluster ? LinkTrust.Cluster : LinkTrust.Key;
+    public LinkTrust Trust => IsClusterMember || _inner?.Trust == LinkTrust.Cluster ? LinkTrust.Cluster : LinkTrust.Key;
 
     /// <summary>Only TCP needs the link's keep-alive. WebSockets and Akka.Remote have their own.</summary>
-    public long? SignsOfLife => _below is null ? Received : null;
+    public long? BytesReceived => _inner is null ? Received : null;
 
-    public void OnGreeted() => _below?.OnGreeted();
+    public void OnHelloReceived() => _inner?.OnHelloReceived();
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<int?> ReceiveAsync(Memory<byte> buffer, CancellationToken stop) =>
@@ -54,5 +54,5 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
 
     protected override void Release() => _stream.Dispose();
 
-    protected override bool IsLoss(Exception failure) => failure is AuthenticationException || base.IsLoss(failure);
+    protected override bool IsConnectionLost(Exception failure) => failure is AuthenticationException || base.IsConnectionLost(failure);
 }

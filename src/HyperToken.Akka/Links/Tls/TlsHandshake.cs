@@ -20,12 +20,12 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
     /// <summary>Opens TLS on a TCP connection, which it owns from now on.</summary>
     /// <exception cref="AuthenticationException">The other side does not speak this TLS, or has closed the connection.</exception>
     /// <exception cref="OperationCanceledException">The other side took too long.</exception>
-    public Task<TlsChannel> OpenAsync(Stream connection, string remoteName, bool isDialler, CancellationToken limit) =>
-        OpenAsync(connection, below: null, remoteName, isDialler, limit);
+    public Task<TlsChannel> OpenAsync(Stream connection, string remoteName, bool isDialler, CancellationToken cancellation) =>
+        OpenAsync(connection, inner: null, remoteName, isDialler, cancellation);
 
     /// <summary>Opens TLS inside another channel.</summary>
-    public Task<TlsChannel> OpenAsync(IByteChannel below, bool isDialler, CancellationToken limit) =>
-        OpenAsync(new PipeStream(below.Input, below.Output, () => below.Close(LinkCloseReason.Gone)), below, below.RemoteName, isDialler, limit);
+    public Task<TlsChannel> OpenAsync(IByteChannel inner, bool isDialler, CancellationToken cancellation) =>
+        OpenAsync(new PipeStream(inner.Input, inner.Output, () => inner.Close(LinkCloseReason.Gone)), inner, inner.RemoteName, isDialler, cancellation);
 
     /// <summary>Keeps an untrusted certificate from causing downloads of its issuers or of revocation lists.</summary>
     private static X509ChainPolicy Offline() =>
@@ -39,23 +39,23 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
         or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
         or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256;
 
-    private async Task<TlsChannel> OpenAsync(Stream connection, IByteChannel? below, string remoteName, bool isDialler, CancellationToken limit)
+    private async Task<TlsChannel> OpenAsync(Stream connection, IByteChannel? inner, string remoteName, bool isDialler, CancellationToken cancellation)
     {
         var stream = new SslStream(connection);
         try
         {
-            await (isDialler ? stream.AuthenticateAsClientAsync(ClientOptions(), limit) : stream.AuthenticateAsServerAsync(ServerOptions(), limit)).ConfigureAwait(false);
+            await (isDialler ? stream.AuthenticateAsClientAsync(ClientOptions(), cancellation) : stream.AuthenticateAsServerAsync(ServerOptions(), cancellation)).ConfigureAwait(false);
             if (stream.NegotiatedApplicationProtocol != Protocol || stream.RemoteCertificate is not X509Certificate2 certificate)
                 throw new AuthenticationException("The other side is not a peer.");
             if (!IsStrong(stream))
                 throw new AuthenticationException($"The other side has chosen {stream.NegotiatedCipherSuite}, which lacks ECDHE or AEAD.");
 
-            return new TlsChannel(stream, PeerCertificate.IdOf(certificate), below, remoteName, settings.PipeBytes);
+            return new TlsChannel(stream, PeerCertificate.IdOf(certificate), inner, remoteName, settings.PipeBytes);
         }
         catch (Exception failure)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            if (failure is IOException or InvalidOperationException or Win32Exception || KeyImport.IsRefusal(failure))
+            if (failure is IOException or InvalidOperationException or Win32Exception || KeyImport.IsInvalidKey(failure))
                 throw new AuthenticationException(failure.Message, failure);
 
             throw;

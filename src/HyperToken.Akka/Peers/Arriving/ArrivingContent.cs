@@ -9,7 +9,7 @@ internal sealed class ArrivingContent
     private readonly Dictionary<int, ReadOnlyMemory<byte>> _parts = [];
     private ReadOnlyMemory<byte>? _whole;
     private string? _failure;
-    private TaskCompletionSource? _news;
+    private TaskCompletionSource? _changed;
 
     public void Add(int position, ReadOnlyMemory<byte> part)
     {
@@ -48,7 +48,7 @@ internal sealed class ArrivingContent
     {
         while (true)
         {
-            Task news;
+            Task changed;
             lock (_lock)
             {
                 if (_failure is not null)
@@ -58,16 +58,16 @@ internal sealed class ArrivingContent
                 if (_parts.TryGetValue(position, out var part))
                     return part;
 
-                news = (_news ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                changed = (_changed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             }
 
-            await news.WaitAsync(stop).ConfigureAwait(false);
+            await changed.WaitAsync(stop).ConfigureAwait(false);
         }
     }
 
     private void WakeReaders()
     {
-        _news?.SetResult();
-        _news = null;
+        _changed?.SetResult();
+        _changed = null;
     }
 }

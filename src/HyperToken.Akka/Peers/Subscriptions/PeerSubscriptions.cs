@@ -60,12 +60,12 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
     /// <summary>Stops all groups and named subscriptions gracefully, while the links can still carry their cursors.</summary>
     public Task StopAllAsync() => Task.WhenAll(
         peer.Memory.Topics is { } topics
-            ? requester.AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), NamedSubscription.StopLimit)
+            ? requester.AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), NamedSubscription.StopTimeout)
             : Task.CompletedTask,
         peer.Log.IsStarted ? StopAsync(new StopSubscriptions(Key: null)) : Task.CompletedTask);
 
     public Task StopAsync(StopSubscriptions which) =>
-        requester.AskUnlessStoppedAsync(peer.Actor, new LogRequest(which), NamedSubscription.StopLimit);
+        requester.AskUnlessStoppedAsync(peer.Actor, new LogRequest(which), NamedSubscription.StopTimeout);
 
     private Task AddAsync(IActorRef subscriber, Interest interest = default) =>
         requester.AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(subscriber, interest));

@@ -27,8 +27,8 @@ internal sealed class SubscriberActor : UntypedActor
                     Call(new MessageReceived(body.Id, body, hops));
 
                 break;
-            case IPeerEvent happened:
-                Call(happened);
+            case IPeerEvent peerEvent:
+                Call(peerEvent);
                 break;
             case Terminated:
                 Context.Stop(Self);
@@ -39,17 +39,17 @@ internal sealed class SubscriberActor : UntypedActor
         }
     }
 
-    private void Call(IPeerEvent happened)
+    private void Call(IPeerEvent peerEvent)
     {
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(HandlerContext.Instance);
         try
         {
-            _handler(happened);
+            _handler(peerEvent);
         }
         catch (Exception e)
         {
-            _log.Error(e, "A subscriber of peer events failed on {0}", happened.GetType().Name);
+            _log.Error(e, "A subscriber of peer events failed on {0}", peerEvent.GetType().Name);
         }
         finally
         {

@@ -23,7 +23,7 @@ internal sealed class Subscribers
     public void Remove(IActorRef actor) => _all.Remove(actor);
 
     /// <summary>Returns the actors that get messages of a type.</summary>
-    public IReadOnlyCollection<IActorRef> To(string type) =>
+    public IReadOnlyCollection<IActorRef> ReceiversOf(string type) =>
         [.. _all.Where(each => each.Value.Interest.Covers(type, clientId: null)).Select(each => each.Key)];
 
     /// <summary>Hands a message to the actors that it is for. Those that want batches get it with the next <see cref="Flush"/>.</summary>
@@ -59,25 +59,25 @@ internal sealed class Subscribers
     }
 
     /// <summary>Sends an event to all subscribers, after the messages that preceded it.</summary>
-    public void Tell(IPeerEvent happened)
+    public void Tell(IPeerEvent peerEvent)
     {
         Flush();
         foreach (var (actor, subscriber) in _all)
-            actor.Tell(subscriber.Wrap(happened));
+            actor.Tell(subscriber.Wrap(peerEvent));
     }
 
     /// <summary>Sends an internal event to the peer's companions.</summary>
-    public void TellCompanions(IPeerEvent happened)
+    public void TellCompanions(IPeerEvent peerEvent)
     {
         foreach (var (actor, subscriber) in _all)
         {
             if (subscriber.Interest.IsCompanion)
-                actor.Tell(new CompanionEvent(happened));
+                actor.Tell(new CompanionEvent(peerEvent));
         }
     }
 
     /// <summary>Notifies the peer's companions of a broadcast by the application.</summary>
-    public void TellOwn(string type, ReadOnlyMemory<byte> payload)
+    public void NotifyOwnBroadcast(string type, ReadOnlyMemory<byte> payload)
     {
         if (type is TopicMessage.MessageType or RelayComponent.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
             return;
@@ -95,7 +95,7 @@ internal sealed class Subscribers
 
         public List<(EnvelopeBody Body, int Hops)>? Batch { get; set; }
 
-        public object Wrap(IPeerEvent happened) => interest.IsCompanion ? new CompanionEvent(happened) : happened;
+        public object Wrap(IPeerEvent peerEvent) => interest.IsCompanion ? new CompanionEvent(peerEvent) : peerEvent;
     }
 }
 
@@ -105,10 +105,10 @@ internal sealed class Subscribers
 /// <param name="OnlyType">The only type of message that it gets, or null.</param>
 internal readonly record struct Interest(bool IsCompanion = false, bool WantsBatches = false, string? OnlyType = null)
 {
-    public bool Covers(string type, string? clientId) => OnlyType is null ? IsCompanion || !IsOfCompanions(type, clientId) : OnlyType == type;
+    public bool Covers(string type, string? clientId) => OnlyType is null ? IsCompanion || !IsInternal(type, clientId) : OnlyType == type;
 
     /// <summary>Whether a message belongs to relays, topics, status or claims.</summary>
-    public static bool IsOfCompanions(string type, string? clientId) => !MessageFilter.IsForApplication(type, clientId);
+    public static bool IsInternal(string type, string? clientId) => !MessageFilter.IsForApplication(type, clientId);
 }
 
 /// <summary>Wraps an event for a companion. A companion may stop before its peer, and that must not log dead letters.</summary>

@@ -20,7 +20,7 @@ internal static class StableNameSearch
     public static StableNames Names => Volatile.Read(ref _found) is { } found && found.Loads == _loads ? found.Names : Search();
 
     /// <summary>Loads those of the files that use the attribute, and no others.</summary>
-    public static void LoadUsers(IEnumerable<string> files)
+    public static void LoadAssembliesWithAttribute(IEnumerable<string> files)
     {
         foreach (var file in files.Where(file => MayHaveNames(Path.GetFileNameWithoutExtension(file))))
         {
@@ -41,7 +41,7 @@ internal static class StableNameSearch
         lock (Searching)
         {
             if (_found is null && AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") is string files)
-                LoadUsers(files.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries));
+                LoadAssembliesWithAttribute(files.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries));
 
             var loads = Volatile.Read(ref _loads);
             var types = AppDomain.CurrentDomain.GetAssemblies().SelectMany(assembly => Searched.GetValue(assembly, NamedTypesOf));

@@ -20,7 +20,7 @@ internal sealed class TopicReader(ExtendedActorSystem system)
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TopicReader));
     private readonly ConcurrentDictionary<string, long> _unreadable = new();
-    private readonly Lazy<TopicWriter> _answerWriter = new(() => new TopicWriter(system));
+    private readonly Lazy<TopicWriter> _responseWriter = new(() => new TopicWriter(system));
     private readonly string _localRoot = $"akka://{system.Name}/";
     private readonly int _jsonId = SerializerIdentifierHelper.GetSerializerIdentifierFromConfig(typeof(NewtonSoftJsonSerializer), system);
 
@@ -65,8 +65,8 @@ internal sealed class TopicReader(ExtendedActorSystem system)
             return system.DeadLetters;
 
         var sender = message.Sender.Length > 0 ? system.Serialization.DeserializeActorRef(message.Sender) : ActorRefs.NoSender;
-        return sender is IInternalActorRef { IsLocal: false } remote && AnswerInbox.IsAskerPath(remote.Path)
-            ? new RemoteAsker(system, _answerWriter.Value, remote, message.Topic)
+        return sender is IInternalActorRef { IsLocal: false } remote && ResponseInbox.IsRequesterPath(remote.Path)
+            ? new RemoteRequester(system, _responseWriter.Value, remote, message.Topic)
             : sender;
     }
 

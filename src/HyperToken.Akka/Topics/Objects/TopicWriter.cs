@@ -37,11 +37,11 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
             {
                 IsSelective = isSelective,
                 Stamp = stamp,
-                TraceParent = MessageTraces.AreWanted && Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } ? id : "",
+                TraceParent = MessageTraces.IsEnabled && Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } ? id : "",
             }.ToPayload();
         });
     }
 
     private ObjectStamp NextStamp() =>
-        new(Interlocked.Increment(ref _lastId), Overlay.Instant.Zero + (_clock.Calendar.GetUtcNow() - DateTimeOffset.UnixEpoch));
+        new(Interlocked.Increment(ref _lastId), Overlay.Instant.Zero + (_clock.WallClock.GetUtcNow() - DateTimeOffset.UnixEpoch));
 }

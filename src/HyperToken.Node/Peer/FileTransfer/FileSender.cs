@@ -7,7 +7,7 @@ namespace HyperToken.Node.Peer.FileTransfer;
 /// <summary>Broadcasts files, one after the other.</summary>
 internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter output)
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Sends all files, and reports those that cannot be sent.</summary>
     /// <param name="peer">The peer.</param>
@@ -20,7 +20,7 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
             try
             {
                 await joined.WaitAsync(stop);
-                await MeetOthersAsync(peer, file, stop);
+                await WaitForPeersAsync(peer, file, stop);
                 await peer.BroadcastAsync(file.Type, await File.ReadAllBytesAsync(file.Path, stop), new FileProgress(file.Name, output), stop);
             }
             catch (LogFileException unsaved)
@@ -39,20 +39,20 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
     }
 
     /// <summary>Waits until the peer knows another peer. The first peer of a network starts alone.</summary>
-    private async Task MeetOthersAsync(HyperTokenPeer peer, FileToSend file, CancellationToken stop)
+    private async Task WaitForPeersAsync(HyperTokenPeer peer, FileToSend file, CancellationToken stop)
     {
-        for (var isFirstLook = true; await IsAloneAsync(peer); isFirstLook = false)
+        for (var isFirstCheck = true; await IsAloneAsync(peer); isFirstCheck = false)
         {
-            if (isFirstLook)
+            if (isFirstCheck)
                 output.Report(new PeerWarningEvent($"{file.Name} waits, because this peer knows no other yet."));
 
-            await Task.Delay(LookEvery, stop);
+            await Task.Delay(PollInterval, stop);
         }
     }
 
     private static async Task<bool> IsAloneAsync(HyperTokenPeer peer)
     {
-        var known = await peer.InspectAsync();
-        return known.Table.Count == 0 && known.Role?.Snapshot.Primary is null;
+        var report = await peer.InspectAsync();
+        return report.Table.Count == 0 && report.Role?.Snapshot.Primary is null;
     }
 }

@@ -27,10 +27,10 @@ internal sealed class FileTransferOptions
 
     public FileTransferOptions()
     {
-        _limit.Needs(_save, "--save-limit needs --save-files DIR");
+        _limit.Requires(_save, "--save-limit needs --save-files DIR");
         _limit.Validators.Add(result =>
         {
-            if (result.GetValue(_limit) is { } limit && Units.ReadBytes(limit) is null)
+            if (result.GetValue(_limit) is { } limit && Units.ParseBytes(limit) is null)
                 result.AddError($"--save-limit is '{limit}'; allowed: a size such as 500MB or 10GB");
         });
     }
@@ -46,10 +46,10 @@ internal sealed class FileTransferOptions
 
     /// <summary>The folder for received files; null if they are not saved.</summary>
     /// <exception cref="UsageException">The folder is not writable.</exception>
-    public FileFolder? OpenFolder(ParseResult parsed) => (parsed.GetValue(_save), parsed.GetValue(_limit)) switch
+    public DownloadFolder? OpenFolder(ParseResult parsed) => (parsed.GetValue(_save), parsed.GetValue(_limit)) switch
     {
         (null, _) => null,
-        (var path, { } limit) when Units.ReadBytes(limit) is { } bytes => FileFolder.Open(path, bytes),
-        var (path, _) => FileFolder.Open(path),
+        (var path, { } limit) when Units.ParseBytes(limit) is { } bytes => DownloadFolder.Open(path, bytes),
+        var (path, _) => DownloadFolder.Open(path),
     };
 }

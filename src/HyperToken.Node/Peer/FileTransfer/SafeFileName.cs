@@ -9,9 +9,9 @@ internal static partial class SafeFileName
     private const int MaxBytes = 240;
 
     /// <summary>Returns a name that has no path, has no leading dot (which would hide the file), and is not a Windows device name.</summary>
-    public static string Of(string told)
+    public static string Of(string untrustedName)
     {
-        var last = told[(told.LastIndexOfAny(['/', '\\']) + 1)..];
+        var last = untrustedName[(untrustedName.LastIndexOfAny(['/', '\\']) + 1)..];
         var name = Shorten(Forbidden().Replace(last, "_")).Trim(' ', '.');
         return name.Length == 0 ? "file" : Device().IsMatch(name) ? $"_{name}" : name;
     }

@@ -17,8 +17,8 @@ internal sealed class ProgressLine(TextWriter terminal, Func<int> width) : IRunP
     private void Show(string line)
     {
         // A wrapped line cannot be overwritten.
-        var room = Math.Max(1, width() - 1);
-        terminal.Write($"\r{(line.Length <= room ? line : line[..room])}{EraseToEndOfLine}");
+        var maxLength = Math.Max(1, width() - 1);
+        terminal.Write($"\r{(line.Length <= maxLength ? line : line[..maxLength])}{EraseToEndOfLine}");
         terminal.Flush();
     }
 }

@@ -8,7 +8,7 @@ namespace HyperToken.Node.Simulate.Progress;
 internal sealed class ProgressText
 {
     /// <summary>An estimate is unreliable until the phase has run this long.</summary>
-    private static readonly TimeSpan LeastTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinTimeForEstimate = TimeSpan.FromSeconds(1);
 
     private (int Run, SimulationPhase Phase) _phase;
     private (TimeSpan Elapsed, double Done) _start;
@@ -42,7 +42,7 @@ internal sealed class ProgressText
     private TimeSpan? TimeLeft(SimulationProgress progress)
     {
         var took = progress.Elapsed - _start.Elapsed;
-        return progress.Done is { } done && done < 1 && done > _start.Done && took >= LeastTime
+        return progress.Done is { } done && done < 1 && done > _start.Done && took >= MinTimeForEstimate
             ? took * ((1 - done) / (done - _start.Done))
             : null;
     }

@@ -6,7 +6,7 @@ namespace HyperToken.Node.Up.Broadcasts;
 internal sealed class BroadcastTotals
 {
     private readonly Lock _lock = new();
-    private int _underWay;
+    private int _inFlight;
     private long _busySince;
     private TimeSpan _busy;
 
@@ -32,25 +32,25 @@ internal sealed class BroadcastTotals
         get
         {
             lock (_lock)
-                return _underWay == 0 ? _busy : _busy + Stopwatch.GetElapsedTime(_busySince);
+                return _inFlight == 0 ? _busy : _busy + Stopwatch.GetElapsedTime(_busySince);
         }
     }
 
-    public void Started()
+    public void OnStarted()
     {
         lock (_lock)
         {
-            if (_underWay++ == 0)
+            if (_inFlight++ == 0)
                 _busySince = Stopwatch.GetTimestamp();
         }
     }
 
     /// <summary>Records a finished broadcast. The argument is null if publishing failed.</summary>
-    public void Ended(TrackedBroadcast? broadcast)
+    public void OnEnded(TrackedBroadcast? broadcast)
     {
         lock (_lock)
         {
-            if (--_underWay == 0)
+            if (--_inFlight == 0)
                 _busy += Stopwatch.GetElapsedTime(_busySince);
 
             if (broadcast is null)

@@ -10,18 +10,18 @@ namespace HyperToken.Node.Up.Broadcasts;
 /// </summary>
 internal sealed class BroadcastTracker
 {
-    private static readonly TimeSpan LongestMemory = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(1);
     private readonly ConcurrentDictionary<MessageId, TrackedBroadcast> _broadcasts = new();
     private readonly ConcurrentQueue<(MessageId Id, TrackedBroadcast Broadcast)> _inOrder = new();
     private readonly ConcurrentDictionary<int, int> _publishing = new();
     private readonly List<int> _killed = [];
-    private readonly Lock _forgetting = new();
-    private readonly int _mostDeliveries;
+    private readonly Lock _evictionLock = new();
+    private readonly int _maxDeliveries;
     private long _deliveredAgain;
     private int _peers;
 
-    /// <param name="mostDeliveries">The capacity, as broadcasts × peers. Broadcasts in flight may exceed it.</param>
-    public BroadcastTracker(int mostDeliveries = 4_000_000) => _mostDeliveries = mostDeliveries;
+    /// <param name="maxDeliveries">The capacity, as broadcasts × peers. Broadcasts in flight may exceed it.</param>
+    public BroadcastTracker(int maxDeliveries = 4_000_000) => _maxDeliveries = maxDeliveries;
 
     /// <summary>How often an application received a message that it already had.</summary>
     public long DeliveredAgain => Interlocked.Read(ref _deliveredAgain);
@@ -64,39 +64,39 @@ internal sealed class BroadcastTracker
     }
 
     /// <summary>A peer's application received a broadcast.</summary>
-    public void Delivered(MessageId id, int index)
+    public void OnDelivered(MessageId id, int index)
     {
         if (Find(id)?.DeliveredTo(index) == true)
             Interlocked.Increment(ref _deliveredAgain);
     }
 
-    /// <summary>A peer starts to publish a broadcast, which is in flight until <see cref="Ends"/>.</summary>
-    public void Begins(int index) => _publishing.AddOrUpdate(index, 1, static (_, count) => count + 1);
+    /// <summary>A peer starts to publish a broadcast, which is in flight until <see cref="OnPublishEnded"/>.</summary>
+    public void OnPublishStarted(int index) => _publishing.AddOrUpdate(index, 1, static (_, count) => count + 1);
 
     /// <summary>A broadcast of this peer has been reported, or was never published.</summary>
-    public void Ends(int index) => _publishing.AddOrUpdate(index, 0, static (_, count) => count - 1);
+    public void OnPublishEnded(int index) => _publishing.AddOrUpdate(index, 0, static (_, count) => count - 1);
 
     /// <summary>Whether this peer has published a broadcast that is not reported yet.</summary>
     public bool IsPublishing(int index) => _publishing.GetValueOrDefault(index) > 0;
 
     /// <summary>Records killed peers, which are not expected to receive any further broadcast.</summary>
-    public void Killed(IEnumerable<int> indices)
+    public void OnKilled(IEnumerable<int> indices)
     {
         int[] killed = [.. indices];
         lock (_killed)
             _killed.AddRange(killed);
 
         foreach (var broadcast in _broadcasts.Values)
-            broadcast.Killed(killed);
+            broadcast.OnKilled(killed);
     }
 
     /// <summary>A broadcast has been published.</summary>
     /// <param name="id">Its id.</param>
-    /// <param name="since">When the publisher's call was made.</param>
+    /// <param name="startedAt">When the publisher's call was made.</param>
     /// <param name="publisher">The publisher's index.</param>
     /// <param name="live">The peers that were live then, including the publisher, by index.</param>
     /// <param name="killedBefore">How many peers had been killed by then.</param>
-    public TrackedBroadcast Published(MessageId id, long since, int publisher, IReadOnlyList<UpPeer> live, int killedBefore)
+    public TrackedBroadcast OnPublished(MessageId id, long startedAt, int publisher, IReadOnlyList<UpPeer> live, int killedBefore)
     {
         var broadcast = FindOrAdd(id);
         broadcast.Exclude(publisher, live[^1].Index + 1);
@@ -104,18 +104,18 @@ internal sealed class BroadcastTracker
         lock (_killed)
             killed = [.. _killed.Skip(killedBefore)];
 
-        broadcast.Killed(killed);
-        broadcast.Published(since, live.Count - 1);
+        broadcast.OnKilled(killed);
+        broadcast.OnPublished(startedAt, live.Count - 1);
         return broadcast;
     }
 
     /// <summary>Marks a broadcast as reported, and evicts the oldest broadcasts if they have expired or exceed the capacity.</summary>
-    public void Reported(TrackedBroadcast broadcast)
+    public void OnReported(TrackedBroadcast broadcast)
     {
         broadcast.IsReported = true;
-        lock (_forgetting)
+        lock (_evictionLock)
         {
-            while (_inOrder.TryPeek(out var oldest) && IsToBeForgotten(oldest.Broadcast))
+            while (_inOrder.TryPeek(out var oldest) && ShouldEvict(oldest.Broadcast))
             {
                 _inOrder.TryDequeue(out _);
                 _broadcasts.TryRemove(oldest.Id, out _);
@@ -123,7 +123,7 @@ internal sealed class BroadcastTracker
         }
     }
 
-    private bool IsToBeForgotten(TrackedBroadcast broadcast) =>
-        Stopwatch.GetElapsedTime(broadcast.CreatedAt) > LongestMemory
-        || (broadcast.IsReported && (long)_inOrder.Count * _peers > _mostDeliveries);
+    private bool ShouldEvict(TrackedBroadcast broadcast) =>
+        Stopwatch.GetElapsedTime(broadcast.CreatedAt) > Retention
+        || (broadcast.IsReported && (long)_inOrder.Count * _peers > _maxDeliveries);
 }

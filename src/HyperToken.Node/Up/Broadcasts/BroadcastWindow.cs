@@ -14,13 +14,13 @@ internal sealed class BroadcastWindow : IDisposable
     public const int Size = 16;
 
     /// <summary>After this time a broadcast is reported even if it has not reached all peers.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(10);
 
     private const string MessageType = "line";
-    private static readonly TimeSpan StillFor = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50);
-    private readonly SemaphoreSlim _places = new(Size);
-    private readonly HashSet<Task> _underWay = [];
+    private static readonly TimeSpan QuietPeriod = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan BusyRetryInterval = TimeSpan.FromMilliseconds(50);
+    private readonly SemaphoreSlim _slots = new(Size);
+    private readonly HashSet<Task> _inFlight = [];
     private readonly BroadcastTracker _tracker;
     private readonly BroadcastTotals _totals;
     private readonly Action<ProgramEvent> _report;
@@ -39,23 +39,23 @@ internal sealed class BroadcastWindow : IDisposable
     /// <param name="stop">Cancels the wait for a slot.</param>
     public async Task PublishAsync(UpPeer from, string line, IReadOnlyList<UpPeer> live, CancellationToken stop)
     {
-        await _places.WaitAsync(stop);
-        _underWay.RemoveWhere(done => done.IsCompletedSuccessfully);
-        _totals.Started();
-        _tracker.Begins(from.Index);
-        _underWay.Add(FollowAsync(from, line, live));
+        await _slots.WaitAsync(stop);
+        _inFlight.RemoveWhere(done => done.IsCompletedSuccessfully);
+        _totals.OnStarted();
+        _tracker.OnPublishStarted(from.Index);
+        _inFlight.Add(PublishAndReportAsync(from, line, live));
     }
 
     /// <summary>Waits until all broadcasts have been reported.</summary>
     public async Task DrainAsync()
     {
-        await Task.WhenAll(_underWay);
-        _underWay.Clear();
+        await Task.WhenAll(_inFlight);
+        _inFlight.Clear();
     }
 
-    public void Dispose() => _places.Dispose();
+    public void Dispose() => _slots.Dispose();
 
-    private async Task FollowAsync(UpPeer from, string line, IReadOnlyList<UpPeer> live)
+    private async Task PublishAndReportAsync(UpPeer from, string line, IReadOnlyList<UpPeer> live)
     {
         try
         {
@@ -63,8 +63,8 @@ internal sealed class BroadcastWindow : IDisposable
         }
         finally
         {
-            _tracker.Ends(from.Index);
-            _places.Release();
+            _tracker.OnPublishEnded(from.Index);
+            _slots.Release();
         }
     }
 
@@ -74,11 +74,11 @@ internal sealed class BroadcastWindow : IDisposable
         try
         {
             var payload = Encoding.UTF8.GetBytes(line);
-            var since = Stopwatch.GetTimestamp();
-            var receipt = await PublishWhenItMayAsync(from, payload);
-            broadcast = _tracker.Published(receipt.Id, since, from.Index, live, killedBefore);
-            await CompletionOf(broadcast, since);
-            _tracker.Reported(broadcast);
+            var startedAt = Stopwatch.GetTimestamp();
+            var receipt = await PublishWithRetryAsync(from, payload);
+            broadcast = _tracker.OnPublished(receipt.Id, startedAt, from.Index, live, killedBefore);
+            await WaitForCompletionAsync(broadcast, startedAt);
+            _tracker.OnReported(broadcast);
             return BroadcastEvent.Of(receipt.Id, from, line, payload.Length, broadcast);
         }
         catch (Exception refused) when (refused is ArgumentException or AskTimeoutException or PeerUnavailableException)
@@ -87,12 +87,12 @@ internal sealed class BroadcastWindow : IDisposable
         }
         finally
         {
-            _totals.Ended(broadcast);
+            _totals.OnEnded(broadcast);
         }
     }
 
     /// <summary>Retries while the peer is busy, so that back-pressure never drops a line.</summary>
-    private static async Task<BroadcastReceipt> PublishWhenItMayAsync(UpPeer from, byte[] payload)
+    private static async Task<BroadcastReceipt> PublishWithRetryAsync(UpPeer from, byte[] payload)
     {
         while (true)
         {
@@ -102,7 +102,7 @@ internal sealed class BroadcastWindow : IDisposable
             }
             catch (PeerBusyException)
             {
-                await Task.Delay(BusyPause);
+                await Task.Delay(BusyRetryInterval);
             }
         }
     }
@@ -111,26 +111,26 @@ internal sealed class BroadcastWindow : IDisposable
     /// Waits until every peer has the broadcast and all its frames have arrived. Frames to a killed peer never arrive, so the wait also
     /// ends when none has arrived for a while.
     /// </summary>
-    private static async Task CompletionOf(TrackedBroadcast broadcast, long since)
+    private static async Task WaitForCompletionAsync(TrackedBroadcast broadcast, long startedAt)
     {
-        await HappensWithin(broadcast.Everywhere, LongestWait - Stopwatch.GetElapsedTime(since));
+        await CompletesWithinAsync(broadcast.AllDelivered, DeliveryTimeout - Stopwatch.GetElapsedTime(startedAt));
         var before = long.MinValue;
-        while (broadcast.Everywhere.IsCompleted && before != broadcast.PayloadsReceived && Stopwatch.GetElapsedTime(since) < LongestWait)
+        while (broadcast.AllDelivered.IsCompleted && before != broadcast.PayloadsReceived && Stopwatch.GetElapsedTime(startedAt) < DeliveryTimeout)
         {
             before = broadcast.PayloadsReceived;
-            if (await HappensWithin(broadcast.Quiet, StillFor))
+            if (await CompletesWithinAsync(broadcast.Quiet, QuietPeriod))
                 return;
         }
     }
 
-    private static async Task<bool> HappensWithin(Task happening, TimeSpan span)
+    private static async Task<bool> CompletesWithinAsync(Task task, TimeSpan timeout)
     {
-        if (happening.IsCompleted || span <= TimeSpan.Zero)
-            return happening.IsCompleted;
+        if (task.IsCompleted || timeout <= TimeSpan.Zero)
+            return task.IsCompleted;
 
-        using var giveUp = new CancellationTokenSource();
-        await Task.WhenAny(happening, Task.Delay(span, giveUp.Token));
-        await giveUp.CancelAsync();
-        return happening.IsCompleted;
+        using var cancelDelay = new CancellationTokenSource();
+        await Task.WhenAny(task, Task.Delay(timeout, cancelDelay.Token));
+        await cancelDelay.CancelAsync();
+        return task.IsCompleted;
     }
 }

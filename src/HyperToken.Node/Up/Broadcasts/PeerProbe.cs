@@ -10,12 +10,12 @@ internal sealed class PeerProbe(BroadcastTracker tracker, int index) : IPeerObse
     {
         // A message for one peer is not a broadcast.
         if (body.Target is null)
-            tracker.Delivered(body.Id, index);
+            tracker.OnDelivered(body.Id, index);
     }
 
-    public void PayloadSent(MessageId id) => tracker.FindOrAdd(id).Sent();
+    public void PayloadSent(MessageId id) => tracker.FindOrAdd(id).OnSent();
 
-    public void PayloadReceived(MessageId id, bool duplicate) => tracker.Find(id)?.CountCopy();
+    public void PayloadReceived(MessageId id, bool duplicate) => tracker.Find(id)?.OnReceived();
 
-    public void PayloadLost(MessageId id) => tracker.Find(id)?.Lost();
+    public void PayloadLost(MessageId id) => tracker.Find(id)?.OnLost();
 }

@@ -10,18 +10,18 @@ namespace HyperToken.Node.Up.Broadcasts;
 internal sealed class TrackedBroadcast
 {
     private const int NotPublished = -1;
-    private const long Never = -1;
+    private const long NotExpected = -1;
     private const long Publisher = -2;
-    private readonly TaskCompletionSource _everywhere = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _allDelivered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _quiet = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long[] _deliveredAt;
-    private long _published;
+    private long _publishedAt;
     private long _received;
-    private long _underWay = 1;
+    private long _inFlight = 1;
     private int _expected = NotPublished;
     private int _delivered;
     private int _killed;
-    private volatile bool _hasLeft;
+    private volatile bool _hasSentFrame;
 
     /// <param name="peers">How many peers have been started; later ones are not expected to receive it.</param>
     public TrackedBroadcast(int peers) => _deliveredAt = new long[peers];
@@ -36,35 +36,35 @@ internal sealed class TrackedBroadcast
 
     public long PayloadsReceived => Volatile.Read(ref _received);
 
-    public bool IsQuiet => Volatile.Read(ref _underWay) <= 0;
+    public bool IsQuiet => Volatile.Read(ref _inFlight) <= 0;
 
     public bool IsReported { get; set; }
 
     /// <summary>Completes when every expected peer has received the broadcast.</summary>
-    public Task Everywhere => _everywhere.Task;
+    public Task AllDelivered => _allDelivered.Task;
 
     /// <summary>Completes when no frame of the broadcast is in flight.</summary>
     public Task Quiet => _quiet.Task;
 
     /// <summary>The publisher's call has returned.</summary>
-    /// <param name="since">When the call was made.</param>
+    /// <param name="startedAt">When the call was made.</param>
     /// <param name="expected">How many peers should receive the broadcast.</param>
-    public void Published(long since, int expected)
+    public void OnPublished(long startedAt, int expected)
     {
-        _published = since;
+        _publishedAt = startedAt;
         Interlocked.Exchange(ref _expected, expected);
-        CompleteIfEverywhere();
-        OneLess();
+        CompleteIfAllDelivered();
+        DecrementInFlight();
     }
 
-    /// <summary>Excludes the publisher and all peers that were started later from the expected receivers. Call this before <see cref="Published"/>.</summary>
+    /// <summary>Excludes the publisher and all peers that were started later from the expected receivers. Call this before <see cref="OnPublished"/>.</summary>
     /// <param name="publisher">The publisher's index.</param>
     /// <param name="peers">The index of the first peer that was started later.</param>
     public void Exclude(int publisher, int peers)
     {
-        Exclude(publisher, why: Publisher);
+        Exclude(publisher, marker: Publisher);
         for (var index = peers; index < _deliveredAt.Length; index++)
-            Exclude(index, why: Never);
+            Exclude(index, marker: NotExpected);
     }
 
     /// <returns>True for a duplicate delivery, which must never happen.</returns>
@@ -75,63 +75,63 @@ internal sealed class TrackedBroadcast
 
         var before = Interlocked.CompareExchange(ref _deliveredAt[index], Stopwatch.GetTimestamp(), 0);
         if (before != 0)
-            return before != Never;
+            return before != NotExpected;
 
         Interlocked.Increment(ref _delivered);
-        CompleteIfEverywhere();
+        CompleteIfAllDelivered();
         return false;
     }
 
     /// <summary>Records peers that were killed after the broadcast was published.</summary>
-    public void Killed(IEnumerable<int> indices)
+    public void OnKilled(IEnumerable<int> indices)
     {
         foreach (var index in indices)
         {
-            if (index < _deliveredAt.Length && Interlocked.CompareExchange(ref _deliveredAt[index], Never, 0) == 0)
+            if (index < _deliveredAt.Length && Interlocked.CompareExchange(ref _deliveredAt[index], NotExpected, 0) == 0)
                 Interlocked.Increment(ref _killed);
         }
 
-        CompleteIfEverywhere();
+        CompleteIfAllDelivered();
     }
 
-    public void Sent()
+    public void OnSent()
     {
-        Interlocked.Increment(ref _underWay);
-        _hasLeft = true;
+        Interlocked.Increment(ref _inFlight);
+        _hasSentFrame = true;
     }
 
-    public void CountCopy()
+    public void OnReceived()
     {
         Interlocked.Increment(ref _received);
-        OneLess();
+        DecrementInFlight();
     }
 
-    public void Lost() => OneLess();
+    public void OnLost() => DecrementInFlight();
 
     /// <summary>Milliseconds from the publisher's call to each delivery, ascending.</summary>
     public double[] LatenciesMs()
     {
-        var latencies = _deliveredAt.Where(at => at > 0).Select(at => Stopwatch.GetElapsedTime(_published, at).TotalMilliseconds).ToArray();
+        var latencies = _deliveredAt.Where(at => at > 0).Select(at => Stopwatch.GetElapsedTime(_publishedAt, at).TotalMilliseconds).ToArray();
         Array.Sort(latencies);
         return latencies;
     }
 
-    private void Exclude(int index, long why)
+    private void Exclude(int index, long marker)
     {
-        if (index < _deliveredAt.Length && Interlocked.Exchange(ref _deliveredAt[index], why) > 0)
+        if (index < _deliveredAt.Length && Interlocked.Exchange(ref _deliveredAt[index], marker) > 0)
             Interlocked.Decrement(ref _delivered);
     }
 
-    private void CompleteIfEverywhere()
+    private void CompleteIfAllDelivered()
     {
         if (Volatile.Read(ref _expected) != NotPublished && Delivered >= Expected)
-            _everywhere.TrySetResult();
+            _allDelivered.TrySetResult();
     }
 
-    private void OneLess()
+    private void DecrementInFlight()
     {
         // The publisher's call may return while the message still waits for its pack to be sent.
-        if (Interlocked.Decrement(ref _underWay) == 0 && (_hasLeft || Expected == 0))
+        if (Interlocked.Decrement(ref _inFlight) == 0 && (_hasSentFrame || Expected == 0))
             _quiet.TrySetResult();
     }
 }

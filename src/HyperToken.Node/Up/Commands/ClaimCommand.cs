@@ -14,7 +14,7 @@ internal sealed class ClaimCommand : ISlashCommand
 
     public string Usage => "/claim KEY TEXT";
 
-    public string Does => "claims TEXT for KEY from a random peer, for an hour; all peers are notified of a contradicting claim";
+    public string Description => "claims TEXT for KEY from a random peer, for an hour; all peers are notified of a contradicting claim";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
@@ -25,7 +25,7 @@ internal sealed class ClaimCommand : ISlashCommand
         var key = argument[..end];
         var value = Encoding.UTF8.GetBytes(argument[end..].TrimStart());
         var peer = context.Network.RandomPeer().Peer;
-        var result = await new TypedKey(key, Console.Error).ClaimAsync(spelling => peer.ClaimAsync(spelling, value, DateTimeOffset.UtcNow + Lifetime, Author.Value));
+        var result = await new EnteredKey(key, Console.Error).ClaimAsync(spelling => peer.ClaimAsync(spelling, value, DateTimeOffset.UtcNow + Lifetime, Author.Value));
         return ClaimsEvent.Of("claim", key, result);
     }
 }
@@ -34,13 +34,13 @@ internal sealed class FindCommand : ISlashCommand
 {
     public string Usage => "/find KEY";
 
-    public string Does => "shows what has been claimed for KEY";
+    public string Description => "shows what has been claimed for KEY";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
         if (argument.Length == 0 || argument.Contains(' '))
             throw new SlashCommandException("name a key, as in /find coin17");
 
-        return ClaimsEvent.Of("find", argument, await new TypedKey(argument, Console.Error).FindAsync(context.Network.RandomPeer().Peer));
+        return ClaimsEvent.Of("find", argument, await new EnteredKey(argument, Console.Error).FindAsync(context.Network.RandomPeer().Peer));
     }
 }

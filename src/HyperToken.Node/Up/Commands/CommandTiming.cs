@@ -7,8 +7,8 @@ internal enum CommandTiming
     InOrder,
 
     /// <summary>Immediately; later lines wait until the command has finished.</summary>
-    AtOnce,
+    Immediate,
 
     /// <summary>Immediately, while later lines are being broadcast.</summary>
-    Beside,
+    Concurrent,
 }

@@ -6,7 +6,7 @@ internal sealed class HelpCommand : ISlashCommand
 {
     public string Usage => "/help";
 
-    public string Does => "lists the commands";
+    public string Description => "lists the commands";
 
     public Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
         Task.FromResult<ProgramEvent>(new HelpEvent([.. SlashCommands.Usages().Select(command => new HelpLine(command.Usage, command.Does))]));

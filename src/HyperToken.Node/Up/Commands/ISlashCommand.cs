@@ -9,7 +9,7 @@ internal interface ISlashCommand
     string Usage { get; }
 
     /// <summary>What the command does, for the help.</summary>
-    string Does { get; }
+    string Description { get; }
 
     /// <summary>Whether the command waits for earlier broadcasts, and later ones for the command.</summary>
     /// <param name="argument">The text after the command's name, trimmed.</param>

@@ -9,9 +9,9 @@ internal sealed class KillCommand : ISlashCommand
 
     public string Usage => "/kill [supernodes|leaves] N% [now]";
 
-    public string Does => "crashes N% of the live peers without notifying the others; with 'now', does not wait for broadcasts in flight";
+    public string Description => "crashes N% of the live peers without notifying the others; with 'now', does not wait for broadcasts in flight";
 
-    public CommandTiming TimingOf(string argument) => Words(argument) is [.., Now] ? CommandTiming.AtOnce : CommandTiming.InOrder;
+    public CommandTiming TimingOf(string argument) => Words(argument) is [.., Now] ? CommandTiming.Immediate : CommandTiming.InOrder;
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
@@ -20,17 +20,17 @@ internal sealed class KillCommand : ISlashCommand
         if (words is [.., Now])
             words = words[..^1];
 
-        var (among, text) = words switch
+        var (candidates, text) = words switch
         {
             ["supernodes", var share] => (await OfRoleAsync(network, isLeaf: false, stop), share),
             ["leaves", var share] => (await OfRoleAsync(network, isLeaf: true, stop), share),
             _ => (network.Live.ToArray(), string.Join(' ', words)),
         };
-        var count = (int)Math.Round(Share(text) * among.Length, MidpointRounding.AwayFromZero);
+        var count = (int)Math.Round(ParseFraction(text) * candidates.Length, MidpointRounding.AwayFromZero);
         if (count >= network.Live.Count)
             throw new SlashCommandException($"{argument} of {network.Live.Count} peers would leave none; give a smaller share");
 
-        var killed = await network.KillAsync(among, count, stop);
+        var killed = await network.KillAsync(candidates, count, stop);
         return new KillEvent(killed.Length, network.Live.Count);
     }
 
@@ -45,7 +45,7 @@ internal sealed class KillCommand : ISlashCommand
         return [.. network.Live.Zip(reports).Where(pair => pair.Second.Role?.Snapshot.IsLeaf == isLeaf).Select(pair => pair.First)];
     }
 
-    private static double Share(string text) =>
+    private static double ParseFraction(string text) =>
         text.EndsWith('%')
         && double.TryParse(text.AsSpan()[..^1], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent)
         && percent is > 0 and <= 100

@@ -7,7 +7,7 @@ internal sealed class LinksCommand : ISlashCommand
 {
     public string Usage => "/links PEER";
 
-    public string Does => "shows a peer's links: what each has sent, received and dropped, and what is queued";
+    public string Description => "shows a peer's links: what each has sent, received and dropped, and what is queued";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

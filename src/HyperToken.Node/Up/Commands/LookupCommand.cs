@@ -9,21 +9,21 @@ namespace HyperToken.Node.Up.Commands;
 internal sealed class LookupCommand : ISlashCommand
 {
     private const int MaxLookups = 1_000_000;
-    private const int LookupsAtOnce = 16;
+    private const int MaxConcurrentLookups = 16;
 
     public string Usage => "/lookup ID|random N";
 
-    public string Does => "looks up an id, or the ids of N random peers, each from a random peer; leaves can be found only with the hybrid strategy";
+    public string Description => "looks up an id, or the ids of N random peers, each from a random peer; leaves can be found only with the hybrid strategy";
 
     public Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
         argument.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
         {
-            ["random", var count] => LookupRandomAsync(Count(count), context.Network, stop),
+            ["random", var count] => LookupRandomAsync(ParseCount(count), context.Network, stop),
             [var id] when id != "random" => LookupIdAsync(id, context.Network),
             _ => throw new SlashCommandException("name an id, a peer, or 'random N'"),
         };
 
-    private static int Count(string text) =>
+    private static int ParseCount(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= MaxLookups
             ? count
             : throw new SlashCommandException($"N is '{text}'; allowed: a whole number from 1 to {MaxLookups}");
@@ -34,11 +34,11 @@ internal sealed class LookupCommand : ISlashCommand
         foreach (ref var pair in pairs.AsSpan())
         {
             var target = network.RandomPeer().Id;
-            pair = (network.RandomPeer(butNot: target), target);
+            pair = (network.RandomPeer(except: target), target);
         }
 
         var start = Stopwatch.GetTimestamp();
-        var lookups = await pairs.SelectAsync(LookupsAtOnce, pair => MeasureAsync(pair.From, pair.Target), stop);
+        var lookups = await pairs.SelectAsync(MaxConcurrentLookups, pair => MeasureAsync(pair.From, pair.Target), stop);
         var took = Stopwatch.GetElapsedTime(start);
         var live = await ServersAsync(network, stop);
         var recall = pairs.Zip(lookups, (pair, lookup) => RecallOf(lookup.Result, pair.From.Id, live, network.K)).Average();
@@ -56,9 +56,9 @@ internal sealed class LookupCommand : ISlashCommand
     }
 
     /// <summary>The fraction of the k closest live peers that the lookup found, excluding the peer that ran the lookup.</summary>
-    private static double RecallOf(LookupResult result, PeerId asker, IReadOnlyList<PeerId> live, int k)
+    private static double RecallOf(LookupResult result, PeerId origin, IReadOnlyList<PeerId> live, int k)
     {
-        var others = live.Where(id => id != asker).ToArray();
+        var others = live.Where(id => id != origin).ToArray();
         Array.Sort(others, (left, right) => result.Target.CompareDistance(left, right));
         var closest = others.Take(k).ToHashSet();
         return closest.Count == 0 ? 1 : (double)result.Closest.Count(contact => closest.Contains(contact.Id)) / closest.Count;
@@ -67,7 +67,7 @@ internal sealed class LookupCommand : ISlashCommand
     private static async Task<ProgramEvent> LookupIdAsync(string text, UpNetwork network)
     {
         var target = PeerId.TryParse(text, out var id) ? id : PeerReference.Resolve(text, network).Id;
-        var from = network.RandomPeer(butNot: target);
+        var from = network.RandomPeer(except: target);
         var start = Stopwatch.GetTimestamp();
         var lookup = await MeasureAsync(from, target);
         return LookupEvent.Of([lookup], Stopwatch.GetElapsedTime(start)) with

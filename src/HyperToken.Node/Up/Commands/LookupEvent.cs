@@ -46,7 +46,7 @@ internal sealed record LookupEvent(
             Math.Round(lookups.Average(lookup => lookup.Result.Queries), 2),
             Math.Round(lookups.Average(lookup => lookup.Result.Rounds), 2),
             Math.Round(lookups.Average(lookup => lookup.Result.Failures), 2),
-            Latency.Of([.. lookups.Select(lookup => lookup.Took.TotalMilliseconds).Order()]),
+            Latency.Of([.. lookups.Select(lookup => lookup.Duration.TotalMilliseconds).Order()]),
             Math.Round(took.TotalSeconds, 3));
     }
 

@@ -7,7 +7,7 @@ internal sealed class MaintainCommand : ISlashCommand
 {
     public string Usage => "/maintain";
 
-    public string Does => "makes every peer check its contacts and refresh its routing table now";
+    public string Description => "makes every peer check its contacts and refresh its routing table now";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

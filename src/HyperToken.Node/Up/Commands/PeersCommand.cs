@@ -7,7 +7,7 @@ internal sealed class PeersCommand : ISlashCommand
 {
     public string Usage => "/peers";
 
-    public string Does => "lists the live peers";
+    public string Description => "lists the live peers";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
         await PeersEvent.OfAsync(context.Network, stop);

@@ -6,7 +6,7 @@ internal sealed class QuitCommand : ISlashCommand
 {
     public string Usage => "/quit";
 
-    public string Does => "ends the run, as Ctrl-D and Ctrl-C do";
+    public string Description => "ends the run, as Ctrl-D and Ctrl-C do";
 
     public Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
         Task.FromResult<ProgramEvent>(new QuitEvent());

@@ -10,7 +10,7 @@ internal sealed class RolesCommand : ISlashCommand
 {
     public string Usage => "/roles [PEER]";
 
-    public string Does => "counts supernodes and leaves, or shows one peer's role and the peers it is attached to";
+    public string Description => "counts supernodes and leaves, or shows one peer's role and the peers it is attached to";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

@@ -10,7 +10,7 @@ internal sealed class SendCommand : ISlashCommand
 
     public string Usage => "/send PEER TEXT";
 
-    public string Does => "sends TEXT as a direct message from a random peer to PEER";
+    public string Description => "sends TEXT as a direct message from a random peer to PEER";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
@@ -19,7 +19,7 @@ internal sealed class SendCommand : ISlashCommand
             throw new SlashCommandException("name a peer and a text, as in /send 7 hello");
 
         var to = PeerReference.Resolve(argument[..end], context.Network);
-        var from = context.Network.RandomPeer(butNot: to.Id);
+        var from = context.Network.RandomPeer(except: to.Id);
         if (from == to)
             throw new SlashCommandException("there is no other peer that could send it");
 

@@ -29,11 +29,11 @@ internal sealed class SlashCommands(SlashContext context)
     public static IEnumerable<string> Help()
     {
         var width = All.Max(command => command.Usage.Length) + 2;
-        return All.Select(command => command.Usage.PadRight(width) + command.Does);
+        return All.Select(command => command.Usage.PadRight(width) + command.Description);
     }
 
     /// <summary>The syntax of each command and what it does.</summary>
-    public static IEnumerable<(string Usage, string Does)> Usages() => All.Select(command => (command.Usage, command.Does));
+    public static IEnumerable<(string Usage, string Does)> Usages() => All.Select(command => (command.Usage, command.Description));
 
     /// <summary>When to run a command.</summary>
     public static CommandTiming TimingOf(string line)

@@ -9,19 +9,19 @@ internal sealed class SpawnCommand : ISlashCommand
 
     public string Usage => "/spawn N [now]";
 
-    public string Does => "starts N more peers, each joining through a random live peer; with 'now', broadcasts continue meanwhile";
+    public string Description => "starts N more peers, each joining through a random live peer; with 'now', broadcasts continue meanwhile";
 
-    public CommandTiming TimingOf(string argument) => argument.EndsWith(Now, StringComparison.Ordinal) ? CommandTiming.Beside : CommandTiming.InOrder;
+    public CommandTiming TimingOf(string argument) => argument.EndsWith(Now, StringComparison.Ordinal) ? CommandTiming.Concurrent : CommandTiming.InOrder;
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
         var network = context.Network;
-        var most = UpSettings.MaxPeers - network.Live.Count;
-        if (TimingOf(argument) == CommandTiming.Beside)
+        var maxCount = UpSettings.MaxPeers - network.Live.Count;
+        if (TimingOf(argument) == CommandTiming.Concurrent)
             argument = argument[..^Now.Length].TrimEnd();
 
-        if (!int.TryParse(argument, NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count < 1 || count > most)
-            throw new SlashCommandException($"N is '{argument}'; allowed: a whole number from 1 to {most}");
+        if (!int.TryParse(argument, NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count < 1 || count > maxCount)
+            throw new SlashCommandException($"N is '{argument}'; allowed: a whole number from 1 to {maxCount}");
 
         var progress = new StartProgress(count);
         await network.SpawnAsync(progress, stop);

@@ -10,7 +10,7 @@ internal sealed class StatsCommand : ISlashCommand
 {
     public string Usage => "/stats";
 
-    public string Does => "shows statistics on broadcasts, connections, traffic and memory";
+    public string Description => "shows statistics on broadcasts, connections, traffic and memory";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

@@ -9,7 +9,7 @@ internal sealed class StrategyCommand : ISlashCommand
 
     public string Usage => "/strategy [NAME]";
 
-    public string Does => $"counts the peers on each strategy, or switches all peers to NAME: {Names}";
+    public string Description => $"counts the peers on each strategy, or switches all peers to NAME: {Names}";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

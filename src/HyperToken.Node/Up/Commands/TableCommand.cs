@@ -8,7 +8,7 @@ internal sealed class TableCommand : ISlashCommand
 {
     public string Usage => "/table PEER";
 
-    public string Does => "shows a peer's routing table; PEER is its number or a prefix of its id";
+    public string Description => "shows a peer's routing table; PEER is its number or a prefix of its id";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

@@ -9,7 +9,7 @@ namespace HyperToken.Node.Up.Events;
 internal sealed record BroadcastEvent(
     string Id, string Origin, int Bytes, int Delivered, int Expected, double CopiesPerPeer, Latency LatencyMs) : ProgramEvent("broadcast")
 {
-    private const int LongestPreview = 40;
+    private const int MaxPreviewLength = 40;
 
     /// <summary>The beginning of the line.</summary>
     [JsonIgnore]
@@ -44,5 +44,5 @@ internal sealed record BroadcastEvent(
     ];
 
     private static string Abbreviate(string line) =>
-        line.Length <= LongestPreview ? line : string.Concat(line.AsSpan(0, LongestPreview - 1), "…");
+        line.Length <= MaxPreviewLength ? line : string.Concat(line.AsSpan(0, MaxPreviewLength - 1), "…");
 }

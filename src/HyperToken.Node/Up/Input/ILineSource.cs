@@ -12,7 +12,7 @@ internal interface ILineSource
 internal static class LineSourceExtensions
 {
     /// <summary>Waits for the next valid line, and reports invalid lines on the way; null at the end of the input.</summary>
-    public static async ValueTask<string?> ReadAsync(this ILineSource lines, Action<string> refused, CancellationToken stop)
+    public static async ValueTask<string?> ReadAsync(this ILineSource lines, Action<string> onInvalidLine, CancellationToken stop)
     {
         while (true)
         {
@@ -22,7 +22,7 @@ internal static class LineSourceExtensions
             }
             catch (InputLineException wrong)
             {
-                refused(wrong.Message);
+                onInvalidLine(wrong.Message);
             }
         }
     }

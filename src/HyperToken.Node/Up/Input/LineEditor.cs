@@ -14,7 +14,7 @@ internal sealed class LineEditor : ILineSource
     private readonly List<string> _history = [];
     private readonly StringBuilder _typed = new();
     private readonly Lock _lock = new();
-    private int _recalled;
+    private int _historyIndex;
 
     /// <summary>The text of the current line so far.</summary>
     public string Typed
@@ -89,16 +89,16 @@ internal sealed class LineEditor : ILineSource
         if (_history.Count > MaxHistory)
             _history.RemoveAt(0);
 
-        _recalled = _history.Count;
+        _historyIndex = _history.Count;
         _lines.Writer.TryWrite(line);
     }
 
     private void Recall(int step)
     {
-        _recalled = Math.Clamp(_recalled + step, 0, _history.Count);
+        _historyIndex = Math.Clamp(_historyIndex + step, 0, _history.Count);
         _typed.Clear();
-        if (_recalled < _history.Count)
-            _typed.Append(_history[_recalled]);
+        if (_historyIndex < _history.Count)
+            _typed.Append(_history[_historyIndex]);
     }
 
     private void ReadAll(Func<ConsoleKeyInfo> readKey)

@@ -16,7 +16,7 @@ internal sealed class LineReader : ILineSource
     private const int ReadAhead = 64;
     private const int ReadAheadBytes = 16 << 20;
     private readonly Channel<(string? Line, string? Problem)> _lines = Channel.CreateUnbounded<(string?, string?)>();
-    private readonly ReadCredit _ahead = new(ReadAhead, MemoryBudgets.OfProcess.Of(ReadAheadBytes));
+    private readonly ReadCredit _readAheadCredit = new(ReadAhead, MemoryBudgets.OfProcess.Of(ReadAheadBytes));
     private readonly int _maxBytes;
 
     /// <param name="source">The file or pipe.</param>
@@ -45,7 +45,7 @@ internal sealed class LineReader : ILineSource
             if (!await _lines.Reader.WaitToReadAsync(stop) || !_lines.Reader.TryRead(out var next))
                 return null;
 
-            _ahead.Release(next.Line?.Length ?? 0);
+            _readAheadCredit.Release(next.Line?.Length ?? 0);
             return next.Line ?? throw new InputLineException(next.Problem!);
         }
         catch (OperationCanceledException)
@@ -60,10 +60,10 @@ internal sealed class LineReader : ILineSource
         {
             while (lines.Read() is { } line)
             {
-                if (string.IsNullOrWhiteSpace(line) && !lines.IsCut)
+                if (string.IsNullOrWhiteSpace(line) && !lines.IsTruncated)
                     continue;
 
-                var problem = ProblemOf(line, lines.IsCut);
+                var problem = ProblemOf(line, lines.IsTruncated);
                 Add(problem is null ? (line, null) : (null, $"line {lines.Number} of the input was not broadcast: {problem}"));
             }
         }
@@ -85,13 +85,13 @@ internal sealed class LineReader : ILineSource
 
     private void Add((string? Line, string? Problem) next)
     {
-        _ahead.AcquireAsync(next.Line?.Length ?? 0).AsTask().Wait();
+        _readAheadCredit.AcquireAsync(next.Line?.Length ?? 0).AsTask().Wait();
         _lines.Writer.TryWrite(next);
     }
 
-    private string? ProblemOf(string line, bool isCut)
+    private string? ProblemOf(string line, bool isTruncated)
     {
-        if (isCut || Encoding.UTF8.GetByteCount(line) > _maxBytes)
+        if (isTruncated || Encoding.UTF8.GetByteCount(line) > _maxBytes)
             return $"it has more than {_maxBytes} bytes, the limit that hypertoken.broadcast.max-payload sets.";
 
         return SavedText.ProblemOf(line) is { } problem ? $"it {problem}" : null;

@@ -13,5 +13,5 @@ internal interface IUpOutput : IAsyncDisposable
     void Running(Func<int> livePeers, BroadcastTotals totals);
 
     /// <summary>Reports an event.</summary>
-    void Report(ProgramEvent happened);
+    void Report(ProgramEvent programEvent);
 }

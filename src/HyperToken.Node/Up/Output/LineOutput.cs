@@ -14,10 +14,10 @@ internal sealed class LineOutput(EventWriter events, TextWriter error) : IUpOutp
 
     public void Running(Func<int> livePeers, BroadcastTotals totals) => Replace(null);
 
-    public void Report(ProgramEvent happened)
+    public void Report(ProgramEvent programEvent)
     {
         Replace(null);
-        events.Report(happened);
+        events.Report(programEvent);
     }
 
     public ValueTask DisposeAsync()

@@ -24,7 +24,7 @@ internal sealed class LiveRates
         }
     }
 
-    public void Note(BroadcastEvent broadcast)
+    public void Record(BroadcastEvent broadcast)
     {
         _recent.Enqueue((Stopwatch.GetTimestamp(), broadcast.Delivered));
         Latency = broadcast.LatencyMs;

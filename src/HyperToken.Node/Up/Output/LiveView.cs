@@ -14,7 +14,7 @@ namespace HyperToken.Node.Up.Output;
 /// </summary>
 internal sealed class LiveView : IUpOutput
 {
-    private static readonly TimeSpan Frame = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RedrawInterval = TimeSpan.FromMilliseconds(100);
     private readonly ConcurrentQueue<ProgramEvent> _reports = [];
     private readonly ConcurrentQueue<string> _logged = [];
     private readonly CancellationTokenSource _end = new();
@@ -42,7 +42,7 @@ internal sealed class LiveView : IUpOutput
         _running = new Running(livePeers, totals);
     }
 
-    public void Report(ProgramEvent happened) => _reports.Enqueue(happened);
+    public void Report(ProgramEvent programEvent) => _reports.Enqueue(programEvent);
 
     /// <summary>Shows a line of the log among the reports. Written to the terminal directly, it would destroy the view.</summary>
     public void Log(string line) => _logged.Enqueue(line);
@@ -59,7 +59,7 @@ internal sealed class LiveView : IUpOutput
         while (!_end.IsCancellationRequested)
         {
             Draw(display);
-            await Task.Delay(Frame, _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RedrawInterval, _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         Draw(display);
@@ -71,12 +71,12 @@ internal sealed class LiveView : IUpOutput
         while (_logged.TryDequeue(out var line))
             lines.Add(line);
 
-        while (_reports.TryDequeue(out var happened))
+        while (_reports.TryDequeue(out var programEvent))
         {
-            if (happened is BroadcastEvent broadcast)
-                _rates.Note(broadcast);
+            if (programEvent is BroadcastEvent broadcast)
+                _rates.Record(broadcast);
 
-            lines.AddRange(happened.ToLines().Select(Printable.Of));
+            lines.AddRange(programEvent.ToLines().Select(Printable.Of));
         }
 
         if (lines.Count > 0)
@@ -92,7 +92,7 @@ internal sealed class LiveView : IUpOutput
         if (_starting is { } starting)
             yield return new Text($"{starting}", Style.Parse("yellow"));
         else if (_running is { } running)
-            yield return new Text(FiguresOf(running.LivePeers(), running.Totals), Style.Parse("green"));
+            yield return new Text(FormatStatistics(running.LivePeers(), running.Totals), Style.Parse("green"));
         else
             yield return new Text("");
 
@@ -105,7 +105,7 @@ internal sealed class LiveView : IUpOutput
     }
 
     /// <summary>Two lines that fit most terminals.</summary>
-    private string FiguresOf(int livePeers, BroadcastTotals totals)
+    private string FormatStatistics(int livePeers, BroadcastTotals totals)
     {
         var (broadcasts, delivered) = totals.Broadcasts == 0
             ? ($"{Figure.None} broadcasts", Figure.None)
@@ -117,8 +117,8 @@ internal sealed class LiveView : IUpOutput
     /// <summary>The end of the typed text, shortened to fit on one line.</summary>
     private string Tail(string typed)
     {
-        var room = Math.Max(8, _console.Profile.Width - 4);
-        return typed.Length <= room ? typed : typed[^room..];
+        var maxLength = Math.Max(8, _console.Profile.Width - 4);
+        return typed.Length <= maxLength ? typed : typed[^maxLength..];
     }
 
     private sealed record Running(Func<int> LivePeers, BroadcastTotals Totals);

@@ -37,7 +37,7 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
     /// <summary>Splits a large message into chunks.</summary>
     /// <param name="whole">The message.</param>
     /// <param name="first">The number of the first chunk in the origin's stream of chunks.</param>
-    public static EnvelopeBody[] Cut(EnvelopeBody whole, ulong first)
+    public static EnvelopeBody[] Split(EnvelopeBody whole, ulong first)
     {
         var length = whole.Payload.Length;
         var size = DivideUp(length, DivideUp(length, MaxBytes));
@@ -64,18 +64,18 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
     public static ulong OtherStream(ulong incarnation) => ~incarnation;
 
     /// <summary>Whether the chunk's fields are consistent, and the bytes match its length and hashes.</summary>
-    public bool IsProvenBy(ReadOnlySpan<byte> bytes) =>
+    public bool Matches(ReadOnlySpan<byte> bytes) =>
         Count > 1
         && Size >= MinBytes
         && Index >= 0
         && Root.Length == HashTree.HashBytes
         && (long)(Count - 1) * Size < Length
         && (IsParity
-            ? Index < Count + ParityChunks.For(Count) && bytes.Length == Size && HashTree.IsLeaf(bytes, index: 0, count: 1, path: [], Path.Span)
+            ? Index < Count + ParityChunks.CountFor(Count) && bytes.Length == Size && HashTree.IsLeaf(bytes, index: 0, count: 1, path: [], Path.Span)
             : bytes.Length == Math.Min(Size, Length - (Index * Size)) && HashTree.IsLeaf(bytes, Index, Count, Path.Span, Root.Span));
 
     /// <summary>Whether both are chunks of the same large message.</summary>
-    public bool IsBeside(Chunk other) =>
+    public bool IsOfSameMessage(Chunk other) =>
         Message == other.Message && Count == other.Count && Length == other.Length && Root.Span.SequenceEqual(other.Root.Span);
 
     private static int DivideUp(int length, int parts) => (int)(((long)length + parts - 1) / parts);

@@ -50,7 +50,7 @@ internal sealed class HashTree
     {
         Span<byte> hash = stackalloc byte[HashBytes];
         HashLeaf(chunk, hash);
-        return TryClimb(hash, index, count, path) && hash.SequenceEqual(root);
+        return TryComputeRoot(hash, index, count, path) && hash.SequenceEqual(root);
     }
 
     /// <summary>Turns the hash of a leaf into the root of its tree.</summary>
@@ -59,7 +59,7 @@ internal sealed class HashTree
     /// <param name="count">The number of leaves.</param>
     /// <param name="path">The result of <see cref="PathOf"/>.</param>
     /// <returns>False if the path is too short or too long.</returns>
-    public static bool TryClimb(Span<byte> hash, int index, int count, ReadOnlySpan<byte> path)
+    public static bool TryComputeRoot(Span<byte> hash, int index, int count, ReadOnlySpan<byte> path)
     {
         Span<byte> pair = stackalloc byte[2 * HashBytes];
         for (; count > 1; index >>= 1, count = (count + 1) / 2)
@@ -83,21 +83,21 @@ internal sealed class HashTree
     {
         _levels.Add(level);
         while (level.Length > HashBytes)
-            _levels.Add(level = Above(level));
+            _levels.Add(level = ParentLevel(level));
     }
 
-    private static byte[] Above(byte[] level)
+    private static byte[] ParentLevel(byte[] level)
     {
-        var above = new byte[((level.Length / HashBytes) + 1) / 2 * HashBytes];
+        var parents = new byte[((level.Length / HashBytes) + 1) / 2 * HashBytes];
         for (var at = 0; at < level.Length; at += 2 * HashBytes)
         {
             if (at + HashBytes == level.Length)
-                level.AsSpan(at).CopyTo(above.AsSpan(at / 2));
+                level.AsSpan(at).CopyTo(parents.AsSpan(at / 2));
             else
-                ShortHash.Compute(level.AsSpan(at, 2 * HashBytes), above.AsSpan(at / 2));
+                ShortHash.Compute(level.AsSpan(at, 2 * HashBytes), parents.AsSpan(at / 2));
         }
 
-        return above;
+        return parents;
     }
 
     /// <summary>Hashes twice. Otherwise a chunk that consists of two hashes could be mistaken for an inner node.</summary>

@@ -37,14 +37,14 @@ internal sealed class LargeMessages
     public static int MaxWholeBytes(BroadcastSettings settings) => Math.Max(settings.MaxWholeBytes, Chunk.MaxBytes);
 
     /// <summary>Splits a message of this peer and queues its chunks. Returns false if the message has to be sent whole.</summary>
-    public bool TryCut(EnvelopeBody whole, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
+    public bool TrySplit(EnvelopeBody whole, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
-        if (whole.Payload.Length <= MaxWholeBytes(_settings) || IsWantedWhole(whole, turn.Neighbours))
+        if (whole.Payload.Length <= MaxWholeBytes(_settings) || NeedsWholeCopy(whole, turn.Neighbours))
             return false;
 
         _memory.TryComplete(whole, turn.Now, copy: null);
-        var chunks = Chunk.Cut(whole, _nextChunk);
-        _nextChunk += (ulong)(chunks.Length + ParityChunks.For(chunks.Length));
+        var chunks = Chunk.Split(whole, _nextChunk);
+        _nextChunk += (ulong)(chunks.Length + ParityChunks.CountFor(chunks.Length));
         var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours) ? ParityChunks.Of(chunks) : [];
 
         // Parity goes first: the last chunk counts the peers reached, so every peer must support it.
@@ -71,7 +71,7 @@ internal sealed class LargeMessages
         if (Partial.Add(chunk, turn.Now, turn.Output, isRepair) is not { } whole)
             return null;
 
-        var verdict = _memory.TryComplete(whole, turn.Now, IsWantedWhole(whole, turn.Neighbours) ? Envelope.Seal(whole) : null);
+        var verdict = _memory.TryComplete(whole, turn.Now, NeedsWholeCopy(whole, turn.Neighbours) ? Envelope.Seal(whole) : null);
         if (verdict == MemoryVerdict.New)
             return whole;
 
@@ -86,21 +86,21 @@ internal sealed class LargeMessages
     public void Advance(Turn turn) => Partial.Advance(turn);
 
     /// <summary>Whether a contact lacks chunk support, and the whole message fits into one frame.</summary>
-    private bool IsWantedWhole(EnvelopeBody whole, PeerNeighbours neighbours) =>
+    private bool NeedsWholeCopy(EnvelopeBody whole, PeerNeighbours neighbours) =>
         whole.Payload.Length <= _settings.MaxFramePayloadBytes && !AllSupport(PlanSet.Chunks, neighbours);
 
-    private static bool AllSupport(PlanSet ability, PeerNeighbours neighbours)
+    private static bool AllSupport(PlanSet capability, PeerNeighbours neighbours)
     {
         for (var bucket = neighbours.Table.LowestBucket; bucket < PeerId.Bits; bucket++)
         {
             foreach (ref readonly var entry in neighbours.Table.Bucket(bucket))
             {
-                if (!entry.Contact.Plans.HasFlag(ability))
+                if (!entry.Contact.Plans.HasFlag(capability))
                     return false;
             }
         }
 
         return neighbours.Role is not { } role
-            || role.Supernodes.Concat(role.PrimaryLeaves).Concat(role.StandbyLeaves).All(contact => contact.Plans.HasFlag(ability));
+            || role.Supernodes.Concat(role.PrimaryLeaves).Concat(role.StandbyLeaves).All(contact => contact.Plans.HasFlag(capability));
     }
 }

@@ -12,17 +12,17 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 internal sealed class OwnChunks
 {
     /// <summary>The number of chunks to send at first. A message of 1 MB goes out at once.</summary>
-    private const int FirstWindow = 64;
+    private const int InitialWindow = 64;
 
     /// <summary>All chunks in flight may queue on the same link, which holds 2 MiB by default.</summary>
-    private const int LargestWindow = 120;
+    private const int MaxWindow = 120;
 
     /// <summary>Above this many queued bytes, the application's next message has to wait.</summary>
     private const long MaxWaitingBytes = 16 << 20;
 
     // Allocated on first use: most peers publish no large message.
-    private Sending? _sending;
-    private int _underWay;
+    private SendState? _sending;
+    private int _inFlight;
     private long _waitingBytes;
 
     /// <summary>The number of messages with chunks that have not been handed over to other peers yet.</summary>
@@ -37,7 +37,7 @@ internal sealed class OwnChunks
     /// <summary>Adds a message. Its chunks follow those of earlier messages.</summary>
     public void Add(OwnLargeMessage message)
     {
-        _sending ??= new Sending();
+        _sending ??= new SendState();
         _sending.Messages.Add(message.Id, message);
         _sending.Waiting.Enqueue(message);
         _waitingBytes += message.Length;
@@ -47,10 +47,10 @@ internal sealed class OwnChunks
     public bool TryNext([NotNullWhen(true)] out EnvelopeBody? chunk, [NotNullWhen(true)] out OwnLargeMessage? message)
     {
         (chunk, message) = (null, null);
-        if (_sending is null || _underWay >= _sending.Window.Size || !_sending.Waiting.TryPeek(out message))
+        if (_sending is null || _inFlight >= _sending.Window.Size || !_sending.Waiting.TryPeek(out message))
             return false;
 
-        _underWay++;
+        _inFlight++;
         chunk = message.Next();
         _waitingBytes -= chunk.Chunk!.IsParity ? 0 : chunk.Payload.Length;
         if (message.IsSent)
@@ -65,8 +65,8 @@ internal sealed class OwnChunks
         if (_sending is null || !held.IsChunk || !held.Envelope.TryOpen(out var chunk) || !_sending.Messages.TryGetValue(chunk.WholeId, out var message))
             return;
 
-        _sending.Window.Acknowledged(held.ReceivedAt, now, _underWay);
-        _underWay--;
+        _sending.Window.OnAcknowledged(held.ReceivedAt, now, _inFlight);
+        _inFlight--;
         message.OnHandedOver(chunk);
         if (message.IsHandedOver)
             _sending.Messages.Remove(message.Id);
@@ -86,7 +86,7 @@ internal sealed class OwnChunks
         _sending.Progressed.Clear();
     }
 
-    private sealed class Sending
+    private sealed class SendState
     {
         public Queue<OwnLargeMessage> Waiting { get; } = new();
 
@@ -95,7 +95,7 @@ internal sealed class OwnChunks
         public List<OwnLargeMessage> Progressed { get; } = [];
 
         /// <summary>Late acknowledgements mean that chunks congest this peer's connection, which also delays its small messages.</summary>
-        public PublishWindow Window { get; } = new(FirstWindow, LargestWindow) { Slack = TimeSpan.FromMilliseconds(250) };
+        public PublishWindow Window { get; } = new(InitialWindow, MaxWindow) { Slack = TimeSpan.FromMilliseconds(250) };
     }
 }
 
@@ -129,7 +129,7 @@ internal sealed class OwnLargeMessage
     public TimeSpan? ReachLimit { get; }
 
     /// <summary>Chooses the first hop of each chunk. Null if this peer has no choice.</summary>
-    public FirstPeers? FirstPeers { get; set; }
+    public FirstHopSelector? FirstHops { get; set; }
 
     public bool IsSent => _sent == _chunks.Length;
 

@@ -9,22 +9,22 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 internal static class ParityChunks
 {
     /// <summary>The minimum number of chunks that one parity chunk covers. Parity therefore adds at most 2 % to the traffic.</summary>
-    private const int Covered = 50;
+    private const int MinGroupSize = 50;
 
     /// <summary>Returns the number of parity chunks for a number of data chunks.</summary>
-    public static int For(int chunks) => chunks / Covered;
+    public static int CountFor(int chunks) => chunks / MinGroupSize;
 
     /// <summary>Computes the parity chunks of a message.</summary>
     /// <param name="chunks">All of its chunks.</param>
     public static EnvelopeBody[] Of(EnvelopeBody[] chunks)
     {
         var place = chunks[0].Chunk!;
-        var parities = new EnvelopeBody[For(chunks.Length)];
+        var parities = new EnvelopeBody[CountFor(chunks.Length)];
         for (var group = 0; group < parities.Length; group++)
         {
             var parity = new byte[place.Size];
             for (var i = group; i < chunks.Length; i += parities.Length)
-                Add(chunks[i].Payload.Span, parity);
+                XorInto(chunks[i].Payload.Span, parity);
 
             parities[group] = chunks[0] with
             {
@@ -82,11 +82,11 @@ internal static class ParityChunks
         var group = missing % groups;
         chunks[count + group].Span[..result.Length].CopyTo(result);
         for (var i = group; i < count; i += groups)
-            Add(chunks[i].Span, result);
+            XorInto(chunks[i].Span, result);
     }
 
     /// <summary>XORs a chunk into a parity buffer, which adds or removes the chunk. Either span may be the shorter one.</summary>
-    private static void Add(ReadOnlySpan<byte> chunk, Span<byte> parity)
+    private static void XorInto(ReadOnlySpan<byte> chunk, Span<byte> parity)
     {
         var length = Math.Min(chunk.Length, parity.Length);
         var words = MemoryMarshal.Cast<byte, ulong>(chunk[..length]);

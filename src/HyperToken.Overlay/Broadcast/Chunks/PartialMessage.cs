@@ -18,12 +18,12 @@ internal sealed class PartialMessage
     {
         _first = first;
         FirstAt = now;
-        _chunks = new ReadOnlyMemory<byte>[Place.Count + ParityChunks.For(Place.Count)];
-        Missing = Place.Count;
+        _chunks = new ReadOnlyMemory<byte>[Header.Count + ParityChunks.CountFor(Header.Count)];
+        Missing = Header.Count;
     }
 
     /// <summary>The length of the whole message.</summary>
-    public int Length => Place.Length;
+    public int Length => Header.Length;
 
     public Identity.PeerId Origin => _first.Origin;
 
@@ -31,13 +31,13 @@ internal sealed class PartialMessage
     public StreamId Stream => StreamId.Of(_first.Origin, _first.Incarnation);
 
     /// <summary>The number of the last chunk in that stream.</summary>
-    public ulong LastSequence => FirstSequence + (ulong)Place.Count - 1;
+    public ulong LastSequence => FirstSequence + (ulong)Header.Count - 1;
 
     /// <summary>The number of missing chunks.</summary>
     public int Missing { get; private set; }
 
     /// <summary>Whether most of the chunks have arrived.</summary>
-    public bool IsMostlyHere => 2 * Missing <= Place.Count;
+    public bool IsHalfComplete => 2 * Missing <= Header.Count;
 
     public Instant FirstAt { get; }
 
@@ -45,33 +45,33 @@ internal sealed class PartialMessage
     public Instant LatestAt { get; private set; }
 
     /// <summary>The time at which a chunk last arrived along its broadcast tree, or zero if all chunks came by repair.</summary>
-    public Instant SpreadAt { get; private set; }
+    public Instant LastTreeArrivalAt { get; private set; }
 
     /// <summary>The average time between two chunks.</summary>
-    public TimeSpan Gap => (LatestAt - FirstAt) / Math.Max(1, Place.Count - Missing);
+    public TimeSpan MeanInterval => (LatestAt - FirstAt) / Math.Max(1, Header.Count - Missing);
 
     /// <summary>The time at which to request the missing chunks.</summary>
-    public Instant AskAt { get; set; } = Instant.Never;
+    public Instant RequestAt { get; set; } = Instant.Never;
 
     /// <summary>Whether missing chunks have been requested.</summary>
-    public bool HasAsked { get; set; }
+    public bool HasRequested { get; set; }
 
     /// <summary>The header of the first chunk that arrived.</summary>
-    public Chunk Place => _first.Chunk!;
+    public Chunk Header => _first.Chunk!;
 
     /// <summary>Whether a chunk belongs to this message, and not to another one that claims the same number.</summary>
-    public bool Includes(EnvelopeBody chunk) => chunk.Chunk!.IsBeside(Place) && chunk.Sequence - (ulong)chunk.Chunk.Index == FirstSequence;
+    public bool Includes(EnvelopeBody chunk) => chunk.Chunk!.IsOfSameMessage(Header) && chunk.Sequence - (ulong)chunk.Chunk.Index == FirstSequence;
 
     /// <summary>Whether a sequence number belongs to one of this message's chunks.</summary>
     public bool Has(in StreamId stream, ulong sequence) => sequence >= FirstSequence && sequence <= LastSequence && stream == Stream;
 
     public void Add(EnvelopeBody chunk, Instant now, bool isRepair = false)
     {
-        ref var place = ref _chunks[chunk.Chunk!.Index];
-        Missing -= place.IsEmpty && !chunk.Chunk.IsParity ? 1 : 0;
-        place = chunk.Payload;
+        ref var slot = ref _chunks[chunk.Chunk!.Index];
+        Missing -= slot.IsEmpty && !chunk.Chunk.IsParity ? 1 : 0;
+        slot = chunk.Payload;
         LatestAt = now;
-        SpreadAt = isRepair ? SpreadAt : now;
+        LastTreeArrivalAt = isRepair ? LastTreeArrivalAt : now;
     }
 
     /// <summary>Returns the whole message. All chunks must have arrived.</summary>
@@ -83,13 +83,13 @@ internal sealed class PartialMessage
     /// <returns>The chunks that were missing, or none if too few parity chunks have arrived.</returns>
     public EnvelopeBody[] ComputeMissing(PeerCounters counters)
     {
-        if (Missing == 0 || Missing > _chunks.Length - Place.Count || ParityChunks.TryComplete(_chunks, Place.Count, Length) is not { } payload)
+        if (Missing == 0 || Missing > _chunks.Length - Header.Count || ParityChunks.TryComplete(_chunks, Header.Count, Length) is not { } payload)
             return [];
 
-        var chunks = Chunk.Cut(ToWhole(payload), FirstSequence);
-        if (!chunks[0].Chunk!.IsBeside(Place))
+        var chunks = Chunk.Split(ToWhole(payload), FirstSequence);
+        if (!chunks[0].Chunk!.IsOfSameMessage(Header))
         {
-            _chunks.AsSpan(Place.Count).Clear();
+            _chunks.AsSpan(Header.Count).Clear();
             counters.Refused++;
             return [];
         }
@@ -109,7 +109,7 @@ internal sealed class PartialMessage
     public StreamRanges ListMissing()
     {
         var ranges = new List<SequenceRange>();
-        for (var i = 0; i < Place.Count; i++)
+        for (var i = 0; i < Header.Count; i++)
         {
             var sequence = FirstSequence + (ulong)i;
             if (!_chunks[i].IsEmpty)
@@ -123,12 +123,12 @@ internal sealed class PartialMessage
         return new StreamRanges(Stream, 0, ranges);
     }
 
-    private ulong FirstSequence => _first.Sequence - (ulong)Place.Index;
+    private ulong FirstSequence => _first.Sequence - (ulong)Header.Index;
 
     private EnvelopeBody ToWhole(ReadOnlyMemory<byte> payload) => _first with
     {
         Incarnation = Chunk.OtherStream(_first.Incarnation),
-        Sequence = Place.Message,
+        Sequence = Header.Message,
         Payload = payload,
         Chunk = null,
         Proof = null,
@@ -142,7 +142,7 @@ internal sealed class PartialMessage
 
         var whole = new byte[Length];
         var at = 0;
-        foreach (var chunk in _chunks.AsSpan(0, Place.Count))
+        foreach (var chunk in _chunks.AsSpan(0, Header.Count))
         {
             chunk.CopyTo(whole.AsMemory(at));
             at += chunk.Length;
@@ -154,7 +154,7 @@ internal sealed class PartialMessage
     private bool AreAdjacent(ArraySegment<byte> start)
     {
         var end = start.Offset;
-        foreach (var chunk in _chunks.AsSpan(0, Place.Count))
+        foreach (var chunk in _chunks.AsSpan(0, Header.Count))
         {
             if (!MemoryMarshal.TryGetArray(chunk, out var next) || next.Array != start.Array || next.Offset != end)
                 return false;

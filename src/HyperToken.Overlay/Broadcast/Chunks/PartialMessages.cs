@@ -15,20 +15,20 @@ internal sealed class PartialMessages
     private const int MaxMessages = 256;
 
     /// <summary>A request goes to the contact with the shortest round trip among this many random contacts.</summary>
-    private const int Compared = 4;
+    private const int SampleSize = 4;
 
     /// <summary>
     /// The minimum time after which missing chunks count as late. On slow links the time grows to <see cref="LateShare"/> of the time that
     /// the earlier chunks took.
     /// </summary>
-    private static readonly TimeSpan LatePause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MinLateDelay = TimeSpan.FromMilliseconds(100);
     private const double LateShare = 0.3;
 
     /// <summary>A message has stalled after this many average intervals without a chunk.</summary>
-    private const int MaxGaps = 4;
+    private const int MaxIdleIntervals = 4;
 
     /// <summary>The minimum time to wait for a response.</summary>
-    private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MinResponseTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly MessageMemory _memory;
     private readonly RandomSource _random;
@@ -71,7 +71,7 @@ internal sealed class PartialMessages
         {
             var message = _messages!.GetAt(i).Value;
             if (message.Has(stream, sequence))
-                return now - message.SpreadAt < Longer(MaxGaps * message.Gap, LatePause) ? message : null;
+                return now - message.LastTreeArrivalAt < Longer(MaxIdleIntervals * message.MeanInterval, MinLateDelay) ? message : null;
         }
 
         return null;
@@ -89,7 +89,7 @@ internal sealed class PartialMessages
                 return null;
 
             message = new PartialMessage(chunk, now);
-            MakeRoom(message.Length, chunk.Origin, now, output);
+            EvictToFit(message.Length, chunk.Origin, now, output);
             _messages.Add(id, message);
             _bytes += message.Length;
         }
@@ -108,8 +108,8 @@ internal sealed class PartialMessages
             return message.ToWhole();
         }
 
-        if (message is { IsMostlyHere: true, HasAsked: false })
-            message.AskAt = now + Pause(message, LatePause);
+        if (message is { IsHalfComplete: true, HasRequested: false })
+            message.RequestAt = now + RequestDelay(message, MinLateDelay);
 
         NextDeadline = Instant.Min(NextDeadline, DueAt(message));
         return null;
@@ -131,25 +131,25 @@ internal sealed class PartialMessages
                 continue;
             }
 
-            if (message.AskAt <= turn.Now)
-                Ask(message, turn);
+            if (message.RequestAt <= turn.Now)
+                RequestMissing(message, turn);
 
             NextDeadline = Instant.Min(NextDeadline, DueAt(message));
         }
     }
 
     /// <summary>The time of the next request or of the message's expiry, whichever is earlier.</summary>
-    private Instant DueAt(PartialMessage message) => Instant.Min(message.AskAt, message.LatestAt + _memory.Keeps);
+    private Instant DueAt(PartialMessage message) => Instant.Min(message.RequestAt, message.LatestAt + _memory.Keeps);
 
-    private static TimeSpan Pause(PartialMessage message, TimeSpan least) => Longer(LateShare * (message.LatestAt - message.FirstAt), least);
+    private static TimeSpan RequestDelay(PartialMessage message, TimeSpan min) => Longer(LateShare * (message.LatestAt - message.FirstAt), min);
 
     private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
-    private void Ask(PartialMessage message, Turn turn)
+    private void RequestMissing(PartialMessage message, Turn turn)
     {
-        message.HasAsked = true;
-        message.AskAt = turn.Now + Pause(message, AnswerTime);
-        if (NearestOfSome(turn.Neighbours) is not { } contact)
+        message.HasRequested = true;
+        message.RequestAt = turn.Now + RequestDelay(message, MinResponseTimeout);
+        if (NearestOfSample(turn.Neighbours) is not { } contact)
             return;
 
         var missing = message.ListMissing();
@@ -157,18 +157,18 @@ internal sealed class PartialMessages
         {
             // Digests list the chunks too, and must not lead to a second request.
             for (var sequence = range.First; sequence <= range.Last; sequence++)
-                _memory.Asked.Add(missing.Stream, sequence, message.FirstAt, turn.Now);
+                _memory.PendingFetches.Add(missing.Stream, sequence, message.FirstAt, turn.Now);
         }
 
         _counters.FetchesSent++;
         turn.Send(contact, new FetchFrame([missing]));
     }
 
-    private Contact? NearestOfSome(PeerNeighbours neighbours)
+    private Contact? NearestOfSample(PeerNeighbours neighbours)
     {
         Contact? nearest = null;
         var shortest = TimeSpan.MaxValue;
-        for (var i = 0; i < Compared; i++)
+        for (var i = 0; i < SampleSize; i++)
         {
             if (PartnerChoice.Any(neighbours, _random) is not { } contact)
                 continue;
@@ -182,20 +182,20 @@ internal sealed class PartialMessages
     }
 
     /// <summary>Evicts the oldest messages until a new one fits. One origin cannot use more than half of the capacity.</summary>
-    private void MakeRoom(int length, in PeerId origin, Instant now, IPeerOutput? output)
+    private void EvictToFit(int length, in PeerId origin, Instant now, IPeerOutput? output)
     {
         while (_messages!.Count >= MaxMessages || (_bytes > 0 && _bytes + length > _maxBytes))
             GiveUp(0, now, output);
 
-        var own = (long)length;
+        var originBytes = (long)length;
         for (var i = _messages.Count - 1; i >= 0; i--)
         {
             var message = _messages.GetAt(i).Value;
             if (message.Origin != origin)
                 continue;
 
-            own += message.Length;
-            if (own > _maxBytes / 2)
+            originBytes += message.Length;
+            if (originBytes > _maxBytes / 2)
                 GiveUp(i, now, output);
         }
     }

@@ -14,8 +14,8 @@ internal static class AckPolicy
     public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(40);
 
     /// <summary>After this long without an acknowledgement a link is idle, and the next acknowledgement is sent at once.</summary>
-    public static readonly TimeSpan BusyFor = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan IdleAfter = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Whether a publisher with these limits can continue while acknowledgements are delayed.</summary>
-    public static bool Suits(PublishSettings publish) => publish.MaxUnacknowledged > MaxDelayed * Pack.MaxMessages;
+    public static bool AllowsDelay(PublishSettings publish) => publish.MaxUnacknowledged > MaxDelayed * Pack.MaxMessages;
 }

@@ -17,16 +17,16 @@ internal sealed class ClusterQueues
     /// <summary>From this many messages on, the overhead of the packet is only a small part of a pack's cost.</summary>
     private const int EnoughMessages = 8;
 
-    private static readonly TimeSpan OnTime = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long an overload stays in effect. Longer packs drain the queues, but short packs would refill them at once.</summary>
-    private static readonly TimeSpan OverloadLasts = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OverloadDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>Clocks drift, so the minimum delay is measured again after this time.</summary>
-    private static readonly TimeSpan FastestLasts = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BaselineLifetime = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<PeerId, (long Lead, Instant At)> _fastest = [];
+    private readonly Dictionary<PeerId, (long ClockOffset, Instant At)> _fastest = [];
     private (Instant Since, int Arrivals, TimeSpan Sum) _late;
     private (TimeSpan Delay, Instant Until) _overload;
 
@@ -34,13 +34,13 @@ internal sealed class ClusterQueues
     /// Returns how long a pack waits after the previous pack. During an overload, more short packets would only lengthen the queues.
     /// </summary>
     public TimeSpan PauseFor(SendBuffer buffer) =>
-        buffer.Count < EnoughMessages && buffer.LastLeftAt < _overload.Until ? _overload.Delay : TimeSpan.Zero;
+        buffer.Count < EnoughMessages && buffer.LastSentAt < _overload.Until ? _overload.Delay : TimeSpan.Zero;
 
     /// <summary>Records a new broadcast that arrived directly from its origin.</summary>
     public void OnArrived(EnvelopeBody message, Instant now)
     {
         var delay = DelayOf(message, now);
-        if (delay <= OnTime)
+        if (delay <= TargetDelay)
         {
             _late = default;
             return;
@@ -48,7 +48,7 @@ internal sealed class ClusterQueues
 
         _late = (_late.Arrivals == 0 ? now : _late.Since, _late.Arrivals + 1, _late.Sum + delay);
         if (now - _late.Since >= Interval && _late.Arrivals >= MinArrivals)
-            (_overload, _late) = ((_late.Sum / _late.Arrivals, now + OverloadLasts), default);
+            (_overload, _late) = ((_late.Sum / _late.Arrivals, now + OverloadDuration), default);
     }
 
     /// <summary>Returns how much longer a message has taken than the fastest of its origin.</summary>
@@ -57,10 +57,10 @@ internal sealed class ClusterQueues
         if (_fastest.Count == MaxMembers && !_fastest.ContainsKey(message.Origin))
             _fastest.Clear();
 
-        var lead = message.CreatedMicros - now.Micros;
-        if (!_fastest.TryGetValue(message.Origin, out var fastest) || lead > fastest.Lead || now - fastest.At > FastestLasts)
-            _fastest[message.Origin] = fastest = (lead, now);
+        var clockOffset = message.CreatedMicros - now.Micros;
+        if (!_fastest.TryGetValue(message.Origin, out var fastest) || clockOffset > fastest.ClockOffset || now - fastest.At > BaselineLifetime)
+            _fastest[message.Origin] = fastest = (clockOffset, now);
 
-        return TimeSpan.FromMicroseconds(Math.Clamp(fastest.Lead - lead, 0, int.MaxValue));
+        return TimeSpan.FromMicroseconds(Math.Clamp(fastest.ClockOffset - clockOffset, 0, int.MaxValue));
     }
 }

@@ -6,38 +6,38 @@ namespace HyperToken.Overlay.Broadcast;
 /// </summary>
 internal sealed class PublishWindow
 {
-    private const int UsualFirst = 16;
+    private const int DefaultInitialSize = 16;
 
     /// <summary>A smaller window would not speed up a busy network: a link carries several messages at nearly the cost of one.</summary>
-    private const int Smallest = 4;
+    private const int MinSize = 4;
 
-    private const int UsualLargest = 1 << 20;
+    private const int DefaultMaxSize = 1 << 20;
 
     /// <summary>Slow start ends when a delay exceeds the minimum delay by this much.</summary>
-    private static readonly TimeSpan StartSlack = TimeSpan.FromMilliseconds(62.5);
+    private static readonly TimeSpan SlowStartSlack = TimeSpan.FromMilliseconds(62.5);
 
     /// <summary>The upper limit of the minimum delay. A higher value was measured in a network that was already busy.</summary>
-    private static readonly TimeSpan LongestIdle = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxBaseDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// If all acknowledgements are late for this long at the minimum window size, the cause is a slower path and not congestion.
     /// </summary>
-    private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RecalibrateAfter = TimeSpan.FromSeconds(10);
 
-    private readonly int _largest;
+    private readonly int _maxSize;
     private double _size;
-    private bool _isStarting = true;
+    private bool _isSlowStart = true;
     private Instant _shrunkAt;
-    private TimeSpan _shortest = LongestIdle;
+    private TimeSpan _minDelay = MaxBaseDelay;
     private Instant _lateSince = Instant.Never;
-    private TimeSpan _shortestLate;
+    private TimeSpan _minLateDelay;
 
-    /// <param name="first">The initial size, at least 4.</param>
-    /// <param name="largest">The maximum size.</param>
-    public PublishWindow(int first = UsualFirst, int largest = UsualLargest)
+    /// <param name="initialSize">The initial size, at least 4.</param>
+    /// <param name="maxSize">The maximum size.</param>
+    public PublishWindow(int initialSize = DefaultInitialSize, int maxSize = DefaultMaxSize)
     {
-        _size = first;
-        _largest = largest;
+        _size = initialSize;
+        _maxSize = maxSize;
     }
 
     /// <summary>
@@ -52,45 +52,45 @@ internal sealed class PublishWindow
     /// <summary>Records that a message of this peer was acknowledged.</summary>
     /// <param name="publishedAt">The time at which it was published.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="underWay">
+    /// <param name="inFlight">
     /// The number of messages in flight, including this one. The window grows only while more than half of it is used.
     /// </param>
-    public void Acknowledged(Instant publishedAt, Instant now, int underWay)
+    public void OnAcknowledged(Instant publishedAt, Instant now, int inFlight)
     {
         var delay = now - publishedAt;
-        _shortest = delay < _shortest ? delay : _shortest;
-        var longest = _shortest + Slack;
-        _isStarting &= delay <= _shortest + StartSlack;
-        if (delay <= longest)
+        _minDelay = delay < _minDelay ? delay : _minDelay;
+        var lateThreshold = _minDelay + Slack;
+        _isSlowStart &= delay <= _minDelay + SlowStartSlack;
+        if (delay <= lateThreshold)
         {
             _lateSince = Instant.Never;
 
             // As in TCP: double with every round trip until the delay rises, then grow by one.
-            if (2 * underWay > Size)
-                _size = Math.Min(_largest, _size + (_isStarting ? 1 : 1 / _size));
+            if (2 * inFlight > Size)
+                _size = Math.Min(_maxSize, _size + (_isSlowStart ? 1 : 1 / _size));
         }
         else if (publishedAt >= _shrunkAt)
         {
             // Shrink once per round trip: earlier messages were sent with the larger window.
-            _size = Math.Max(Smallest, _size * Math.Max(0.5, longest / delay));
+            _size = Math.Max(MinSize, _size * Math.Max(0.5, lateThreshold / delay));
             _shrunkAt = now;
         }
 
-        if (delay > longest && Size == Smallest)
-            Doubted(delay, now);
+        if (delay > lateThreshold && Size == MinSize)
+            Recalibrate(delay, now);
     }
 
     /// <summary>Adopts the shortest late delay as the new minimum once all acknowledgements have been late for long enough.</summary>
-    private void Doubted(TimeSpan delay, Instant now)
+    private void Recalibrate(TimeSpan delay, Instant now)
     {
         if (_lateSince == Instant.Never)
-            (_lateSince, _shortestLate) = (now, delay);
+            (_lateSince, _minLateDelay) = (now, delay);
 
-        _shortestLate = delay < _shortestLate ? delay : _shortestLate;
-        if (now - _lateSince < Doubt)
+        _minLateDelay = delay < _minLateDelay ? delay : _minLateDelay;
+        if (now - _lateSince < RecalibrateAfter)
             return;
 
-        _shortest = _shortestLate < LongestIdle ? _shortestLate : LongestIdle;
+        _minDelay = _minLateDelay < MaxBaseDelay ? _minLateDelay : MaxBaseDelay;
         _lateSince = Instant.Never;
     }
 }

@@ -11,7 +11,7 @@ internal sealed class SendBuffer
     /// <summary>
     /// Enough to keep a publisher going between two turns of its peer. A crash of the process loses the buffered messages.
     /// </summary>
-    public static readonly PublishRoom Capacity = new(Messages: 16 * Pack.MaxMessages, Bytes: 256 << 10);
+    public static readonly PublishCapacity Capacity = new(Messages: 16 * Pack.MaxMessages, Bytes: 256 << 10);
 
     /// <summary>
     /// How long a pack waits for the previous pack's acknowledgement. The limit keeps a slow path from adding a whole round trip.
@@ -30,7 +30,7 @@ internal sealed class SendBuffer
     /// <summary>The length of all payloads.</summary>
     public int Bytes { get; private set; }
 
-    public Instant LastLeftAt { get; private set; }
+    public Instant LastSentAt { get; private set; }
 
     /// <summary>
     /// The number of callers that were waiting for the log file when the last pack was sent. A commit wakes them together, so the next pack
@@ -50,7 +50,7 @@ internal sealed class SendBuffer
     public Instant DueAt(TimeSpan linger, TimeSpan pause)
     {
         var wait = linger > pause ? linger : pause;
-        return wait == TimeSpan.Zero || IsNextPackFull ? Instant.Zero : LastLeftAt + wait;
+        return wait == TimeSpan.Zero || IsNextPackFull ? Instant.Zero : LastSentAt + wait;
     }
 
     /// <summary>Removes and returns the messages of the next pack, or a single message that is too long for a pack.</summary>
@@ -63,7 +63,7 @@ internal sealed class SendBuffer
             Bytes -= pack[i].Payload.Length;
         }
 
-        LastLeftAt = now;
+        LastSentAt = now;
         return pack;
     }
 

@@ -15,21 +15,21 @@ internal sealed class Announcements
     private const int MaxWaiting = 4096;
 
     /// <summary>The maximum number of requests for one message.</summary>
-    private const int MaxAsked = 6;
+    private const int MaxRequests = 6;
 
     /// <summary>The time after which another supernode is asked. It doubles after each full round.</summary>
-    private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan MinResponseTimeout = TimeSpan.FromMilliseconds(400);
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxDeliveryTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Patience _patience;
+    private readonly AdaptiveTimeout _deliveryTimeout;
     private readonly PeerCounters _counters;
-    private readonly Dictionary<MessageId, Announced> _waiting = [];
+    private readonly Dictionary<MessageId, AnnouncedMessage> _waiting = [];
     private readonly PriorityQueue<MessageId, long> _due = new();
 
     public Announcements(TimeSpan wait, PeerCounters counters)
     {
-        _patience = new Patience(wait, wait > LongestWait ? wait : LongestWait);
+        _deliveryTimeout = new AdaptiveTimeout(wait, wait > MaxDeliveryTimeout ? wait : MaxDeliveryTimeout);
         _counters = counters;
     }
 
@@ -54,15 +54,15 @@ internal sealed class Announcements
             return;
         }
 
-        _waiting.Add(id, new Announced(from, now));
-        _due.Enqueue(id, (now + _patience.Wait).Micros);
+        _waiting.Add(id, new AnnouncedMessage(from, now));
+        _due.Enqueue(id, (now + _deliveryTimeout.Current).Micros);
     }
 
     /// <summary>Records that a message has arrived.</summary>
     public void OnPayload(Contact from, MessageId id, Instant now)
     {
         if (_waiting.Remove(id, out var announced))
-            _patience.Took(now - announced.SinceWhenFrom(from));
+            _deliveryTimeout.RecordResponse(now - announced.WaitStartFor(from));
     }
 
     /// <summary>Requests messages that are overdue.</summary>
@@ -73,28 +73,28 @@ internal sealed class Announcements
             _due.Dequeue();
             if (!_waiting.TryGetValue(id, out var announced))
                 continue;
-            if (announced.Asked == MaxAsked)
+            if (announced.Requests == MaxRequests)
             {
                 _waiting.Remove(id);
                 continue;
             }
 
-            var answerTime = (_patience.Wait > AnswerTime ? _patience.Wait : AnswerTime) * (1 << announced.Rounds);
+            var responseTimeout = (_deliveryTimeout.Current > MinResponseTimeout ? _deliveryTimeout.Current : MinResponseTimeout) * (1 << announced.Rounds);
             turn.Send(announced.Next(turn.Now), new WantFrame(id));
-            _due.Enqueue(id, (turn.Now + answerTime).Micros);
+            _due.Enqueue(id, (turn.Now + responseTimeout).Micros);
         }
     }
 
-    private sealed class Announced(Contact first, Instant heardAt)
+    private sealed class AnnouncedMessage(Contact first, Instant announcedAt)
     {
         private const int MaxContacts = 4;
         private readonly List<Contact> _contacts = [first];
-        private Instant _askedAt;
+        private Instant _firstRequestAt;
 
-        public int Asked { get; private set; }
+        public int Requests { get; private set; }
 
         /// <summary>The number of times that every supernode was asked.</summary>
-        public int Rounds => Asked / _contacts.Count;
+        public int Rounds => Requests / _contacts.Count;
 
         public void Add(Contact contact)
         {
@@ -104,17 +104,17 @@ internal sealed class Announcements
 
         public Contact Next(Instant now)
         {
-            if (Asked == 0)
-                _askedAt = now;
+            if (Requests == 0)
+                _firstRequestAt = now;
 
-            return _contacts[Asked++ % _contacts.Count];
+            return _contacts[Requests++ % _contacts.Count];
         }
 
         /// <summary>
         /// The time from which this contact could have sent the message: the first request if it was asked, otherwise the first
         /// announcement.
         /// </summary>
-        public Instant SinceWhenFrom(Contact contact) =>
-            _contacts.FindIndex(known => known.Id == contact.Id) is >= 0 and var place && place < Asked ? _askedAt : heardAt;
+        public Instant WaitStartFor(Contact contact) =>
+            _contacts.FindIndex(known => known.Id == contact.Id) is >= 0 and var index && index < Requests ? _firstRequestAt : announcedAt;
     }
 }

@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Broadcast.Leaves;
 /// </summary>
 internal sealed class LeafService
 {
-    private static readonly TimeSpan OldFrom = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RepairAgeThreshold = TimeSpan.FromSeconds(1);
 
     private readonly MessageMemory _memory;
     private readonly PeerCounters _counters;
@@ -62,7 +62,7 @@ internal sealed class LeafService
         // Count messages, not requests: each request names one message, and after a crash a leaf may request every message that is
         // published.
         _budget.Renew(turn.Now);
-        if (_memory.Find(id) is not { } held || !_budget.TrySend(leaf.Id, held.Length) || !_memory.MayPassOn(held))
+        if (_memory.Find(id) is not { } held || !_budget.TrySend(leaf.Id, held.Length) || !_memory.MayForward(held))
         {
             _counters.ServesRefused++;
             return;
@@ -74,7 +74,7 @@ internal sealed class LeafService
     }
 
     /// <summary>An old message must have reached this supernode by repair, so the leaves get it with a repair header too.</summary>
-    private static BroadcastFrame PayloadOf(HeldMessage held, Instant now) => held.AgeAt(now) >= OldFrom
+    private static BroadcastFrame PayloadOf(HeldMessage held, Instant now) => held.AgeAt(now) >= RepairAgeThreshold
         ? new(held.ForRepair(now), held.Envelope)
         : new(new HopHeader(held.Id, BroadcastPlan.Supernode, TimeToLive: 0, (byte)Math.Min(byte.MaxValue, held.Hops + 1)), held.Envelope);
 }

@@ -23,7 +23,7 @@ internal sealed class LeafUplink
     private const int MaxTries = 8;
 
     /// <summary>The interval at which a leaf without a supernode checks whether it has found one.</summary>
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SupernodePollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// Stop retrying after this time: repair has delivered the message by then, and a late copy could no longer be recognised
@@ -31,14 +31,14 @@ internal sealed class LeafUplink
     /// </summary>
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(30);
 
-    private readonly AnswerTimeouts _timeouts;
+    private readonly ResponseTimeouts _timeouts;
     private readonly PeerCounters _counters;
-    private readonly List<Handed> _waiting = [];
+    private readonly List<PendingMessage> _waiting = [];
 
     private readonly PublishWindow _window;
     private readonly OwnChunks _chunks;
 
-    public LeafUplink(AnswerTimeouts timeouts, PeerCounters counters, PublishWindow window, OwnChunks chunks)
+    public LeafUplink(ResponseTimeouts timeouts, PeerCounters counters, PublishWindow window, OwnChunks chunks)
     {
         _window = window;
         _chunks = chunks;
@@ -56,7 +56,7 @@ internal sealed class LeafUplink
     /// The number of messages that a supernode is expected to acknowledge. A message stops counting after two time-outs: the leaf is then
     /// probably disconnected, so its next message need not wait. Chunks of large messages do not count either.
     /// </summary>
-    public int UnderWay => _waiting.Count(handed => handed is { To: not null, IsHandedIn: false, Tries: <= 2, Held.IsChunk: false });
+    public int InFlight => _waiting.Count(pending => pending is { To: not null, IsAcknowledged: false, Tries: <= 2, Held.IsChunk: false });
 
     /// <summary>Sends a message to a supernode.</summary>
     /// <param name="held">The message.</param>
@@ -73,34 +73,34 @@ internal sealed class LeafUplink
             GiveUp(_waiting[0], turn);
         }
 
-        var handed = new Handed(held, turn.Now + reachLimit);
-        _waiting.Add(handed);
+        var pending = new PendingMessage(held, turn.Now + reachLimit);
+        _waiting.Add(pending);
         Count += held.Count;
-        Send(handed, turn);
-        NextDeadline = Instant.Min(NextDeadline, handed.DueAt);
-        return handed.To is null ? 0 : 1;
+        Send(pending, turn);
+        NextDeadline = Instant.Min(NextDeadline, pending.DueAt);
+        return pending.To is null ? 0 : 1;
     }
 
     /// <summary>Processes an acknowledgement from a supernode. If the count of reached peers is wanted, it may follow later.</summary>
     /// <returns>Whether it belongs to a waiting message.</returns>
     public bool TryMatchAck(Contact from, AckFrame ack, Turn turn)
     {
-        if (Find(ack.Id) is not { } handed)
+        if (Find(ack.Id) is not { } pending)
             return false;
 
-        if (!handed.IsHandedIn && !handed.Held.IsChunk)
-            _window.Acknowledged(handed.Held.ReceivedAt, turn.Now, UnderWay);
+        if (!pending.IsAcknowledged && !pending.Held.IsChunk)
+            _window.OnAcknowledged(pending.Held.ReceivedAt, turn.Now, InFlight);
 
         // Measure the round trip only if this supernode got one copy. Otherwise it is unclear which copy it acknowledges.
-        if (handed.AskedAt(from) is { } askedAt)
-            _timeouts.Measured(from, turn.Now - askedAt, turn.Neighbours.Table, turn.Now);
+        if (pending.SentAt(from) is { } sentAt)
+            _timeouts.RecordRoundTrip(from, turn.Now - sentAt, turn.Neighbours.Table, turn.Now);
 
-        if (handed.ReachDue is not { } due)
-            Remove(handed, turn.Now);
+        if (pending.ReachDue is not { } due)
+            Remove(pending, turn.Now);
         else if (ack.Reached is > 0 and var reached)
-            Report(handed, reached, isComplete: true, turn);
+            Report(pending, reached, isComplete: true, turn);
         else
-            handed.AwaitSum(due);
+            pending.AwaitReachCount(due);
 
         return true;
     }
@@ -109,33 +109,33 @@ internal sealed class LeafUplink
     /// <returns>Whether it belongs to a waiting message.</returns>
     public bool TryMatchDone(DoneFrame done, Turn turn)
     {
-        if (Find(done.Id) is not { ReachDue: not null } handed)
+        if (Find(done.Id) is not { ReachDue: not null } pending)
             return false;
 
-        Report(handed, done.Reached, isComplete: true, turn);
+        Report(pending, done.Reached, isComplete: true, turn);
         return true;
     }
 
     /// <summary>Retries immediately, because a supernode cannot be reached.</summary>
-    public void Failed(Contact contact, MessageId id, Instant now)
+    public void OnSendFailed(Contact contact, MessageId id, Instant now)
     {
-        foreach (var handed in _waiting)
+        foreach (var pending in _waiting)
         {
-            if (handed.Held.Id == id && handed.To?.Id == contact.Id && !handed.IsHandedIn)
-                NextDeadline = handed.DueAt = now;
+            if (pending.Held.Id == id && pending.To?.Id == contact.Id && !pending.IsAcknowledged)
+                NextDeadline = pending.DueAt = now;
         }
     }
 
     /// <summary>Resends the unacknowledged messages of a departed supernode to another supernode.</summary>
     public void OnSupernodeLeft(Contact supernode, Turn turn)
     {
-        foreach (var handed in _waiting)
+        foreach (var pending in _waiting)
         {
-            if (handed.To?.Id != supernode.Id || handed.IsHandedIn || handed.Tries == MaxTries)
+            if (pending.To?.Id != supernode.Id || pending.IsAcknowledged || pending.Tries == MaxTries)
                 continue;
 
-            Send(handed, turn);
-            NextDeadline = Instant.Min(NextDeadline, handed.DueAt);
+            Send(pending, turn);
+            NextDeadline = Instant.Min(NextDeadline, pending.DueAt);
         }
     }
 
@@ -151,7 +151,7 @@ internal sealed class LeafUplink
         if (_waiting.Count == 0)
             return [];
 
-        (HeldMessage, TimeSpan?)[] taken = [.. _waiting.Select(handed => (handed.Held, handed.ReachDue - now))];
+        (HeldMessage, TimeSpan?)[] taken = [.. _waiting.Select(pending => (pending.Held, pending.ReachDue - now))];
         _waiting.Clear();
         Count = 0;
         return taken;
@@ -163,48 +163,48 @@ internal sealed class LeafUplink
         if (NextDeadline > turn.Now)
             return;
 
-        foreach (var handed in _waiting.Where(handed => handed.ReachDue <= turn.Now || handed.IsOver(turn.Now)).ToList())
-            EndWait(handed, turn);
+        foreach (var pending in _waiting.Where(pending => pending.ReachDue <= turn.Now || pending.ShouldGiveUp(turn.Now)).ToList())
+            EndReachWait(pending, turn);
 
         NextDeadline = Instant.Never;
-        foreach (var handed in _waiting)
+        foreach (var pending in _waiting)
         {
-            if (handed.DueAt <= turn.Now && WaitsForConnection(handed, turn.Neighbours) is var due && due > turn.Now)
+            if (pending.DueAt <= turn.Now && ChunkDeadline(pending, turn.Neighbours) is var due && due > turn.Now)
             {
-                handed.DueAt = due;
+                pending.DueAt = due;
             }
-            else if (handed.DueAt <= turn.Now)
+            else if (pending.DueAt <= turn.Now)
             {
-                if (handed.To is { } silent)
+                if (pending.To is { } silent)
                 {
-                    _timeouts.TimedOut(silent, turn.Now);
+                    _timeouts.RecordTimeout(silent, turn.Now);
                     turn.Signal(new ContactSuspected(silent));
                 }
 
-                Send(handed, turn);
+                Send(pending, turn);
             }
 
-            NextDeadline = Instant.Min(NextDeadline, handed.DueAt);
+            NextDeadline = Instant.Min(NextDeadline, pending.DueAt);
         }
     }
 
-    private Handed? Find(MessageId id) => _waiting.Find(handed => handed.Held.Id == id);
+    private PendingMessage? Find(MessageId id) => _waiting.Find(pending => pending.Held.Id == id);
 
-    private void Report(Handed handed, long reached, bool isComplete, Turn turn)
+    private void Report(PendingMessage pending, long reached, bool isComplete, Turn turn)
     {
-        Remove(handed, turn.Now);
-        turn.Signal(new ReachKnown(handed.Held.WholeId, reached, isComplete));
+        Remove(pending, turn.Now);
+        turn.Signal(new ReachKnown(pending.Held.WholeId, reached, isComplete));
     }
 
-    private void Remove(Handed handed, Instant now)
+    private void Remove(PendingMessage pending, Instant now)
     {
-        Count -= _waiting.Remove(handed) ? handed.Held.Count : 0;
-        _chunks.OnHandedOver(handed.Held, now);
+        Count -= _waiting.Remove(pending) ? pending.Held.Count : 0;
+        _chunks.OnHandedOver(pending.Held, now);
     }
 
     /// <summary>Returns the extended deadline of a chunk that may be queued behind other chunks on this peer's connection.</summary>
-    private Instant WaitsForConnection(Handed handed, PeerNeighbours neighbours) =>
-        handed is { To: { } to, Held.IsChunk: true } ? _timeouts.DueAtOfChunk(handed.LastAskedAt, to, neighbours) : Instant.Zero;
+    private Instant ChunkDeadline(PendingMessage pending, PeerNeighbours neighbours) =>
+        pending is { To: { } to, Held.IsChunk: true } ? _timeouts.ChunkDeadline(pending.LastSentAt, to, neighbours) : Instant.Zero;
 
     private static Instant Earlier(Instant time, Instant? limit) => limit is { } known ? Instant.Min(time, known) : time;
 
@@ -212,47 +212,47 @@ internal sealed class LeafUplink
     /// Ends the wait for the number of reached peers. If no supernode has acknowledged the message yet, delivery continues
     /// without counting.
     /// </summary>
-    private void EndWait(Handed handed, Turn turn)
+    private void EndReachWait(PendingMessage pending, Turn turn)
     {
-        if (handed.IsHandedIn || handed.IsOver(turn.Now))
+        if (pending.IsAcknowledged || pending.ShouldGiveUp(turn.Now))
         {
-            GiveUp(handed, turn);
+            GiveUp(pending, turn);
             return;
         }
 
-        turn.Signal(new ReachKnown(handed.Held.WholeId, Reached: 0, IsComplete: false));
-        handed.ReachDue = null;
+        turn.Signal(new ReachKnown(pending.Held.WholeId, Reached: 0, IsComplete: false));
+        pending.ReachDue = null;
     }
 
-    private void GiveUp(Handed handed, Turn turn)
+    private void GiveUp(PendingMessage pending, Turn turn)
     {
-        _counters.HandInsGivenUp += handed.IsHandedIn ? 0 : handed.Held.Count;
-        if (handed.ReachDue is not null)
-            turn.Signal(new ReachKnown(handed.Held.WholeId, handed.IsHandedIn ? 1 : 0, IsComplete: false));
+        _counters.HandInsGivenUp += pending.IsAcknowledged ? 0 : pending.Held.Count;
+        if (pending.ReachDue is not null)
+            turn.Signal(new ReachKnown(pending.Held.WholeId, pending.IsAcknowledged ? 1 : 0, IsComplete: false));
 
-        Remove(handed, turn.Now);
+        Remove(pending, turn.Now);
     }
 
-    private void Send(Handed handed, Turn turn)
+    private void Send(PendingMessage pending, Turn turn)
     {
         var supernodes = turn.Neighbours.Role?.Supernodes ?? [];
-        handed.To = supernodes.Count == 0 ? null : supernodes[handed.Tries % supernodes.Count];
-        if (handed.To is not { } to)
+        pending.To = supernodes.Count == 0 ? null : supernodes[pending.Tries % supernodes.Count];
+        if (pending.To is not { } to)
         {
-            handed.DueAt = Earlier(turn.Now + LookAgain, handed.ReachDue);
+            pending.DueAt = Earlier(turn.Now + SupernodePollInterval, pending.ReachDue);
             return;
         }
 
-        handed.Asks(to, turn.Now);
-        handed.DueAt = Earlier(turn.Now + _timeouts.Of(to, turn.Neighbours), handed.ReachDue);
-        _counters.PayloadsSent += handed.Held.Count;
-        var header = new HopHeader(handed.Held.Id, BroadcastPlan.Supernode, MaxHops - 1, 1, PeerId.Bits, handed.ReachDue is not null, handed.Held.AgeForHeader(turn.Now));
-        turn.Send(to, new BroadcastFrame(header, handed.Held.Envelope));
+        pending.RecordAttempt(to, turn.Now);
+        pending.DueAt = Earlier(turn.Now + _timeouts.Of(to, turn.Neighbours), pending.ReachDue);
+        _counters.PayloadsSent += pending.Held.Count;
+        var header = new HopHeader(pending.Held.Id, BroadcastPlan.Supernode, MaxHops - 1, 1, PeerId.Bits, pending.ReachDue is not null, pending.Held.AgeForHeader(turn.Now));
+        turn.Send(to, new BroadcastFrame(header, pending.Held.Envelope));
     }
 
-    private sealed class Handed(HeldMessage held, Instant? reachDue)
+    private sealed class PendingMessage(HeldMessage held, Instant? reachDue)
     {
-        private readonly List<(PeerId Supernode, Instant At)> _asked = new(1);
+        private readonly List<(PeerId Supernode, Instant At)> _attempts = new(1);
 
         public HeldMessage Held { get; } = held;
 
@@ -260,27 +260,27 @@ internal sealed class LeafUplink
 
         public Contact? To { get; set; }
 
-        public int Tries => _asked.Count;
+        public int Tries => _attempts.Count;
 
         public Instant DueAt { get; set; }
 
         /// <summary>Whether a supernode has the message, and only the number of reached peers is missing.</summary>
-        public bool IsHandedIn { get; private set; }
+        public bool IsAcknowledged { get; private set; }
 
-        public Instant LastAskedAt => _asked[^1].At;
+        public Instant LastSentAt => _attempts[^1].At;
 
-        public void Asks(Contact supernode, Instant now) => _asked.Add((supernode.Id, now));
+        public void RecordAttempt(Contact supernode, Instant now) => _attempts.Add((supernode.Id, now));
 
         /// <summary>The time at which the message was sent to a supernode, or null unless it was sent there exactly once.</summary>
-        public Instant? AskedAt(Contact supernode)
+        public Instant? SentAt(Contact supernode)
         {
-            var first = _asked.FindIndex(asked => asked.Supernode == supernode.Id);
-            return first >= 0 && _asked.FindLastIndex(asked => asked.Supernode == supernode.Id) == first ? _asked[first].At : null;
+            var first = _attempts.FindIndex(attempt => attempt.Supernode == supernode.Id);
+            return first >= 0 && _attempts.FindLastIndex(attempt => attempt.Supernode == supernode.Id) == first ? _attempts[first].At : null;
         }
 
-        public void AwaitSum(Instant due) => (IsHandedIn, DueAt) = (true, due);
+        public void AwaitReachCount(Instant due) => (IsAcknowledged, DueAt) = (true, due);
 
-        public bool IsOver(Instant now) =>
-            !IsHandedIn && DueAt <= now && (Tries == MaxTries || now - Held.ReceivedAt >= GiveUpAfter);
+        public bool ShouldGiveUp(Instant now) =>
+            !IsAcknowledged && DueAt <= now && (Tries == MaxTries || now - Held.ReceivedAt >= GiveUpAfter);
     }
 }

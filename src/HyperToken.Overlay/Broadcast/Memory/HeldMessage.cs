@@ -11,12 +11,12 @@ public sealed class HeldMessage
     private const long TicksPerTenth = TimeSpan.TicksPerSecond / 10;
     private Envelope _envelope;
 
-    internal HeldMessage(Envelope envelope, Instant receivedAt, TimeSpan ageBefore, MessageForm form = MessageForm.Whole)
+    internal HeldMessage(Envelope envelope, Instant receivedAt, TimeSpan arrivalAge, MessageForm form = MessageForm.Whole)
     {
         _envelope = envelope;
         ReceivedAt = receivedAt;
         Form = form;
-        TenthsBefore = (ushort)Math.Clamp(ageBefore.Ticks / TicksPerTenth, 0, ushort.MaxValue);
+        ArrivalAgeTenths = (ushort)Math.Clamp(arrivalAge.Ticks / TicksPerTenth, 0, ushort.MaxValue);
     }
 
     /// <summary>The message's id.</summary>
@@ -42,7 +42,7 @@ public sealed class HeldMessage
     internal MessageForm Form { get; private set; }
 
     /// <summary>The age on arrival in tenths of a second.</summary>
-    internal ushort TenthsBefore { get; }
+    internal ushort ArrivalAgeTenths { get; }
 
     /// <summary>The number of messages: more than one for a pack.</summary>
     internal int Count => _envelope.Count;
@@ -50,7 +50,7 @@ public sealed class HeldMessage
     /// <inheritdoc cref="Envelope.Range"/>
     internal SequenceRange Range => _envelope.Range;
 
-    internal EnvelopeNames Names => _envelope.Names;
+    internal EnvelopeIds Names => _envelope.Ids;
 
     /// <inheritdoc cref="Envelope.Length"/>
     internal int Length => _envelope.Length;
@@ -65,7 +65,7 @@ public sealed class HeldMessage
     internal MessageId WholeId => IsChunk && Envelope.TryOpen(out var chunk) ? chunk.WholeId : Id;
 
     /// <summary>The capabilities that a contact needs to forward the message along a tree.</summary>
-    internal PlanSet Needs => Form switch
+    internal PlanSet RequiredPlans => Form switch
     {
         MessageForm.Chunk => PlanSet.Tree | PlanSet.Chunks,
         MessageForm.Parity => PlanSet.Tree | PlanSet.Chunks | PlanSet.Parity,
@@ -79,19 +79,19 @@ public sealed class HeldMessage
     internal ushort Leaves { get; set; }
 
     /// <summary>Tree plan: this peer has served or is serving its buckets below this height.</summary>
-    internal ushort Served { get; set; }
+    internal ushort ServedHeight { get; set; }
 
-    /// <summary>Tree plan: the peers that <see cref="Served"/> applies to, or null for all.</summary>
+    /// <summary>Tree plan: the peers that <see cref="ServedHeight"/> applies to, or null for all.</summary>
     internal RegionScope? Scope { get; set; }
 
     /// <summary>Tree plan: the state of forwarding, or null if nothing is left to do.</summary>
-    internal object? Work { get; set; }
+    internal object? ForwardingState { get; set; }
 
     /// <summary>Moves the bytes into a <see cref="MessageArchive"/>, where they stay until <see cref="Envelope"/> is read.</summary>
-    internal void MoveTo(Memory<byte> place)
+    internal void MoveTo(Memory<byte> destination)
     {
-        _envelope.Bytes.CopyTo(place);
-        _envelope = _envelope.In(place, isArchived: true);
+        _envelope.Bytes.CopyTo(destination);
+        _envelope = _envelope.WithBuffer(destination, isArchived: true);
     }
 
     /// <summary>Drops the decoded content, and leaves the encoded bytes in place.</summary>
@@ -99,17 +99,17 @@ public sealed class HeldMessage
 
     /// <summary>Takes the bytes out of the archive, if they are there.</summary>
     internal Envelope Restore() =>
-        _envelope.IsArchived ? _envelope = _envelope.In(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
+        _envelope.IsArchived ? _envelope = _envelope.WithBuffer(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
 
     /// <summary>Records the result of a postponed check of the signature.</summary>
-    internal void Checked(bool isGenuine) => Form = isGenuine ? MessageForm.Whole : MessageForm.Forged;
+    internal void RecordVerification(bool isGenuine) => Form = isGenuine ? MessageForm.Whole : MessageForm.Forged;
 
     /// <summary>Records that this peer publishes the message without a signature.</summary>
     internal void PostponeSignature() => Form = MessageForm.OwnUnsigned;
 
     /// <summary>Adds the postponed signature. This replaces the envelope, because links may be reading the old one.</summary>
     internal void Sign(MessageSigner signer) =>
-        (_envelope, Form) = (_envelope.In(signer.SignLate(Envelope).Bytes, isArchived: false), MessageForm.Whole);
+        (_envelope, Form) = (_envelope.WithBuffer(signer.SignLate(Envelope).Bytes, isArchived: false), MessageForm.Whole);
 
     /// <summary>
     /// Releases the message's space in the archive. The bytes are copied out only if the message is still being forwarded.
@@ -117,13 +117,13 @@ public sealed class HeldMessage
     internal void LeaveArchive()
     {
         if (_envelope.IsArchived)
-            _envelope = Work is null ? _envelope.In(default, isArchived: false) : Restore();
+            _envelope = ForwardingState is null ? _envelope.WithBuffer(default, isArchived: false) : Restore();
     }
 
     /// <summary>Whether a contact may get the message in this form. A contact gets a large message either in chunks or whole.</summary>
     internal bool IsFor(Recipient contact) => Form switch
     {
-        MessageForm.Unsigned => contact.TakesUnsigned,
+        MessageForm.Unsigned => contact.AcceptsUnsigned,
         MessageForm.Chunk => (contact.Plans & PlanSet.Chunks) != 0,
         MessageForm.Parity => (contact.Plans & PlanSet.Parity) != 0,
         MessageForm.Copy => (contact.Plans & PlanSet.Chunks) == 0,
@@ -147,7 +147,7 @@ public sealed class HeldMessage
     }
 
     /// <summary>Returns the message's known age: the time since it arrived here, plus its age on arrival if it came by repair.</summary>
-    internal TimeSpan AgeAt(Instant now) => now - ReceivedAt + FromTenths(TenthsBefore);
+    internal TimeSpan AgeAt(Instant now) => now - ReceivedAt + FromTenths(ArrivalAgeTenths);
 
     internal static TimeSpan FromTenths(ushort tenths) => new(tenths * TicksPerTenth);
 }
@@ -183,7 +183,7 @@ internal enum MessageForm : byte
 }
 
 /// <summary>The forms of messages that a contact accepts.</summary>
-internal readonly record struct Recipient(PlanSet Plans, bool TakesUnsigned)
+internal readonly record struct Recipient(PlanSet Plans, bool AcceptsUnsigned)
 {
-    public static implicit operator Recipient(PlanSet plans) => new(plans, TakesUnsigned: false);
+    public static implicit operator Recipient(PlanSet plans) => new(plans, AcceptsUnsigned: false);
 }

@@ -30,11 +30,11 @@ internal sealed class MessageArchive(MessageRing window)
     /// <summary>Call it right after the oldest message has left the window.</summary>
     public void OnRemoved(HeldMessage message)
     {
-        if (window.Gone > _firstYoung)
-            (_firstYoung, _youngBytes) = (window.Gone, _youngBytes - message.Length);
+        if (window.RemovedCount > _firstYoung)
+            (_firstYoung, _youngBytes) = (window.RemovedCount, _youngBytes - message.Length);
 
         message.LeaveArchive();
-        if (!_blocks.TryPeek(out var oldest) || oldest.End > window.Gone)
+        if (!_blocks.TryPeek(out var oldest) || oldest.End > window.RemovedCount)
             return;
 
         _blocks.Dequeue();
@@ -45,9 +45,9 @@ internal sealed class MessageArchive(MessageRing window)
     /// <param name="areShared">Whether a log also references the bytes, so that moving them would duplicate them.</param>
     public void Advance(bool areShared)
     {
-        while (_youngBytes > YoungBytes && _firstYoung < window.Gone + window.Count)
+        while (_youngBytes > YoungBytes && _firstYoung < window.RemovedCount + window.Count)
         {
-            var message = window[(int)(_firstYoung++ - window.Gone)];
+            var message = window[(int)(_firstYoung++ - window.RemovedCount)];
             _youngBytes -= message.Length;
             if (!areShared && message.Length <= MaxEnvelopeBytes)
                 message.MoveTo(Reserve(message.Envelope.Bytes.Length));

@@ -34,7 +34,7 @@ public sealed class MessageMemory
     private PeerCounters? _counters;
     private NeighbourScores? _scores;
     private MessageArchive? _archive;
-    private Instant _forgottenUntil;
+    private Instant _evictedUntil;
 
     /// <summary>Creates an empty memory.</summary>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of range.</exception>
@@ -50,7 +50,7 @@ public sealed class MessageMemory
         ArgumentOutOfRangeException.ThrowIfLessThan(settings.MaxGaps, 1);
         _settings = settings;
         _streams = new StreamTable(settings);
-        Asked = new AskedMessages(settings.FetchTimeout);
+        PendingFetches = new PendingFetches(settings.FetchTimeout);
     }
 
     /// <summary>The time for which a message is kept.</summary>
@@ -87,7 +87,7 @@ public sealed class MessageMemory
     internal SendBuffer? Unsent { get; set; }
 
     /// <summary>Collects each newly kept message for the peer's log, or null while the log is not running.</summary>
-    internal List<HeldMessage>? Fresh { get; set; }
+    internal List<HeldMessage>? NewForLog { get; set; }
 
     /// <summary>The remembered streams.</summary>
     internal StreamTable StreamTable => _streams;
@@ -96,13 +96,13 @@ public sealed class MessageMemory
     internal Instant? StartedAt { get; set; }
 
     /// <summary>The time since which no message was removed early, so that the kept messages are complete.</summary>
-    internal Instant CompleteSince => StartedAt is { } startedAt && startedAt > _forgottenUntil ? startedAt : _forgottenUntil;
+    internal Instant CompleteSince => StartedAt is { } startedAt && startedAt > _evictedUntil ? startedAt : _evictedUntil;
 
     /// <summary>The faults of the peer's neighbours. Each component that finds one reports it here.</summary>
     internal NeighbourScores Scores => _scores ??= new NeighbourScores(_settings.KeepsScores);
 
     /// <summary>The messages that were requested from neighbours.</summary>
-    internal AskedMessages Asked { get; }
+    internal PendingFetches PendingFetches { get; }
 
     /// <summary>The time at which the latest kept message arrived, or zero if none is kept.</summary>
     internal Instant LatestAt => _window.Count == 0 ? Instant.Zero : _window.EntryAt(_window.Count - 1).ReceivedAt;
@@ -141,7 +141,7 @@ public sealed class MessageMemory
             var envelope = Envelope.FromWire(_window[i].Envelope.Bytes);
             if (_window[i].IsWhole)
                 recent.Add(envelope);
-            else if (_window[i].Form == MessageForm.Chunk && envelope.TryOpen(out var chunk) && TryJoin(large, chunk) is { } whole)
+            else if (_window[i].Form == MessageForm.Chunk && envelope.TryOpen(out var chunk) && TryReassemble(large, chunk) is { } whole)
                 recent.Add(Envelope.Seal(whole));
         }
 
@@ -181,7 +181,7 @@ public sealed class MessageMemory
             return MemoryVerdict.Known;
 
         var (stream, time) = (envelope.Stream, CoarseTime.Of(now));
-        var age = EndRequests(stream, messages, now);
+        var age = CompleteRequests(stream, messages, now);
         var verdict = Admit(stream, messages[0], time);
         if (verdict != MemoryVerdict.New)
             return verdict;
@@ -208,21 +208,21 @@ public sealed class MessageMemory
     {
         if (TryHold(envelope, messages, now, out var held) == MemoryVerdict.NoRoom)
         {
-            _streams.AddBeyond(envelope.Stream);
+            _streams.AddBeyondLimit(envelope.Stream);
             TryHold(envelope, messages, now, out held);
         }
 
         var first = messages[0];
-        _streams.OwnPlace = _streams.Find(first.Chunk is null ? envelope.Stream : StreamId.Of(first.Origin, Chunk.OtherStream(first.Incarnation)));
+        _streams.OwnPosition = _streams.Find(first.Chunk is null ? envelope.Stream : StreamId.Of(first.Origin, Chunk.OtherStream(first.Incarnation)));
         return held!;
     }
 
     /// <summary>Whether a kept message may be forwarded. This verifies or creates its signature if that was postponed.</summary>
-    internal bool MayPassOn(HeldMessage held)
+    internal bool MayForward(HeldMessage held)
     {
         if (held.Form == MessageForm.Unchecked)
         {
-            held.Checked(Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()));
+            held.RecordVerification(Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()));
             held.Envelope.DropContent();
         }
         else if (held.Form == MessageForm.OwnUnsigned && Cluster!.MustSign)
@@ -233,12 +233,12 @@ public sealed class MessageMemory
         return held.Form != MessageForm.Forged;
     }
 
-    internal Recipient RecipientOf(Contact contact) => new(contact.Plans, TakesUnsigned: Cluster?.Includes(contact.Id) == true);
+    internal Recipient RecipientOf(Contact contact) => new(contact.Plans, AcceptsUnsigned: Cluster?.Includes(contact.Id) == true);
 
     /// <summary>Records a message as received without keeping it, so that repair does not ask for it again.</summary>
     internal void Skip(in StreamId stream, EnvelopeBody message, Instant now)
     {
-        EndRequests(stream, [message], now);
+        CompleteRequests(stream, [message], now);
         Admit(stream, message, CoarseTime.Of(now));
     }
 
@@ -260,7 +260,7 @@ public sealed class MessageMemory
 
     /// <summary>Whether a message was received. Very old messages may have been forgotten.</summary>
     internal bool Has(in StreamId stream, ulong sequence) =>
-        _streams.Find(stream) is var place && place >= 0 && _streams[place].Received.Contains(sequence);
+        _streams.Find(stream) is var index && index >= 0 && _streams[index].Received.Contains(sequence);
 
     /// <summary>Finds the next missing messages of a stream that would still be accepted.</summary>
     /// <param name="stream">The stream.</param>
@@ -271,14 +271,14 @@ public sealed class MessageMemory
     internal bool TryNextMissing(in StreamId stream, ulong from, ulong to, bool onlyLater, out SequenceRange missing)
     {
         to = Math.Min(to, EnvelopeBody.FirstDirectSequence - 1);
-        var place = _streams.Find(stream);
-        if (place < 0)
+        var index = _streams.Find(stream);
+        if (index < 0)
         {
             missing = new SequenceRange(from, to);
             return !onlyLater && !_streams.IsFull && from <= to;
         }
 
-        ref readonly var received = ref _streams[place].Received;
+        ref readonly var received = ref _streams[index].Received;
         if (onlyLater)
             from = Math.Max(from, received.Run(0).First + 1);
 
@@ -288,10 +288,10 @@ public sealed class MessageMemory
     /// <summary>
     /// Starts a <see cref="MessageArchive"/>. Peers that share their envelopes within a process are better off without one.
     /// </summary>
-    internal void UseArchive() => _archive ??= _window.Gone + _window.Count == 0 ? new MessageArchive(_window) : null;
+    internal void UseArchive() => _archive ??= _window.RemovedCount + _window.Count == 0 ? new MessageArchive(_window) : null;
 
     /// <inheritdoc cref="MessageArchive.Advance" path="/summary"/>
-    internal void Archive() => _archive?.Advance(areShared: Fresh is not null);
+    internal void Archive() => _archive?.Advance(areShared: NewForLog is not null);
 
     /// <summary>Removes messages that have reached their maximum age.</summary>
     internal void Expire(Instant now)
@@ -307,7 +307,7 @@ public sealed class MessageMemory
         _ => MessageForm.Chunk,
     };
 
-    private static EnvelopeBody? TryJoin(Dictionary<(StreamId, ulong), PartialMessage> large, EnvelopeBody chunk)
+    private static EnvelopeBody? TryReassemble(Dictionary<(StreamId, ulong), PartialMessage> large, EnvelopeBody chunk)
     {
         var key = (StreamId.Of(chunk.Origin, chunk.Incarnation), chunk.Chunk!.Message);
         if (!large.TryGetValue(key, out var message))
@@ -321,13 +321,13 @@ public sealed class MessageMemory
     /// Completes the requests for messages that have arrived, and returns their age according to the digest that listed them. With this
     /// age, a repaired message expires at the same time everywhere, and cannot circulate forever between peers that repair each other.
     /// </summary>
-    private TimeSpan EndRequests(in StreamId stream, ReadOnlySpan<EnvelopeBody> messages, Instant now)
+    private TimeSpan CompleteRequests(in StreamId stream, ReadOnlySpan<EnvelopeBody> messages, Instant now)
     {
         var age = TimeSpan.Zero;
         foreach (var message in messages)
         {
-            if (Asked.TryTake(stream, message.Sequence, Scores, now, out var bornAt))
-                age = now - bornAt;
+            if (PendingFetches.TryTake(stream, message.Sequence, Scores, now, out var publishedAt))
+                age = now - publishedAt;
         }
 
         return age;
@@ -335,13 +335,13 @@ public sealed class MessageMemory
 
     private MemoryVerdict Admit(in StreamId stream, EnvelopeBody body, CoarseTime now)
     {
-        var place = _streams.Find(stream);
-        if (place < 0)
-            place = _streams.Add(stream, now);
-        if (place < 0)
+        var index = _streams.Find(stream);
+        if (index < 0)
+            index = _streams.Add(stream, now);
+        if (index < 0)
             return MemoryVerdict.NoRoom;
 
-        ref var record = ref _streams[place];
+        ref var record = ref _streams[index];
         var gapsBefore = record.Received.GapCount;
         var verdict = record.Admit(body, now, _settings.Retention);
         if (verdict != MemoryVerdict.New)
@@ -362,7 +362,7 @@ public sealed class MessageMemory
     private HeldMessage Keep(HeldMessage message)
     {
         _window.Add(message);
-        Fresh?.Add(message);
+        NewForLog?.Add(message);
         Count += message.Count;
         Bytes += message.Length;
         _archive?.OnAdded(message);
@@ -370,7 +370,7 @@ public sealed class MessageMemory
         var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan ? MaxInFlood : _settings.MaxMessages;
         while (_window.Count > 1 && (_window.Count > Math.Min(max, _settings.MaxMessages) || Bytes > _settings.MaxBytes))
         {
-            _forgottenUntil = _window[0].ReceivedAt;
+            _evictedUntil = _window[0].ReceivedAt;
             Counters.ForgottenEarly += _window[0].Count;
             RemoveOldest();
         }

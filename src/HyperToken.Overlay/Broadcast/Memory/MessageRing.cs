@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal sealed class MessageRing
 {
-    private const int FirstSize = 4;
+    private const int InitialSize = 4;
 
     // An empty ring of up to this size is kept for reuse.
     private const int KeptSize = 64;
@@ -22,7 +22,7 @@ internal sealed class MessageRing
     public int Count { get; private set; }
 
     /// <summary>The number of messages removed so far. Adding it to an index gives a position that stays valid after removals.</summary>
-    public long Gone { get; private set; }
+    public long RemovedCount { get; private set; }
 
     /// <summary>Returns a message by its position, where 0 is the oldest.</summary>
     public HeldMessage this[int index] => EntryAt(index).Message;
@@ -49,22 +49,22 @@ internal sealed class MessageRing
     public void Add(HeldMessage message)
     {
         if (Count == _ring.Length)
-            Resize(Math.Max(FirstSize, 2 * Count));
+            Resize(Math.Max(InitialSize, 2 * Count));
 
-        var place = (_oldest + Count) & (_ring.Length - 1);
-        _ring[place] = new RingEntry(message);
+        var position = (_oldest + Count) & (_ring.Length - 1);
+        _ring[position] = new RingEntry(message);
         Count++;
-        Enter(place);
+        AddToIndex(position);
     }
 
     public HeldMessage RemoveOldest()
     {
         var message = this[0];
-        Leave(_oldest);
+        RemoveFromIndex(_oldest);
         _ring[_oldest] = default;
         _oldest = (_oldest + 1) & (_ring.Length - 1);
         Count--;
-        Gone++;
+        RemovedCount++;
         if (Count == 0 && _ring.Length > KeptSize)
             (_ring, _table, _oldest) = ([], [], 0);
 
@@ -94,23 +94,23 @@ internal sealed class MessageRing
             ring[i] = _ring[(_oldest + i) & (_ring.Length - 1)];
 
         (_ring, _table, _oldest) = (ring, new int[2 * size], 0);
-        for (var place = 0; place < Count; place++)
-            Enter(place);
+        for (var position = 0; position < Count; position++)
+            AddToIndex(position);
     }
 
-    private void Enter(int place)
+    private void AddToIndex(int position)
     {
-        var slot = SlotOf(_ring[place].Hash);
+        var slot = SlotOf(_ring[position].Hash);
         while (_table[slot] != 0)
             slot = Next(slot);
 
-        _table[slot] = place + 1;
+        _table[slot] = position + 1;
     }
 
-    private void Leave(int place)
+    private void RemoveFromIndex(int position)
     {
-        var hole = SlotOf(_ring[place].Hash);
-        while (_table[hole] != place + 1)
+        var hole = SlotOf(_ring[position].Hash);
+        while (_table[hole] != position + 1)
             hole = Next(hole);
 
         // Move later entries into the hole if a search would otherwise stop there before it finds them.
@@ -137,7 +137,7 @@ internal sealed class MessageRing
 internal sealed class WindowReaders
 {
     /// <summary>Enough for all leaves that may switch to one supernode at once. Beyond it, the oldest reader is evicted.</summary>
-    private const int Most = 512;
+    private const int MaxReaders = 512;
 
     private readonly OrderedDictionary<PeerId, WindowReader> _readers = [];
 
@@ -147,7 +147,7 @@ internal sealed class WindowReaders
     public WindowReader Begin(Contact contact, Instant now)
     {
         _readers.Remove(contact.Id);
-        if (_readers.Count == Most)
+        if (_readers.Count == MaxReaders)
             _readers.RemoveAt(0);
 
         var reader = new WindowReader(contact, now);
@@ -162,12 +162,12 @@ internal sealed class WindowReader
     public WindowReader(Contact contact, Instant now)
     {
         Contact = contact;
-        BegunAt = now;
+        StartedAt = now;
     }
 
     public Contact Contact { get; }
 
-    public Instant BegunAt { get; }
+    public Instant StartedAt { get; }
 
     /// <summary>The number of messages covered, counted from the first message that was ever in the window.</summary>
     public long Listed { get; set; }

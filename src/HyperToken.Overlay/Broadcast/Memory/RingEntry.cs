@@ -8,8 +8,8 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal readonly struct RingEntry(HeldMessage message)
 {
-    private readonly EnvelopeNames _names = message.Names;
-    private readonly ushort _tenthsBefore = message.TenthsBefore;
+    private readonly EnvelopeIds _names = message.Names;
+    private readonly ushort _arrivalAgeTenths = message.ArrivalAgeTenths;
     private readonly bool _isForAll = message.Form == MessageForm.Whole;
 
     public HeldMessage Message { get; } = message;
@@ -25,12 +25,12 @@ internal readonly struct RingEntry(HeldMessage message)
 
     public SequenceRange Range => _names.Range;
 
-    /// <inheritdoc cref="EnvelopeNames.Alone"/>
-    public SequenceRange[] Alone => _names.Alone;
+    /// <inheritdoc cref="EnvelopeIds.RangeAsArray"/>
+    public SequenceRange[] RangeAsArray => _names.RangeAsArray;
 
     /// <inheritdoc cref="HeldMessage.IsFor"/>
     public bool IsFor(Recipient contact) => _isForAll || Message.IsFor(contact);
 
     /// <inheritdoc cref="HeldMessage.AgeAt"/>
-    public TimeSpan AgeAt(Instant now) => now - ReceivedAt + HeldMessage.FromTenths(_tenthsBefore);
+    public TimeSpan AgeAt(Instant now) => now - ReceivedAt + HeldMessage.FromTenths(_arrivalAgeTenths);
 }

@@ -33,9 +33,9 @@ internal struct SequenceSet
         if (Last == 0)
             First = sequence;
         else if (sequence > Last + 1)
-            Above(sequence);
+            AddAbove(sequence);
         else if (sequence < First)
-            return Below(sequence);
+            return AddBelow(sequence);
         else if (sequence <= Last)
             return false;
 
@@ -54,7 +54,7 @@ internal struct SequenceSet
     /// Abandons gaps that are older than the retention time. The method regularly marks the highest number. Once the mark is older than the
     /// retention time, so is everything below it. Call this with every added number.
     /// </summary>
-    public readonly void Age(CoarseTime now, TimeSpan retention)
+    public readonly void ExpireGaps(CoarseTime now, TimeSpan retention)
     {
         if (_earlier is not { } earlier || (earlier.Mark != 0 && now - earlier.MarkedAt < retention))
             return;
@@ -94,14 +94,14 @@ internal struct SequenceSet
     /// <summary>Returns a run by its index, lowest first.</summary>
     public readonly (ulong First, ulong Last) Run(int index) => index < GapCount ? _earlier![index] : (First, Last);
 
-    private void Above(ulong sequence)
+    private void AddAbove(ulong sequence)
     {
         _earlier ??= new EarlierRuns();
         _earlier.Push(First, Last);
         First = sequence;
     }
 
-    private bool Below(ulong sequence)
+    private bool AddBelow(ulong sequence)
     {
         if (sequence == First - 1 && GapCount == 0)
         {

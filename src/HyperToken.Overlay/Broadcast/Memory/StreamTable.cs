@@ -7,8 +7,8 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal sealed class StreamTable(RepairSettings settings)
 {
-    private const int FirstSize = 4;
-    private const int DoublesBelow = 64;
+    private const int InitialSize = 4;
+    private const int DoublingLimit = 64;
 
     private StreamRecord[] _records = [];
 
@@ -25,9 +25,9 @@ internal sealed class StreamTable(RepairSettings settings)
     public int Gaps { get; set; }
 
     /// <summary>The position of the peer's own stream, or -1. It is never removed, so a log that starts later knows which messages are old.</summary>
-    public int OwnPlace { get; set; } = -1;
+    public int OwnPosition { get; set; } = -1;
 
-    public ref StreamRecord this[int place] => ref _records[place];
+    public ref StreamRecord this[int position] => ref _records[position];
 
     /// <summary>Returns the position of a stream, or -1.</summary>
     public int Find(in StreamId id)
@@ -48,14 +48,14 @@ internal sealed class StreamTable(RepairSettings settings)
     /// <returns>The position of the stream, or -1 if the table is full.</returns>
     public int Add(in StreamId id, CoarseTime now)
     {
-        if (Count == _records.Length && !MakeRoom(now))
+        if (Count == _records.Length && !TryEnsureCapacity(now))
             return -1;
 
         return Append(id);
     }
 
     /// <summary>Adds a stream to a full table.</summary>
-    public void AddBeyond(in StreamId id)
+    public void AddBeyondLimit(in StreamId id)
     {
         Array.Resize(ref _records, Count + 1);
         Append(id);
@@ -64,12 +64,12 @@ internal sealed class StreamTable(RepairSettings settings)
     private int Append(in StreamId id)
     {
         _records[Count] = new StreamRecord(id);
-        Enter(Count);
+        AddToIndex(Count);
         return Count++;
     }
 
     /// <summary>Evicts idle streams, and grows the table if that frees too few records.</summary>
-    private bool MakeRoom(CoarseTime now)
+    private bool TryEnsureCapacity(CoarseTime now)
     {
         // Sweep a full table only once per step of the coarse clock.
         if (IsFull && now == _sweptAt)
@@ -77,20 +77,20 @@ internal sealed class StreamTable(RepairSettings settings)
 
         _sweptAt = now;
         var kept = 0;
-        for (var place = 0; place < Count; place++)
+        for (var position = 0; position < Count; position++)
         {
-            if (place == OwnPlace)
-                _records[OwnPlace = kept++] = _records[place];
-            else if (now - _records[place].HeardAt < settings.Retention)
-                _records[kept++] = _records[place];
+            if (position == OwnPosition)
+                _records[OwnPosition = kept++] = _records[position];
+            else if (now - _records[position].LastReceivedAt < settings.Retention)
+                _records[kept++] = _records[position];
             else
-                Gaps -= _records[place].Received.GapCount;
+                Gaps -= _records[position].Received.GapCount;
         }
 
         _records.AsSpan(kept, Count - kept).Clear();
         Count = kept;
         if (Count < _records.Length - (_records.Length / 4))
-            Index();
+            RebuildIndex();
         else if (Count < settings.MaxStreams)
             Grow();
         else
@@ -102,33 +102,33 @@ internal sealed class StreamTable(RepairSettings settings)
     private void Grow()
     {
         // Large tables grow by only half, because their records take much memory.
-        var more = Count < DoublesBelow ? Count : Count / 2;
-        var size = Math.Min(settings.MaxStreams, Math.Max(FirstSize, Count + more));
+        var more = Count < DoublingLimit ? Count : Count / 2;
+        var size = Math.Min(settings.MaxStreams, Math.Max(InitialSize, Count + more));
         Array.Resize(ref _records, size);
-        var slots = 2 * FirstSize;
+        var slots = 2 * InitialSize;
         while (slots < size + (size / 2))
             slots *= 2;
 
         if (slots != _table.Length)
             _table = new int[slots];
 
-        Index();
+        RebuildIndex();
     }
 
-    private void Index()
+    private void RebuildIndex()
     {
         Array.Clear(_table);
-        for (var place = 0; place < Count; place++)
-            Enter(place);
+        for (var position = 0; position < Count; position++)
+            AddToIndex(position);
     }
 
-    private void Enter(int place)
+    private void AddToIndex(int position)
     {
-        var slot = SlotOf(_records[place].Id);
+        var slot = SlotOf(_records[position].Id);
         while (_table[slot] != 0)
             slot = Next(slot);
 
-        _table[slot] = place + 1;
+        _table[slot] = position + 1;
     }
 
     private int SlotOf(in StreamId id) => id.GetHashCode() & (_table.Length - 1);
@@ -150,10 +150,10 @@ internal struct StreamRecord
     public readonly StreamId Id => _id;
 
     /// <summary>Whether the stream carries chunks. The flag is the lowest bit of the creation time, which keeps the record small.</summary>
-    public readonly bool IsOfChunks => (_newestCreated & 1) != 0;
+    public readonly bool CarriesChunks => (_newestCreated & 1) != 0;
 
     /// <summary>The time at which the last new message arrived.</summary>
-    public CoarseTime HeardAt { get; private set; }
+    public CoarseTime LastReceivedAt { get; private set; }
 
     /// <summary>
     /// Checks whether a message is new, and records it if it is. A message is too old if its number is at or below the floor.
@@ -172,8 +172,8 @@ internal struct StreamRecord
 
         _newestCreated = Received.Last == 0 ? created : Math.Max(_newestCreated, created);
         Received.Add(sequence);
-        Received.Age(now, retention);
-        HeardAt = now;
+        Received.ExpireGaps(now, retention);
+        LastReceivedAt = now;
         return MemoryVerdict.New;
     }
 

@@ -29,8 +29,8 @@ internal static class Pack
     public static bool Fits(EnvelopeBody message) => message.Payload.Length + (message.ClientId?.Length ?? 0) <= MaxMessageBytes;
 
     /// <summary>Whether two messages of one origin can be adjacent in a pack.</summary>
-    public static bool MayFollow(EnvelopeBody message, EnvelopeBody before) =>
-        message.Sequence == before.Sequence + 1 && message.Incarnation == before.Incarnation && Fits(message) && Fits(before);
+    public static bool MayFollow(EnvelopeBody message, EnvelopeBody previous) =>
+        message.Sequence == previous.Sequence + 1 && message.Incarnation == previous.Incarnation && Fits(message) && Fits(previous);
 
     /// <summary>Builds the hash tree whose root the origin signs.</summary>
     public static HashTree TreeOf(ReadOnlySpan<EnvelopeBody> messages)

@@ -23,8 +23,8 @@ internal static class PackCodec
 
     /// <summary>The number of bytes that a message adds to a pack.</summary>
     /// <param name="message">The message.</param>
-    /// <param name="before">The message before it, or null for the first.</param>
-    public static int LengthOf(EnvelopeBody message, EnvelopeBody? before) => ProtobufWriter.LengthOfContent(LengthOfFields(message, before));
+    /// <param name="previous">The message before it, or null for the first.</param>
+    public static int LengthOf(EnvelopeBody message, EnvelopeBody? previous) => ProtobufWriter.LengthOfContent(LengthOfFields(message, previous));
 
     /// <summary>Encodes consecutive messages of one origin. All get the timestamp of the first.</summary>
     public static byte[] Encode(ReadOnlySpan<EnvelopeBody> messages, MessageProof? proof)
@@ -55,7 +55,7 @@ internal static class PackCodec
             || !EnvelopeCodec.TrySplit(envelope, out var body, out var proof)
             || !body.IsEmpty
             || proof is { Count: > 1 } or { Path.IsEmpty: false }
-            || !TryReadHead(pack, proof, out var before, out var count))
+            || !TryReadHead(pack, proof, out var previous, out var count))
             return false;
 
         var read = new EnvelopeBody[count];
@@ -64,25 +64,25 @@ internal static class PackCodec
         {
             if (reader.Field != Messages.Pack.MessagesFieldNumber)
                 continue;
-            if (ReadMessage(reader.ContentIn(pack), before) is not { } message)
+            if (ReadMessage(reader.ContentIn(pack), previous) is not { } message)
                 return false;
 
-            read[i++] = before = message;
+            read[i++] = previous = message;
         }
 
         messages = read;
         return true;
     }
 
-    private static int LengthOfFields(EnvelopeBody message, EnvelopeBody? before) =>
-        (message.Type == before?.Type ? 0 : ProtobufWriter.LengthOfText(message.Type))
+    private static int LengthOfFields(EnvelopeBody message, EnvelopeBody? previous) =>
+        (message.Type == previous?.Type ? 0 : ProtobufWriter.LengthOfText(message.Type))
         + ProtobufWriter.LengthOfContent(message.Payload.Length)
         + (message.ClientId is null ? 0 : ProtobufWriter.LengthOfText(message.ClientId));
 
-    private static void Write(ref ProtobufWriter writer, EnvelopeBody message, EnvelopeBody? before)
+    private static void Write(ref ProtobufWriter writer, EnvelopeBody message, EnvelopeBody? previous)
     {
-        writer.BeginField(Messages.Pack.MessagesFieldNumber, LengthOfFields(message, before));
-        if (message.Type != before?.Type)
+        writer.BeginField(Messages.Pack.MessagesFieldNumber, LengthOfFields(message, previous));
+        if (message.Type != previous?.Type)
             writer.WriteText(Messages.PackedMessage.TypeFieldNumber, message.Type);
 
         writer.WriteField(Messages.PackedMessage.PayloadFieldNumber, message.Payload.Span);
@@ -127,9 +127,9 @@ internal static class PackCodec
         return true;
     }
 
-    private static EnvelopeBody? ReadMessage(ReadOnlyMemory<byte> fields, EnvelopeBody before)
+    private static EnvelopeBody? ReadMessage(ReadOnlyMemory<byte> fields, EnvelopeBody previous)
     {
-        var (type, payload, clientId) = (before.Type, ReadOnlyMemory<byte>.Empty, (string?)null);
+        var (type, payload, clientId) = (previous.Type, ReadOnlyMemory<byte>.Empty, (string?)null);
         var reader = new FieldReader(fields.Span);
         while (reader.MoveNext())
         {
@@ -152,6 +152,6 @@ internal static class PackCodec
 
         return !reader.IsAtEnd || type.Length > EnvelopeBody.MaxTypeLength
             ? null
-            : before with { Sequence = before.Sequence + 1, Type = type, Payload = payload, ClientId = clientId };
+            : previous with { Sequence = previous.Sequence + 1, Type = type, Payload = payload, ClientId = clientId };
     }
 }

@@ -10,10 +10,10 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal sealed class DigestBuilder
 {
-    private const int SpreadShare = 4;
+    private const int AgeSpreadDivisor = 4;
 
     /// <summary>Messages of a stream whose ages differ by less than this share one entry.</summary>
-    public static readonly TimeSpan LeastSpread = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan MinAgeSpread = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<StreamId, int> _groups = [];
     private readonly List<int> _sizes = [];
@@ -32,21 +32,21 @@ internal sealed class DigestBuilder
     public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, Recipient? contact = null)
     {
         var recipient = contact ?? PlanSet.All;
-        for (var place = first; place < end; place++)
+        for (var position = first; position < end; position++)
         {
-            ref readonly var message = ref window.EntryAt(place);
+            ref readonly var message = ref window.EntryAt(position);
             if (message.IsFor(recipient) && message.AgeAt(now) < maxAge)
-                Include(message.Stream, place);
+                Include(message.Stream, position);
         }
 
         return Build(window, now);
     }
 
     /// <summary>Lists the messages at the given indexes.</summary>
-    public StreamRanges[] Build(MessageRing window, IReadOnlyList<int> places, Instant now)
+    public StreamRanges[] Build(MessageRing window, IReadOnlyList<int> positions, Instant now)
     {
-        foreach (var place in places)
-            Include(window.EntryAt(place).Stream, place);
+        foreach (var position in positions)
+            Include(window.EntryAt(position).Stream, position);
 
         return Build(window, now);
     }
@@ -57,7 +57,7 @@ internal sealed class DigestBuilder
         var start = 0;
         foreach (var size in _sizes)
         {
-            Name(window, _sorted.AsSpan(start, size), now);
+            AddStream(window, _sorted.AsSpan(start, size), now);
             start += size;
         }
 
@@ -66,7 +66,7 @@ internal sealed class DigestBuilder
         return streams;
     }
 
-    private void Include(in StreamId stream, int place)
+    private void Include(in StreamId stream, int position)
     {
         ref var group = ref CollectionsMarshal.GetValueRefOrAddDefault(_groups, stream, out var isKnown);
         if (!isKnown)
@@ -76,7 +76,7 @@ internal sealed class DigestBuilder
         }
 
         _sizes[group]++;
-        _included.Add((group, place));
+        _included.Add((group, position));
     }
 
     /// <summary>Groups the messages by stream. They arrive nearly in order, so few groups need sorting.</summary>
@@ -89,10 +89,10 @@ internal sealed class DigestBuilder
         for (var group = 1; group < next.Length; group++)
             next[group] = next[group - 1] + _sizes[group - 1];
 
-        foreach (var (group, place) in _included)
+        foreach (var (group, position) in _included)
         {
             var index = next[group]++;
-            (_sorted[index], _sequences[index]) = (place, window.EntryAt(place).Range.First);
+            (_sorted[index], _sequences[index]) = (position, window.EntryAt(position).Range.First);
         }
 
         var start = 0;
@@ -117,40 +117,40 @@ internal sealed class DigestBuilder
     }
 
     /// <summary>Lists the messages of one stream, with a separate entry for each group of similar age.</summary>
-    private void Name(MessageRing window, ReadOnlySpan<int> places, Instant now)
+    private void AddStream(MessageRing window, ReadOnlySpan<int> positions, Instant now)
     {
         var (first, youngest, oldest) = (0, long.MaxValue, 0L);
-        for (var i = 0; i < places.Length; i++)
+        for (var i = 0; i < positions.Length; i++)
         {
-            var age = window.EntryAt(places[i]).AgeAt(now).Ticks;
-            var (least, most) = (Math.Min(youngest, age), Math.Max(oldest, age));
-            if (i > first && most - least > Math.Max(LeastSpread.Ticks, least / SpreadShare))
+            var age = window.EntryAt(positions[i]).AgeAt(now).Ticks;
+            var (newYoungest, newOldest) = (Math.Min(youngest, age), Math.Max(oldest, age));
+            if (i > first && newOldest - newYoungest > Math.Max(MinAgeSpread.Ticks, newYoungest / AgeSpreadDivisor))
             {
-                AddEntry(window, places[first..i], youngest, oldest);
-                (first, least, most) = (i, age, age);
+                AddEntry(window, positions[first..i], youngest, oldest);
+                (first, newYoungest, newOldest) = (i, age, age);
             }
 
-            (youngest, oldest) = (least, most);
+            (youngest, oldest) = (newYoungest, newOldest);
         }
 
-        AddEntry(window, places[first..], youngest, oldest);
+        AddEntry(window, positions[first..], youngest, oldest);
     }
 
-    private void AddEntry(MessageRing window, ReadOnlySpan<int> places, long youngestTicks, long oldestTicks)
+    private void AddEntry(MessageRing window, ReadOnlySpan<int> positions, long youngestTicks, long oldestTicks)
     {
-        ref readonly var first = ref window.EntryAt(places[0]);
-        _streams.Add(new StreamRanges(first.Stream, Millis(oldestTicks), places.Length == 1 ? first.Alone : RangesOf(window, places))
+        ref readonly var first = ref window.EntryAt(positions[0]);
+        _streams.Add(new StreamRanges(first.Stream, Millis(oldestTicks), positions.Length == 1 ? first.RangeAsArray : RangesOf(window, positions))
         {
-            NewestAgeMillis = oldestTicks - youngestTicks > LeastSpread.Ticks ? Millis(youngestTicks) : 0,
+            NewestAgeMillis = oldestTicks - youngestTicks > MinAgeSpread.Ticks ? Millis(youngestTicks) : 0,
         });
     }
 
-    private SequenceRange[] RangesOf(MessageRing window, ReadOnlySpan<int> places)
+    private SequenceRange[] RangesOf(MessageRing window, ReadOnlySpan<int> positions)
     {
         _ranges.Clear();
-        foreach (var place in places)
+        foreach (var position in positions)
         {
-            var range = window.EntryAt(place).Range;
+            var range = window.EntryAt(position).Range;
             if (_ranges.Count > 0 && _ranges[^1].Last + 1 == range.First)
                 _ranges[^1] = _ranges[^1] with { Last = range.Last };
             else

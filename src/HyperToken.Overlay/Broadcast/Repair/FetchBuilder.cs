@@ -7,36 +7,36 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 internal struct FetchBuilder
 {
     private readonly PeerId _from;
-    private int _room;
+    private int _capacity;
     private List<StreamRanges>? _streams;
     private List<SequenceRange>? _ranges;
     private StreamId _stream;
 
     /// <summary>Creates an empty request.</summary>
-    /// <param name="room">The maximum number of messages to request. Zero or less means none.</param>
+    /// <param name="capacity">The maximum number of messages to request. Zero or less means none.</param>
     /// <param name="from">The neighbour to ask.</param>
-    public FetchBuilder(int room, in PeerId from) => (_room, _from) = (room, from);
+    public FetchBuilder(int capacity, in PeerId from) => (_capacity, _from) = (capacity, from);
 
     /// <summary>The number of missing messages, including those that were not requested.</summary>
     public ulong Missing { get; private set; }
 
     /// <summary>Requests missing messages, except those that were requested before.</summary>
-    public void Want(in StreamId stream, SequenceRange missing, Instant bornAt, AskedMessages asked, Instant now)
+    public void Request(in StreamId stream, SequenceRange missing, Instant publishedAt, PendingFetches pending, Instant now)
     {
-        Leave(missing);
-        for (var sequence = missing.First; sequence <= missing.Last && _room > 0; sequence++)
+        CountMissing(missing);
+        for (var sequence = missing.First; sequence <= missing.Last && _capacity > 0; sequence++)
         {
-            if (asked.MustWait(stream, sequence, _from, now))
+            if (pending.MustWait(stream, sequence, _from, now))
                 continue;
 
-            asked.Add(stream, sequence, bornAt, now, _from);
-            _room--;
+            pending.Add(stream, sequence, publishedAt, now, _from);
+            _capacity--;
             Add(stream, sequence);
         }
     }
 
     /// <summary>Counts missing messages without requesting them.</summary>
-    public void Leave(SequenceRange missing)
+    public void CountMissing(SequenceRange missing)
     {
         var count = missing.Last - missing.First + 1;
         Missing = Missing + count < Missing ? ulong.MaxValue : Missing + count;
@@ -45,7 +45,7 @@ internal struct FetchBuilder
     /// <summary>Returns the request, or null if it is empty.</summary>
     public FetchFrame? Take()
     {
-        Close();
+        FinishStream();
         return _streams is null ? null : new FetchFrame(_streams);
     }
 
@@ -53,7 +53,7 @@ internal struct FetchBuilder
     {
         // A digest may list a stream in several entries of different ages. Join them as long as their numbers ascend.
         if (_ranges is { Count: > 0 } && (stream != _stream || sequence <= _ranges[^1].Last))
-            Close();
+            FinishStream();
 
         _stream = stream;
         _ranges ??= [];
@@ -63,7 +63,7 @@ internal struct FetchBuilder
             _ranges.Add(new SequenceRange(sequence, sequence));
     }
 
-    private void Close()
+    private void FinishStream()
     {
         if (_ranges is not { Count: > 0 })
             return;

@@ -23,24 +23,24 @@ internal sealed class MessageFetcher
     /// <summary>
     /// The age from which messages are requested even from distrusted contacts. By then, trusted contacts should have sent them.
     /// </summary>
-    private static readonly TimeSpan LastResort = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LastResortAge = TimeSpan.FromSeconds(3);
 
     private readonly RepairSettings _settings;
     private readonly bool _catchesUp;
     private readonly MessageMemory _memory;
     private readonly PartialMessages _partial;
-    private readonly SenderLack _lacks;
+    private readonly DigestComparer _comparer;
     private readonly PeerCounters _counters;
     private readonly TimeSpan _giveUpAfter;
-    private List<OfferedPage>? _pages;
+    private List<DigestPage>? _pages;
 
-    public MessageFetcher(BroadcastSettings settings, MessageMemory memory, PartialMessages partial, SenderLack lacks, PeerCounters counters)
+    public MessageFetcher(BroadcastSettings settings, MessageMemory memory, PartialMessages partial, DigestComparer comparer, PeerCounters counters)
     {
         _settings = settings.Repair;
         _catchesUp = settings.CatchUp;
         _memory = memory;
         _partial = partial;
-        _lacks = lacks;
+        _comparer = comparer;
         _counters = counters;
         _giveUpAfter = 3 * settings.Repair.FetchTimeout;
     }
@@ -59,7 +59,7 @@ internal sealed class MessageFetcher
         var missing = RequestMissing(from, digest, turn.Now, turn);
         if (missing == 0)
         {
-            AskForMore(from, digest, turn.Output);
+            RequestNextPage(from, digest, turn.Output);
             return;
         }
 
@@ -69,11 +69,11 @@ internal sealed class MessageFetcher
         {
             // Keep one part of a long digest until it is complete, because it leads to the next part.
             if (digest.HasMore || !_pages[known].Digest.HasMore)
-                _pages[known] = new OfferedPage(from, digest, missing, turn.Now);
+                _pages[known] = new DigestPage(from, digest, missing, turn.Now);
         }
         else if (_pages.Count < MaxPages)
         {
-            _pages.Add(new OfferedPage(from, digest, missing, turn.Now));
+            _pages.Add(new DigestPage(from, digest, missing, turn.Now));
         }
         else
         {
@@ -81,18 +81,18 @@ internal sealed class MessageFetcher
             _counters.DigestsDropped++;
             var worst = _pages.MinBy(page => _memory.Scores.Of(page.From.Id, turn.Now))!;
             if (_memory.Scores.Of(worst.From.Id, turn.Now) < _memory.Scores.Of(from.Id, turn.Now))
-                _pages[_pages.IndexOf(worst)] = new OfferedPage(from, digest, missing, turn.Now);
+                _pages[_pages.IndexOf(worst)] = new DigestPage(from, digest, missing, turn.Now);
         }
     }
 
     /// <summary>Requests the next messages while the last ones are still arriving, to save a round trip per batch.</summary>
-    public void Arrived(Turn turn)
+    public void OnMessageArrived(Turn turn)
     {
         if (_pages is null)
             return;
 
-        var (open, few) = (_memory.Asked.Count, BatchSize / 4);
-        if (open == 0 || (open <= few && _memory.Count > 0 && open + _memory.Window[^1].Count > few))
+        var (pending, lowWatermark) = (_memory.PendingFetches.Count, BatchSize / 4);
+        if (pending == 0 || (pending <= lowWatermark && _memory.Count > 0 && pending + _memory.Window[^1].Count > lowWatermark))
             FetchMore(turn);
     }
 
@@ -106,11 +106,11 @@ internal sealed class MessageFetcher
         for (var i = (_pages?.Count ?? 0) - 1; i >= 0; i--)
         {
             var page = _pages![i];
-            page.Looked(RequestMissing(page.From, page.Digest, page.ReceivedAt, turn), turn.Now);
+            page.UpdateMissing(RequestMissing(page.From, page.Digest, page.ReceivedAt, turn), turn.Now);
             if (page.Missing == 0)
             {
                 _pages.RemoveAt(i);
-                AskForMore(page.From, page.Digest, turn.Output);
+                RequestNextPage(page.From, page.Digest, turn.Output);
             }
             else if (turn.Now - page.ProgressAt >= _giveUpAfter)
             {
@@ -123,7 +123,7 @@ internal sealed class MessageFetcher
             _pages = null;
     }
 
-    private void AskForMore(Contact from, DigestFrame digest, IPeerOutput output)
+    private void RequestNextPage(Contact from, DigestFrame digest, IPeerOutput output)
     {
         if (!digest.HasMore)
             return;
@@ -136,12 +136,12 @@ internal sealed class MessageFetcher
     /// Whether a digest entry predates this peer's start. If so, the peer fetches only messages after the first that it has from the
     /// stream. Old messages must not hide a message from after the start in the same entry.
     /// </summary>
-    private bool IsFromBefore(Instant startedAt, in StreamRanges stream, Instant receivedAt)
+    private bool PredatesStart(Instant startedAt, in StreamRanges stream, Instant receivedAt)
     {
         var oldest = receivedAt + -TimeSpan.FromMilliseconds(stream.AgeMillis);
         if (stream.Ranges is [var only] && only.First == only.Last)
             return oldest < startedAt;
-        if (oldest + DigestBuilder.LeastSpread >= startedAt)
+        if (oldest + DigestBuilder.MinAgeSpread >= startedAt)
             return false;
 
         var newest = receivedAt + -TimeSpan.FromMilliseconds(stream.NewestAgeMillis);
@@ -153,7 +153,7 @@ internal sealed class MessageFetcher
     private ulong RequestMissing(Contact from, DigestFrame digest, Instant receivedAt, Turn turn)
     {
         var batch = BatchSize;
-        var fetch = new FetchBuilder(Math.Min(batch, (2 * batch) - _memory.Asked.Count), from.Id);
+        var fetch = new FetchBuilder(Math.Min(batch, (2 * batch) - _memory.PendingFetches.Count), from.Id);
         var streams = digest.Streams;
         TimeSpan? lag = null;
         var isDistrusted = _memory.Scores.IsDistrusted(from.Id, turn.Now);
@@ -164,8 +164,8 @@ internal sealed class MessageFetcher
             if (stream.Ranges is [var only] && !_memory.TryNextMissing(stream.Stream, only.First, only.Last, onlyLater: false, out _))
                 continue;
 
-            var bornAt = receivedAt + -TimeSpan.FromMilliseconds(stream.AgeMillis);
-            var onlyLater = !_catchesUp && _memory.StartedAt is { } startedAt && IsFromBefore(startedAt, stream, receivedAt);
+            var publishedAt = receivedAt + -TimeSpan.FromMilliseconds(stream.AgeMillis);
+            var onlyLater = !_catchesUp && _memory.StartedAt is { } startedAt && PredatesStart(startedAt, stream, receivedAt);
             for (var j = 0; j < stream.Ranges.Count; j++)
             {
                 var range = stream.Ranges[j];
@@ -174,8 +174,8 @@ internal sealed class MessageFetcher
                 {
                     // The message is probably still in flight, because other messages were just as late. If it does not arrive, a later
                     // digest will list it again.
-                    lag ??= _lacks.LagHere(digest, _memory.Window, receivedAt);
-                    if (turn.Now - bornAt < lag)
+                    lag ??= _comparer.LocalLag(digest, _memory.Window, receivedAt);
+                    if (turn.Now - publishedAt < lag)
                         break;
 
                     // The same holds for a chunk while other chunks of its message are arriving.
@@ -185,10 +185,10 @@ internal sealed class MessageFetcher
                         continue;
                     }
 
-                    if (isDistrusted && turn.Now - bornAt < LastResort)
-                        fetch.Leave(missing);
+                    if (isDistrusted && turn.Now - publishedAt < LastResortAge)
+                        fetch.CountMissing(missing);
                     else
-                        fetch.Want(stream.Stream, missing, bornAt, _memory.Asked, turn.Now);
+                        fetch.Request(stream.Stream, missing, publishedAt, _memory.PendingFetches, turn.Now);
 
                     next = missing.Last + 1;
                 }
@@ -206,9 +206,9 @@ internal sealed class MessageFetcher
 }
 
 /// <summary>A received digest that lists messages that are still missing here.</summary>
-internal sealed class OfferedPage
+internal sealed class DigestPage
 {
-    public OfferedPage(Contact from, DigestFrame digest, ulong missing, Instant now)
+    public DigestPage(Contact from, DigestFrame digest, ulong missing, Instant now)
     {
         Missing = missing;
         From = from;
@@ -229,7 +229,7 @@ internal sealed class OfferedPage
     /// <summary>The time at which that number last decreased.</summary>
     public Instant ProgressAt { get; private set; }
 
-    public void Looked(ulong missing, Instant now)
+    public void UpdateMissing(ulong missing, Instant now)
     {
         if (missing < Missing)
             ProgressAt = now;

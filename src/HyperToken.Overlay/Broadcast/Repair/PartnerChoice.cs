@@ -41,12 +41,12 @@ internal static class PartnerChoice
     {
         for (var i = 0; i < Tries; i++)
         {
-            var place = random.Next(count);
+            var index = random.Next(count);
             var depth = PeerId.Bits - 1 - table.LowestBucket;
-            while (place >= table.SizeAt(depth))
-                place -= table.SizeAt(depth--);
+            while (index >= table.SizeAt(depth))
+                index -= table.SizeAt(depth--);
 
-            ref readonly var entry = ref table.View(depth)[place];
+            ref readonly var entry = ref table.View(depth)[index];
             if (!entry.IsSuspect)
                 return entry.Contact;
         }

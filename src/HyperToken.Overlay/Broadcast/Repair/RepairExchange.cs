@@ -20,9 +20,9 @@ internal sealed class RepairExchange : IPeerFeature
     /// The factor by which full digests become more frequent while there are too many new messages for a digest of the latest
     /// ones.
     /// </summary>
-    private const int BurstShare = 8;
+    private const int BurstFactor = 8;
 
-    private static readonly TimeSpan ReturnPace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ReconnectDigestInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly RepairSettings _settings;
     private readonly bool _catchesUp;
@@ -30,15 +30,15 @@ internal sealed class RepairExchange : IPeerFeature
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
     private readonly DigestBuilder _digests;
-    private readonly SenderLack _lacks;
+    private readonly DigestComparer _comparer;
     private readonly MessageFetcher _fetcher;
     private ResendBudget? _budget;
     private WindowReaders? _readers;
     private Queue<Contact>? _returned;
-    private Instant _nextActive = Instant.Never;
-    private Instant _nextWindow = Instant.Never;
-    private Instant _nextReturn = Instant.Never;
-    private AnsweredLacks? _answered;
+    private Instant _nextLatestDigestAt = Instant.Never;
+    private Instant _nextFullDigestAt = Instant.Never;
+    private Instant _nextReconnectDigestAt = Instant.Never;
+    private DigestResponseLimiter? _answered;
     private int _round;
     private bool _hasMissed;
 
@@ -51,22 +51,22 @@ internal sealed class RepairExchange : IPeerFeature
         _random = random;
         _counters = counters;
         _digests = scratch.Digests;
-        _lacks = scratch.Lacks;
-        _fetcher = new MessageFetcher(settings, memory, partial, scratch.Lacks, counters);
+        _comparer = scratch.DigestComparer;
+        _fetcher = new MessageFetcher(settings, memory, partial, scratch.DigestComparer, counters);
     }
 
     /// <summary>The number of requested messages that have not arrived.</summary>
-    public int Open => _memory.Asked.Count;
+    public int PendingCount => _memory.PendingFetches.Count;
 
     /// <summary>The number of kept messages.</summary>
     public int Kept => _memory.Count;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
-        Instant.Min(Instant.Min(_nextActive, _nextWindow), Instant.Min(_nextReturn, _memory.Asked.NextDeadline));
+        Instant.Min(Instant.Min(_nextLatestDigestAt, _nextFullDigestAt), Instant.Min(_nextReconnectDigestAt, _memory.PendingFetches.NextDeadline));
 
     /// <summary>Records that the peer joins a network. It may have missed messages if it was started before.</summary>
-    public void Started(Instant now)
+    public void OnStarted(Instant now)
     {
         _hasMissed = _memory.StartedAt is not null;
         _memory.Begin(now);
@@ -75,52 +75,52 @@ internal sealed class RepairExchange : IPeerFeature
     public void OnSignal(PeerSignal signal, Turn turn)
     {
         if (signal is JoinCompleted)
-            Joined(turn);
+            OnJoined(turn);
         else if (signal is ContactReturned returned)
-            Returned(returned.Contact, turn.Now);
+            OnContactReturned(returned.Contact, turn.Now);
     }
 
     /// <summary>Asks two contacts for missed messages if the peer was started before, or is configured to catch up.</summary>
-    public void Joined(Turn turn)
+    public void OnJoined(Turn turn)
     {
         if (!_hasMissed && !_catchesUp)
             return;
 
         // Messages loaded from the log file were added outside a turn, so no digests are scheduled for them yet.
-        if (_memory is { Fresh: not null, Count: > 0 })
+        if (_memory is { NewForLog: not null, Count: > 0 })
             OnNewMessage(turn);
 
         if (PartnerChoice.Near(turn.Neighbours, turn: 0, _random) is { } near)
-            Returned(near, turn.Now);
+            OnContactReturned(near, turn.Now);
         if (PartnerChoice.Any(turn.Neighbours, _random) is { } any)
-            Returned(any, turn.Now);
+            OnContactReturned(any, turn.Now);
     }
 
     /// <summary>Schedules an exchange of full digests with a reconnected contact, because either side may have missed messages.</summary>
-    public void Returned(Contact contact, Instant now)
+    public void OnContactReturned(Contact contact, Instant now)
     {
         _returned ??= [];
         if (_returned.Count == MaxReturned || _returned.Any(waiting => waiting.Id == contact.Id))
             return;
 
         _returned.Enqueue(contact);
-        if (_nextReturn == Instant.Never)
-            _nextReturn = now + Jittered(ReturnPace / 2);
+        if (_nextReconnectDigestAt == Instant.Never)
+            _nextReconnectDigestAt = now + Jittered(ReconnectDigestInterval / 2);
     }
 
     /// <summary>Schedules digests after a new message was received or published.</summary>
     public void OnNewMessage(Turn turn)
     {
-        if (_nextActive == Instant.Never)
+        if (_nextLatestDigestAt == Instant.Never)
         {
             _round = 0;
-            _nextActive = turn.Now + _settings.DigestAge + (_random.Next(256) * (_settings.DigestInterval / 256));
+            _nextLatestDigestAt = turn.Now + _settings.DigestAge + (_random.Next(256) * (_settings.DigestInterval / 256));
         }
 
-        if (_nextWindow == Instant.Never)
-            _nextWindow = turn.Now + Jittered(_settings.WindowInterval);
+        if (_nextFullDigestAt == Instant.Never)
+            _nextFullDigestAt = turn.Now + Jittered(_settings.WindowInterval);
 
-        _fetcher.Arrived(turn);
+        _fetcher.OnMessageArrived(turn);
     }
 
     public bool OnFrame(Contact from, Frame frame, Turn turn)
@@ -140,15 +140,15 @@ internal sealed class RepairExchange : IPeerFeature
             _fetcher.OnDigest(from, digest, turn);
         if (!digest.WantsReply)
         {
-            AnswerLacks(from, digest, turn);
+            OfferMissing(from, digest, turn);
             return;
         }
 
         var reader = _readers?.Find(from.Id);
         if (reader is { IsDone: false })
             SendNextPart(reader, wantsReply: false, turn);
-        else if (!digest.IsNext && (reader is null || turn.Now - reader.BegunAt >= _settings.ReturnInterval))
-            SendNextPart(Begin(from, turn.Now), wantsReply: false, turn);
+        else if (!digest.IsNext && (reader is null || turn.Now - reader.StartedAt >= _settings.ReturnInterval))
+            SendNextPart(BeginFullDigest(from, turn.Now), wantsReply: false, turn);
         else
             _counters.DigestsRefused++;
     }
@@ -158,7 +158,7 @@ internal sealed class RepairExchange : IPeerFeature
     {
         _counters.FetchesReceived++;
         _budget ??= new ResendBudget(_settings);
-        if (!_budget.TryAsk(from.Id, turn.Now))
+        if (!_budget.TryAcceptRequest(from.Id, turn.Now))
         {
             _counters.FetchesRefused++;
             return;
@@ -166,13 +166,13 @@ internal sealed class RepairExchange : IPeerFeature
 
         var wanted = WantedMessages.Of(fetch);
         _memory.Expire(turn.Now);
-        for (var place = 0; place < _memory.Window.Count; place++)
+        for (var index = 0; index < _memory.Window.Count; index++)
         {
-            var message = _memory.Window[place];
+            var message = _memory.Window[index];
             if (!wanted.AnyIn(message))
                 continue;
 
-            if (_budget.TrySend(from.Id, message.Length) && _memory.MayPassOn(message))
+            if (_budget.TrySend(from.Id, message.Length) && _memory.MayForward(message))
             {
                 _counters.Served += message.Count;
                 _counters.PayloadsSent += message.Count;
@@ -191,13 +191,13 @@ internal sealed class RepairExchange : IPeerFeature
             return;
 
         _memory.Expire(turn.Now);
-        if (_memory.Asked.Expire(_memory.Scores, turn.Now))
+        if (_memory.PendingFetches.Expire(_memory.Scores, turn.Now))
             _fetcher.FetchMore(turn);
-        if (_nextReturn <= turn.Now)
+        if (_nextReconnectDigestAt <= turn.Now)
             SendToReturned(turn);
-        if (_nextActive <= turn.Now)
+        if (_nextLatestDigestAt <= turn.Now)
             SendLatest(turn);
-        if (_nextWindow <= turn.Now)
+        if (_nextFullDigestAt <= turn.Now)
             SendWindow(turn);
     }
 
@@ -205,7 +205,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// Returns a digest of the latest messages, or null if there are none. The very latest are left out, because they are still
     /// spreading.
     /// </summary>
-    private DigestFrame? Latest(Contact to, Instant now)
+    private DigestFrame? BuildLatestDigest(Contact to, Instant now)
     {
         var window = _memory.Window;
         var end = EndOfSettled(now);
@@ -226,52 +226,52 @@ internal sealed class RepairExchange : IPeerFeature
     /// </summary>
     private void SendLatest(Turn turn)
     {
-        _nextActive = turn.Now < _memory.LatestAt + _settings.ActiveFor ? turn.Now + Jittered(_settings.DigestInterval) : Instant.Never;
+        _nextLatestDigestAt = turn.Now < _memory.LatestAt + _settings.ActiveFor ? turn.Now + Jittered(_settings.DigestInterval) : Instant.Never;
         var round = _round++;
         var near = PartnerChoice.Near(turn.Neighbours, round, _random);
         var any = round % 2 == 0 ? null : PartnerChoice.Any(turn.Neighbours, _random);
-        if ((near ?? any) is not { } first || Latest(first, turn.Now) is not { } digest)
+        if ((near ?? any) is not { } first || BuildLatestDigest(first, turn.Now) is not { } digest)
             return;
 
         Send(first, digest, turn.Output);
         if (any is not null && any.Id != first.Id
-            && (_memory.RecipientOf(any) == _memory.RecipientOf(first) ? digest : Latest(any, turn.Now)) is { } other)
+            && (_memory.RecipientOf(any) == _memory.RecipientOf(first) ? digest : BuildLatestDigest(any, turn.Now)) is { } other)
             Send(any, other, turn.Output);
 
         // During a burst, a digest of the latest messages cannot list all of them. Send a full digest soon instead of waiting for
         // a quiet time.
         if (_memory.Window.FirstSince(turn.Now + -_settings.ActiveFor) < EndOfSettled(turn.Now) - _settings.MaxLatestMessages)
-            _nextWindow = Instant.Min(_nextWindow, turn.Now + Jittered(WindowsFor(_settings.WindowInterval / BurstShare)));
+            _nextFullDigestAt = Instant.Min(_nextFullDigestAt, turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval / BurstFactor)));
     }
 
     /// <summary>Extends the interval for a large window, which takes many digests to list.</summary>
-    private TimeSpan WindowsFor(TimeSpan interval) => (1 + (_memory.Window.Count / (2 * _settings.MaxDigestMessages))) * interval;
+    private TimeSpan ScaleToWindow(TimeSpan interval) => (1 + (_memory.Window.Count / (2 * _settings.MaxDigestMessages))) * interval;
 
     private void SendWindow(Turn turn)
     {
         _fetcher.FetchMore(turn);
         var isEmpty = _memory.Window.Count == 0;
-        _nextWindow = isEmpty ? Instant.Never : turn.Now + Jittered(WindowsFor(_settings.WindowInterval));
+        _nextFullDigestAt = isEmpty ? Instant.Never : turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval));
         if (!isEmpty && PartnerChoice.Any(turn.Neighbours, _random) is { } partner && _readers?.Find(partner.Id) is null or { IsDone: true })
-            SendNextPart(Begin(partner, turn.Now), wantsReply: false, turn);
+            SendNextPart(BeginFullDigest(partner, turn.Now), wantsReply: false, turn);
     }
 
     private void SendToReturned(Turn turn)
     {
         var contact = _returned!.Dequeue();
-        _nextReturn = _returned.Count > 0 ? turn.Now + Jittered(ReturnPace) : Instant.Never;
-        if (_readers?.Find(contact.Id) is not { } reader || turn.Now - reader.BegunAt >= _settings.ReturnInterval)
-            SendNextPart(Begin(contact, turn.Now), wantsReply: true, turn);
+        _nextReconnectDigestAt = _returned.Count > 0 ? turn.Now + Jittered(ReconnectDigestInterval) : Instant.Never;
+        if (_readers?.Find(contact.Id) is not { } reader || turn.Now - reader.StartedAt >= _settings.ReturnInterval)
+            SendNextPart(BeginFullDigest(contact, turn.Now), wantsReply: true, turn);
     }
 
     /// <summary>Sends the next part of the window to a neighbour.</summary>
     private void SendNextPart(WindowReader reader, bool wantsReply, Turn turn)
     {
         var window = _memory.Window;
-        var first = (int)Math.Max(0, reader.Listed - window.Gone);
+        var first = (int)Math.Max(0, reader.Listed - window.RemovedCount);
         var settled = EndOfSettled(turn.Now);
         var end = Math.Min(settled, first + _settings.MaxDigestMessages);
-        reader.Listed = window.Gone + Math.Max(first, end);
+        reader.Listed = window.RemovedCount + Math.Max(first, end);
         reader.IsDone = end >= settled;
         var streams = _digests.Build(window, first, end, _settings.Window, turn.Now, _memory.RecipientOf(reader.Contact));
 
@@ -287,31 +287,31 @@ internal sealed class RepairExchange : IPeerFeature
     /// Answers a neighbour that is missing messages immediately. If its digest covers more than the latest messages, the
     /// neighbour may lack older ones too, so it gets a digest of the whole window.
     /// </summary>
-    private void AnswerLacks(Contact from, DigestFrame digest, Turn turn)
+    private void OfferMissing(Contact from, DigestFrame digest, Turn turn)
     {
         // Ignore the start of the span, because messages may have arrived in a different order here.
         var span = TimeSpan.FromMilliseconds(digest.SpanMillis) - _settings.DigestInterval;
-        _answered ??= new AnsweredLacks(_settings.DigestInterval);
-        if (span <= TimeSpan.Zero || !_answered.MayAnswer(from, turn.Now))
+        _answered ??= new DigestResponseLimiter(_settings.DigestInterval);
+        if (span <= TimeSpan.Zero || !_answered.MayRespond(from, turn.Now))
             return;
 
         if (from.Mode == ContactMode.Leaf)
         {
-            AnswerLeaf(from, digest, turn.Now + -span, turn);
+            OfferMissingToLeaf(from, digest, turn.Now + -span, turn);
             return;
         }
 
         // Repaired messages reach two peers at very different times, so compare only the newer half of the window.
-        var isOfWindow = span > _settings.ActiveFor;
-        if (!isOfWindow && span > _settings.ActiveFor / 2)
+        var isFullDigest = span > _settings.ActiveFor;
+        if (!isFullDigest && span > _settings.ActiveFor / 2)
             span = _settings.ActiveFor / 2;
-        if (!_lacks.IsIn(digest, _memory.Window, turn.Now + -span, isOfWindow, turn.Now, _memory.RecipientOf(from)))
+        if (!_comparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFullDigest, turn.Now, _memory.RecipientOf(from)))
             return;
 
-        _answered.Answer(from, turn.Now);
-        if (isOfWindow && (_readers?.Find(from.Id) is not { } reader || turn.Now - reader.BegunAt >= _settings.ReturnInterval))
-            SendNextPart(Begin(from, turn.Now), wantsReply: false, turn);
-        else if (Latest(from, turn.Now) is { } latest)
+        _answered.RecordResponse(from, turn.Now);
+        if (isFullDigest && (_readers?.Find(from.Id) is not { } reader || turn.Now - reader.StartedAt >= _settings.ReturnInterval))
+            SendNextPart(BeginFullDigest(from, turn.Now), wantsReply: false, turn);
+        else if (BuildLatestDigest(from, turn.Now) is { } latest)
             Send(from, latest, turn.Output);
     }
 
@@ -319,13 +319,13 @@ internal sealed class RepairExchange : IPeerFeature
     /// Sends a leaf a list of exactly the messages that it lacks. Nobody else sends digests to leaves, so this is their only
     /// way to repair. After a crash many leaves may lack messages that are too old for a digest of the latest ones.
     /// </summary>
-    private void AnswerLeaf(Contact leaf, DigestFrame digest, Instant since, Turn turn)
+    private void OfferMissingToLeaf(Contact leaf, DigestFrame digest, Instant since, Turn turn)
     {
-        var lacking = _lacks.Find(digest, _memory.Window, since, _settings.MaxDigestMessages, turn.Now, leaf.Plans);
+        var lacking = _comparer.FindMissing(digest, _memory.Window, since, _settings.MaxDigestMessages, turn.Now, leaf.Plans);
         if (lacking.Count == 0)
             return;
 
-        _answered!.Answer(leaf, turn.Now);
+        _answered!.RecordResponse(leaf, turn.Now);
         Send(leaf, new DigestFrame(_digests.Build(_memory.Window, lacking, turn.Now), WantsReply: false), turn.Output);
     }
 
@@ -336,7 +336,7 @@ internal sealed class RepairExchange : IPeerFeature
     }
 
     // Allocated on first use: most peers send few full digests.
-    private WindowReader Begin(Contact contact, Instant now) => (_readers ??= new()).Begin(contact, now);
+    private WindowReader BeginFullDigest(Contact contact, Instant now) => (_readers ??= new()).Begin(contact, now);
 
     /// <summary>
     /// Returns the time in milliseconds for which a digest that begins at <paramref name="since"/> is complete. Messages from

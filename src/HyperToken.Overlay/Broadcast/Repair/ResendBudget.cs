@@ -9,9 +9,9 @@ internal sealed class ResendBudget
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private readonly RepairSettings _settings;
-    private Dictionary<PeerId, Used>? _used;
+    private Dictionary<PeerId, Usage>? _used;
     private Instant _since;
-    private Used _total;
+    private Usage _total;
 
     public ResendBudget(RepairSettings settings) => _settings = settings;
 
@@ -23,14 +23,14 @@ internal sealed class ResendBudget
     }
 
     /// <summary>Takes one request from a neighbour's budget. Returns false if the budget is spent.</summary>
-    public bool TryAsk(in PeerId neighbour, Instant now)
+    public bool TryAcceptRequest(in PeerId neighbour, Instant now)
     {
         Renew(now);
         ref var used = ref UsedBy(neighbour);
-        if (used.Questions >= _settings.MaxFetches)
+        if (used.Requests >= _settings.MaxFetches)
             return false;
 
-        used.Questions++;
+        used.Requests++;
         return true;
     }
 
@@ -41,8 +41,8 @@ internal sealed class ResendBudget
     public bool TrySend(in PeerId neighbour, int bytes)
     {
         ref var used = ref UsedBy(neighbour);
-        if (!used.HasRoom(bytes, _settings.MaxServed, _settings.MaxServedBytes)
-            || !_total.HasRoom(bytes, _settings.MaxServedTotal, _settings.MaxServedTotalBytes))
+        if (!used.HasCapacity(bytes, _settings.MaxServed, _settings.MaxServedBytes)
+            || !_total.HasCapacity(bytes, _settings.MaxServedTotal, _settings.MaxServedTotalBytes))
             return false;
 
         used.Add(bytes);
@@ -50,16 +50,16 @@ internal sealed class ResendBudget
         return true;
     }
 
-    private ref Used UsedBy(in PeerId neighbour) => ref CollectionsMarshal.GetValueRefOrAddDefault(_used ??= [], neighbour, out _);
+    private ref Usage UsedBy(in PeerId neighbour) => ref CollectionsMarshal.GetValueRefOrAddDefault(_used ??= [], neighbour, out _);
 
-    private struct Used
+    private struct Usage
     {
         private long _messages;
         private long _bytes;
 
-        public int Questions;
+        public int Requests;
 
-        public readonly bool HasRoom(int bytes, int maxMessages, long maxBytes) =>
+        public readonly bool HasCapacity(int bytes, int maxMessages, long maxBytes) =>
             _messages == 0 || (_messages < maxMessages && _bytes + bytes <= maxBytes);
 
         public void Add(int bytes)

@@ -45,14 +45,14 @@ internal sealed record MessageProof(
     /// <param name="encoded">The message as its origin encoded it.</param>
     /// <param name="hash">Receives the hash.</param>
     public static void HashOf(EnvelopeBody body, ReadOnlySpan<byte> encoded, Span<byte> hash) =>
-        ShortHash.Compute(body.Chunk is { } chunk ? BytesOfAll(body, chunk) : encoded, hash);
+        ShortHash.Compute(body.Chunk is { } chunk ? SharedChunkFields(body, chunk) : encoded, hash);
 
     /// <summary>
     /// Encodes the fields that all chunks of a large message share, so that one signature covers them: domain, origin (32 bytes),
     /// incarnation (8), sequence of the first chunk (8), sequence of the message (8), time (8), number of chunks (4), length (4), root (16),
     /// target (32, or zeros), length of the type (2), type, and client.
     /// </summary>
-    private static byte[] BytesOfAll(EnvelopeBody body, Chunk chunk)
+    private static byte[] SharedChunkFields(EnvelopeBody body, Chunk chunk)
     {
         var clientAt = TypeAt + Encoding.UTF8.GetByteCount(body.Type);
         var bytes = new byte[clientAt + Encoding.UTF8.GetByteCount(body.ClientId ?? string.Empty)];

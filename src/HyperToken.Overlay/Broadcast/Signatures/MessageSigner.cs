@@ -15,18 +15,18 @@ namespace HyperToken.Overlay.Broadcast.Signatures;
 internal sealed class MessageSigner(KeyPair keys)
 {
     /// <summary>The longest time that a message waits to be signed.</summary>
-    public static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(25);
+    public static readonly TimeSpan MaxBatchDelay = TimeSpan.FromMilliseconds(25);
 
     /// <summary>The number of messages that are signed individually before batching begins.</summary>
     public const int Burst = 40;
 
     /// <summary>The number of large messages whose proofs are cached: twice as many as this peer sends concurrently.</summary>
-    private const int MaxLarge = 256;
+    private const int MaxCachedProofs = 256;
 
-    private readonly CheckBudget _budget = new(Burst, (int)(TimeSpan.FromSeconds(1) / Wait));
+    private readonly CheckBudget _budget = new(Burst, (int)(TimeSpan.FromSeconds(1) / MaxBatchDelay));
     private readonly List<Envelope> _unsigned = [];
     private readonly Outbox _outbox = new();
-    private readonly Dictionary<UInt128, MessageProof> _large = [];
+    private readonly Dictionary<UInt128, MessageProof> _chunkProofs = [];
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
@@ -49,7 +49,7 @@ internal sealed class MessageSigner(KeyPair keys)
     /// <summary>Encodes a direct message, and signs it now or later.</summary>
     /// <param name="body">The message, or a chunk of a large one.</param>
     /// <param name="mayWait">
-    /// Whether the message may wait for a batch. <see cref="Through"/> holds back its frames until it is signed.
+    /// Whether the message may wait for a batch. <see cref="WrapOutput"/> holds back its frames until it is signed.
     /// </param>
     /// <param name="now">The current time.</param>
     /// <param name="output">Receives the held-back frames if this message completes a batch.</param>
@@ -64,13 +64,13 @@ internal sealed class MessageSigner(KeyPair keys)
         if (Waiting == MessageProof.MaxCount || !mayWait || (Waiting == 1 && _budget.TrySpend(keys.Id, now)))
             Sign(output);
         else
-            NextDeadline = Instant.Min(NextDeadline, now + Wait);
+            NextDeadline = Instant.Min(NextDeadline, now + MaxBatchDelay);
 
         return envelope;
     }
 
     /// <summary>Returns an output that holds back messages until they are signed.</summary>
-    public IPeerOutput Through(IPeerOutput output)
+    public IPeerOutput WrapOutput(IPeerOutput output)
     {
         if (output != _outbox)
             _outbox.Output = output;
@@ -117,13 +117,13 @@ internal sealed class MessageSigner(KeyPair keys)
         Span<byte> hash = stackalloc byte[HashTree.HashBytes];
         MessageProof.HashOf(chunk, encoded: default, hash);
         var root = BinaryPrimitives.ReadUInt128BigEndian(hash);
-        if (_large.TryGetValue(root, out var proof))
+        if (_chunkProofs.TryGetValue(root, out var proof))
             return proof;
 
-        if (_large.Count == MaxLarge)
-            _large.Clear();
+        if (_chunkProofs.Count == MaxCachedProofs)
+            _chunkProofs.Clear();
 
-        return _large[root] = new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(hash)));
+        return _chunkProofs[root] = new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(hash)));
     }
 
     /// <summary>Buffers frames until their messages are signed. All other output passes through.</summary>

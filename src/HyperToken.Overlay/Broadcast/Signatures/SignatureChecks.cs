@@ -22,12 +22,12 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     private const int SampleEvery = 8;
 
     /// <summary>Rate-limits lookups of origins, because any peer can trigger them with unsigned messages that impersonate others.</summary>
-    private static readonly TimeSpan DoubtInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(1);
 
     private Dictionary<PeerId, Author> _recent = [];
     private Dictionary<PeerId, Author> _earlier = [];
-    private PeerId? _doubted;
-    private Instant _nextDoubt;
+    private PeerId? _originToRecheck;
+    private Instant _nextRecheckAt;
 
     /// <summary>The members whose messages need no check, or null outside a closed cluster.</summary>
     public ClosedCluster? Cluster { get; set; }
@@ -60,11 +60,11 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
         if (messages[0].Proof is not null)
             return IsGenuine(envelope, messages) ? SignatureVerdict.Accepted : IsToBlame(from) ? SignatureVerdict.Forged : SignatureVerdict.Refused;
 
-        verifier.Met(from);
+        verifier.AddAuthenticated(from);
         if (policy == SignaturePolicy.On && !Signs(messages[0]))
             return SignatureVerdict.Accepted;
 
-        _doubted = policy == SignaturePolicy.On ? messages[0].Origin : null;
+        _originToRecheck = policy == SignaturePolicy.On ? messages[0].Origin : null;
         counters.UnsignedRefused += messages.Length;
         return SignatureVerdict.Refused;
     }
@@ -73,14 +73,14 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     /// Returns the origin whose unsigned message was just rejected, if its newest record should be fetched. It may have restarted with
     /// signatures turned off, and only a record that it has signed can prove that.
     /// </summary>
-    public PeerId? TakeDoubted(Instant now)
+    public PeerId? TakeOriginToRecheck(Instant now)
     {
-        (var doubted, _doubted) = (_doubted, null);
-        if (doubted is null || now < _nextDoubt)
+        (var originToRecheck, _originToRecheck) = (_originToRecheck, null);
+        if (originToRecheck is null || now < _nextRecheckAt)
             return null;
 
-        _nextDoubt = now + DoubtInterval;
-        return doubted;
+        _nextRecheckAt = now + RecheckInterval;
+        return originToRecheck;
     }
 
     /// <summary>Whether the origin has signed an envelope. Forgeries are counted.</summary>
@@ -138,7 +138,7 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
             Span<byte> hash = stackalloc byte[HashTree.HashBytes];
             envelope.Hash(messages, hash);
             if (!proof.Point.Span.SequenceEqual(key.Point.Span)
-                || !HashTree.TryClimb(hash, proof.Index, proof.Count, proof.Path.Span)
+                || !HashTree.TryComputeRoot(hash, proof.Index, proof.Count, proof.Path.Span)
                 || !HasSigned(hash, proof.Signature, counters))
                 return false;
 

@@ -14,7 +14,7 @@ internal static class DelegateChoice
     /// The lowest load that counts. A contact with less than the average gains nothing, because a hostile one that forwards nothing
     /// would otherwise attract most subtrees.
     /// </summary>
-    private const float LeastLoad = 1;
+    private const float MinLoad = 1;
 
     /// <summary>A contact with one recent fault counts as about a hundred times as far away, so it is chosen only if all others have more.</summary>
     private const double FaultWeight = 12;
@@ -32,7 +32,7 @@ internal static class DelegateChoice
     {
         Contact? best = null;
         var bestMicros = double.MaxValue;
-        var equals = 0;
+        var ties = 0;
         var left = 0;
         foreach (ref readonly var candidate in candidates)
             left += candidate.Trust == Trust.Trusted ? 1 : 0;
@@ -59,8 +59,8 @@ internal static class DelegateChoice
 
             // Break ties at random. While no round trips are known, all candidates are equal, and the first in the bucket would
             // otherwise serve everybody.
-            equals = micros == bestMicros ? equals + 1 : 1;
-            if (equals > 1 && random.Next(equals) > 0)
+            ties = micros == bestMicros ? ties + 1 : 1;
+            if (ties > 1 && random.Next(ties) > 0)
                 continue;
 
             best = candidate.Contact;
@@ -73,7 +73,7 @@ internal static class DelegateChoice
     /// <summary>The sixth power of the load: a contact that forwards a quarter more than others counts as four times as far away.</summary>
     private static double LoadFactor(float load)
     {
-        double counted = Math.Max(LeastLoad, load);
+        double counted = Math.Max(MinLoad, load);
         var cubed = counted * counted * counted;
         return cubed * cubed;
     }

@@ -15,7 +15,7 @@ internal sealed class Delegator(
     int meshFanOut,
     MessageMemory memory,
     SubtreeSplit split,
-    AnswerTimeouts timeouts,
+    ResponseTimeouts timeouts,
     SubtreeFailover failover,
     RandomSource random,
     PeerCounters counters)
@@ -38,7 +38,7 @@ internal sealed class Delegator(
     /// <summary>Serves the peers that were not served before, mostly by offers: a second payload might be a duplicate.</summary>
     public void ServeDifference(HeldMessage held, in HopHeader header, int height, Turn turn)
     {
-        var served = held.Scope is null || held.Scope == header.Scope ? held.Served : 0;
+        var served = held.Scope is null || held.Scope == header.Scope ? held.ServedHeight : 0;
 
         // This peer has the message from another region's tree, so the peers of this tree still lack it.
         var isNewTree = served == 0 && header.Scope is not null;
@@ -46,13 +46,13 @@ internal sealed class Delegator(
             Serve(held, header, served, height, isNewTree ? ServeMode.Send : ServeMode.Offer, turn);
     }
 
-    /// Offers a repaired message to the nearest neighbours; see <see cref="Aftercare"/>.
+    /// Offers a repaired message to the nearest neighbours; see <see cref="RepairOfferLimiter"/>.
     public void OfferToNearest(HeldMessage held, in HopHeader header, Turn turn) =>
-        Serve(held, header, 0, turn.Neighbours.Table.NearHeight, ServeMode.Aftercare, turn);
+        Serve(held, header, 0, turn.Neighbours.Table.NearHeight, ServeMode.RepairOffer, turn);
 
     /// <summary>Delegates the whole network to another peer for one chunk.</summary>
-    public void HandOn(Contact first, HeldMessage chunk, in HopHeader header, Turn turn) =>
-        failover.Begin(new SubtreeTask(TreeMessage.Of(chunk, header), first, length: 0, isComplete: false), first, turn);
+    public void DelegateWholeNetwork(Contact firstHop, HeldMessage chunk, in HopHeader header, Turn turn) =>
+        failover.Begin(new SubtreeTask(TreeMessage.Of(chunk, header), firstHop, length: 0, isComplete: false), firstHop, turn);
 
     /// <summary>Gives a subtree that was acknowledged and not served to a contact in it that lacks the message.</summary>
     public void ServeAgain(SubtreeTask lost, Contact successor, Turn turn)
@@ -67,7 +67,7 @@ internal sealed class Delegator(
     {
         foreach (ref readonly var entry in turn.Neighbours.Table.BucketOf(subtree.Point))
         {
-            if (!subtree.Contains(entry.Contact.Id) || !memory.MayPassOn(held))
+            if (!subtree.Contains(entry.Contact.Id) || !memory.MayForward(held))
                 continue;
 
             var message = TreeMessage.Of(held, header);
@@ -82,8 +82,8 @@ internal sealed class Delegator(
     /// <returns>The number of regions entered, and the header for all peers outside them.</returns>
     private (int Entered, HopHeader Header) EnterOtherRegions(HeldMessage held, in HopHeader header, ServeMode mode, Turn turn)
     {
-        var regions = RegionSplit.Of(turn.Neighbours, timeouts, held.Needs);
-        if (regions.Length == 0 || !memory.MayPassOn(held))
+        var regions = RegionSplit.Of(turn.Neighbours, timeouts, held.RequiredPlans);
+        if (regions.Length == 0 || !memory.MayForward(held))
             return (0, header);
 
         var message = TreeMessage.Of(held, header);
@@ -102,13 +102,13 @@ internal sealed class Delegator(
     {
         // A courier serves another region's tree. That must not count as served in the tree of its own region.
         if (header.Scope.Includes(turn.Neighbours.Region))
-            (held.Served, held.Scope) = ((ushort)Math.Max(held.Served, below), held.Scope ?? header.Scope);
+            (held.ServedHeight, held.Scope) = ((ushort)Math.Max(held.ServedHeight, below), held.Scope ?? header.Scope);
 
-        var receivers = new Receivers(held.Needs, header.Scope, held.IsChunk ? origin : null);
+        var receivers = new Receivers(held.RequiredPlans, header.Scope, held.IsChunk ? origin : null);
         split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), receivers);
         if (held.IsChunk)
             split.PutLargestFirst();
-        if (!split.Parts.IsEmpty && !memory.MayPassOn(held))
+        if (!split.Parts.IsEmpty && !memory.MayForward(held))
             split.Clear();
 
         // A delegate without a region passes a message on without its scope.
@@ -126,7 +126,7 @@ internal sealed class Delegator(
             subtrees++;
             var task = new SubtreeTask(TreeMessage.Of(held, header), candidates[0].Contact, part.Length, part.IsComplete)
             {
-                IsAftercare = mode == ServeMode.Aftercare,
+                IsRepairOffer = mode == ServeMode.RepairOffer,
                 Scope = header.Scope,
                 NeedsCourier = part.NeedsCourier,
             };

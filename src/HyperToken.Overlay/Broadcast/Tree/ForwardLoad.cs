@@ -46,12 +46,12 @@ internal sealed class ForwardLoad
 internal static class FanOutBudget
 {
     /// <summary>Differences of fewer payloads than this count as noise.</summary>
-    private const double Indifference = 100;
+    private const double LoadOffset = 100;
     private const int Steepness = 6;
 
     /// <summary>The smallest share of the full fan-out, normally and for late messages.</summary>
-    private const double LeastShare = 1 / 4.0;
-    private const double LeastShareWhenLate = 2 / 3.0;
+    private const double MinShare = 1 / 4.0;
+    private const double MinShareWhenLate = 2 / 3.0;
 
     /// <summary>A load above this multiple of the average, plus a margin, is extreme.</summary>
     private const double Overload = 1.5;
@@ -69,8 +69,8 @@ internal static class FanOutBudget
     /// The number of subtrees for a chunk, normally and on the slowest connections. Each copy takes time to send, so more subtrees
     /// would not be served sooner.
     /// </summary>
-    private const int MostOfChunk = 12;
-    private const int LeastOfChunk = 4;
+    private const int MaxChunkFanOut = 12;
+    private const int MinChunkFanOut = 4;
 
     /// <summary>The time that a chunk may wait behind others: less than a hop takes between distant peers.</summary>
     private static readonly TimeSpan ChunkWait = TimeSpan.FromMilliseconds(50);
@@ -83,12 +83,12 @@ internal static class FanOutBudget
     /// <param name="below">The height to serve: the buckets below this one.</param>
     public static int Of(int fanOut, double load, double meanLoad, int hops, int below)
     {
-        var ratio = (load + Indifference) / (meanLoad + Indifference);
+        var ratio = (load + LoadOffset) / (meanLoad + LoadOffset);
         if (ratio <= 1)
             return fanOut;
 
-        var isSpared = load > (Overload * meanLoad) + (2 * Indifference) || !IsLate(hops, below);
-        var leastShare = isSpared ? LeastShare : IsLate(hops - MaxLateHops, below) ? 1 : LeastShareWhenLate;
+        var isSpared = load > (Overload * meanLoad) + (2 * LoadOffset) || !IsLate(hops, below);
+        var leastShare = isSpared ? MinShare : IsLate(hops - MaxLateHops, below) ? 1 : MinShareWhenLate;
         var share = Math.Max(leastShare, Math.Pow(ratio, -Steepness));
         return Math.Max(1, (int)(fanOut * share));
     }
@@ -101,8 +101,8 @@ internal static class FanOutBudget
     /// <param name="lateness">By how much responses were late recently.</param>
     public static int OfChunk(int fanOut, TimeSpan lateness)
     {
-        var most = Math.Min(fanOut, MostOfChunk);
-        return lateness <= ChunkWait ? most : Math.Max(LeastOfChunk, (int)(most * (ChunkWait / lateness)));
+        var max = Math.Min(fanOut, MaxChunkFanOut);
+        return lateness <= ChunkWait ? max : Math.Max(MinChunkFanOut, (int)(max * (ChunkWait / lateness)));
     }
 
     private static bool IsLate(int hops, int below) => hops * BitsPerHop > PeerId.Bits - below + SlackBits;

@@ -6,88 +6,88 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// <summary>The offers for one subtree: the contacts that were offered the message, how often, and their responses.</summary>
 internal sealed class OfferRound
 {
-    private readonly List<Asked> _asked = [];
+    private readonly List<Recipient> _recipients = [];
 
     /// <summary>The time at which the current round began.</summary>
     public Instant Since { get; set; }
 
     /// <summary>Whether another delegate was already asked to serve the subtree because nobody in it answers.</summary>
-    public bool HasWidened { get; set; }
+    public bool HasAskedSibling { get; set; }
 
     /// <summary>The number of contacts in the current round that have not answered.</summary>
-    public int Silent
+    public int Pending
     {
         get
         {
-            var silent = 0;
-            foreach (ref readonly var asked in CollectionsMarshal.AsSpan(_asked))
-                silent += asked is { IsInRound: true, Answer: Answer.None } ? 1 : 0;
+            var pending = 0;
+            foreach (ref readonly var recipient in CollectionsMarshal.AsSpan(_recipients))
+                pending += recipient is { IsInRound: true, Response: Response.None } ? 1 : 0;
 
-            return silent;
+            return pending;
         }
     }
 
-    public ReadOnlySpan<Asked> All => CollectionsMarshal.AsSpan(_asked);
+    public ReadOnlySpan<Recipient> All => CollectionsMarshal.AsSpan(_recipients);
 
     /// <summary>Returns how often a contact was asked.</summary>
-    public int TriesOf(Contact contact) => IndexOf(contact.Id) is >= 0 and var index ? _asked[index].Tries : 0;
+    public int TriesOf(Contact contact) => IndexOf(contact.Id) is >= 0 and var index ? _recipients[index].Tries : 0;
 
     /// <summary>Whether a contact was asked in the current round.</summary>
-    public bool IsInRound(Contact contact) => IndexOf(contact.Id) is >= 0 and var index && _asked[index].IsInRound;
+    public bool IsInRound(Contact contact) => IndexOf(contact.Id) is >= 0 and var index && _recipients[index].IsInRound;
 
     /// <summary>Begins a new round. Earlier responses no longer count.</summary>
     public void Begin(Instant now)
     {
         Since = now;
-        foreach (ref var asked in CollectionsMarshal.AsSpan(_asked))
-            asked = asked with { IsInRound = false, Answer = Answer.None };
+        foreach (ref var recipient in CollectionsMarshal.AsSpan(_recipients))
+            recipient = recipient with { IsInRound = false, Response = Response.None };
     }
 
     /// <summary>Records that a contact is asked in this round.</summary>
-    public void Ask(Contact contact)
+    public void RecordOffer(Contact contact)
     {
         var index = IndexOf(contact.Id);
         if (index < 0)
-            _asked.Add(new Asked(contact, 1, true, Answer.None));
+            _recipients.Add(new Recipient(contact, 1, true, Response.None));
         else
-            _asked[index] = _asked[index] with { Tries = _asked[index].Tries + 1, IsInRound = true };
+            _recipients[index] = _recipients[index] with { Tries = _recipients[index].Tries + 1, IsInRound = true };
     }
 
     /// <summary>Records a response.</summary>
     /// <returns>The number of times that the contact was asked, or 0 if no response was expected in this round.</returns>
-    public int Answered(Contact contact, Answer answer)
+    public int RecordResponse(Contact contact, Response response)
     {
-        if (IndexOf(contact.Id) is not (>= 0 and var index) || _asked[index] is not { IsInRound: true, Answer: Answer.None } asked)
+        if (IndexOf(contact.Id) is not (>= 0 and var index) || _recipients[index] is not { IsInRound: true, Response: Response.None } recipient)
             return 0;
 
-        _asked[index] = asked with { Answer = answer };
-        return asked.Tries;
+        _recipients[index] = recipient with { Response = response };
+        return recipient.Tries;
     }
 
     /// <summary>Excludes a contact that cannot be reached from further rounds.</summary>
     public void Unreachable(Contact contact)
     {
         if (IndexOf(contact.Id) is >= 0 and var index)
-            _asked[index] = _asked[index] with { Tries = byte.MaxValue, Answer = Answer.Unreachable };
+            _recipients[index] = _recipients[index] with { Tries = byte.MaxValue, Response = Response.Unreachable };
     }
 
     /// <summary>Counts the contacts, without the delegate, that gave this response.</summary>
-    public int Count(Answer answer, Contact? but)
+    public int Count(Response response, Contact? except)
     {
         var count = 0;
-        foreach (ref readonly var asked in CollectionsMarshal.AsSpan(_asked))
-            count += asked.Answer == answer && asked.Contact.Id != but?.Id ? 1 : 0;
+        foreach (ref readonly var recipient in CollectionsMarshal.AsSpan(_recipients))
+            count += recipient.Response == response && recipient.Contact.Id != except?.Id ? 1 : 0;
 
         return count;
     }
 
     /// <summary>Returns the first contact that gave this response, or null.</summary>
-    public Contact? First(Answer answer)
+    public Contact? First(Response response)
     {
-        foreach (ref readonly var asked in CollectionsMarshal.AsSpan(_asked))
+        foreach (ref readonly var recipient in CollectionsMarshal.AsSpan(_recipients))
         {
-            if (asked.Answer == answer)
-                return asked.Contact;
+            if (recipient.Response == response)
+                return recipient.Contact;
         }
 
         return null;
@@ -95,9 +95,9 @@ internal sealed class OfferRound
 
     private int IndexOf(in PeerId id)
     {
-        for (var i = 0; i < _asked.Count; i++)
+        for (var i = 0; i < _recipients.Count; i++)
         {
-            if (_asked[i].Contact.Id == id)
+            if (_recipients[i].Contact.Id == id)
                 return i;
         }
 
@@ -105,7 +105,7 @@ internal sealed class OfferRound
     }
 
     /// <summary>A contact's response to an offer.</summary>
-    internal enum Answer : byte
+    internal enum Response : byte
     {
         /// <summary>No response yet.</summary>
         None = 0,
@@ -120,5 +120,5 @@ internal sealed class OfferRound
         Unreachable,
     }
 
-    internal readonly record struct Asked(Contact Contact, int Tries, bool IsInRound, Answer Answer);
+    internal readonly record struct Recipient(Contact Contact, int Tries, bool IsInRound, Response Response);
 }

@@ -19,7 +19,7 @@ internal sealed class OwnBroadcasts
     public int Unacknowledged { get; private set; }
 
     /// <summary>The number of envelopes that occupy the publish window.</summary>
-    public int UnderWay { get; private set; }
+    public int InFlight { get; private set; }
 
     /// <summary>The envelopes that a responsive receiver has yet to acknowledge, without chunks.</summary>
     public (int Envelopes, int Bytes) Awaited { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class OwnBroadcasts
     /// <summary>Records that this peer has acknowledged a message to a leaf, which will not send it again.</summary>
     public void TakeOver(HeldMessage held)
     {
-        if (held.Work is not TreeMessage { Open: > 0, IsTakenOver: false } message)
+        if (held.ForwardingState is not TreeMessage { Open: > 0, IsTakenOver: false } message)
             return;
 
         message.IsTakenOver = true;
@@ -38,15 +38,15 @@ internal sealed class OwnBroadcasts
     }
 
     /// <summary>Records that this peer has published a message. Chunks of large messages do not occupy the publish window.</summary>
-    public void Published(TreeMessage message)
+    public void OnPublished(TreeMessage message)
     {
         message.IsOwnUnacknowledged = true;
-        message.IsOwnUnderWay = message.IsOwnAwaited = !message.Held.IsChunk;
+        message.IsOwnInFlight = message.IsOwnAwaited = !message.Held.IsChunk;
         Unacknowledged += message.Held.Count;
         if (message.Held.IsChunk)
             return;
 
-        UnderWay++;
+        InFlight++;
         Awaited = (Awaited.Envelopes + 1, Awaited.Bytes + message.Held.Length);
     }
 
@@ -54,7 +54,7 @@ internal sealed class OwnBroadcasts
     /// <param name="message">Any message that this peer forwards.</param>
     /// <param name="hasAnswered">Whether a subtree has just answered.</param>
     /// <param name="now">The current time.</param>
-    public void Progressed(TreeMessage message, bool hasAnswered, Instant now)
+    public void OnProgress(TreeMessage message, bool hasAnswered, Instant now)
     {
         if (!message.IsOwnAwaited)
             return;
@@ -64,13 +64,13 @@ internal sealed class OwnBroadcasts
             (message.IsOwnAwaited, Awaited) = (false, (Awaited.Envelopes - 1, Awaited.Bytes - message.Held.Length));
 
         // Half of the subtrees are enough for the window, so that a few slow peers make no difference to it.
-        if (!message.IsOwnUnderWay || 2 * expected >= message.Subtrees.Count)
+        if (!message.IsOwnInFlight || 2 * expected >= message.Subtrees.Count)
             return;
 
         if (hasAnswered)
-            _window.Acknowledged(message.Held.ReceivedAt, now, UnderWay);
-        message.IsOwnUnderWay = false;
-        UnderWay--;
+            _window.OnAcknowledged(message.Held.ReceivedAt, now, InFlight);
+        message.IsOwnInFlight = false;
+        InFlight--;
     }
 
     /// <summary>Records that all subtrees of a message are served.</summary>

@@ -17,7 +17,7 @@ internal static class RegionSplit
     private const double MaxShareWithoutRegion = 0.25;
 
     /// <summary>Returns the regions, each with the contacts through which a broadcast could enter it.</summary>
-    public static (RegionId Region, Candidate[] Candidates)[] Of(PeerNeighbours neighbours, AnswerTimeouts timeouts, PlanSet needs)
+    public static (RegionId Region, Candidate[] Candidates)[] Of(PeerNeighbours neighbours, ResponseTimeouts timeouts, PlanSet needs)
     {
         var table = neighbours.Table;
         var byRegion = table.Entries

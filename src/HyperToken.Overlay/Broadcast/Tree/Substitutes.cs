@@ -6,10 +6,10 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// <summary>Finds contacts that could serve a subtree in place of its silent delegate.</summary>
 internal sealed class Substitutes
 {
-    private readonly AnswerTimeouts _timeouts;
+    private readonly ResponseTimeouts _timeouts;
     private readonly RandomSource _random;
 
-    public Substitutes(AnswerTimeouts timeouts, RandomSource random)
+    public Substitutes(ResponseTimeouts timeouts, RandomSource random)
     {
         _timeouts = timeouts;
         _random = random;
@@ -48,7 +48,7 @@ internal sealed class Substitutes
     /// </summary>
     public static Contact? Outside(SubtreeTask task)
     {
-        if (task.IsComplete || task.Offers!.HasWidened)
+        if (task.IsComplete || task.Offers!.HasAskedSibling)
             return null;
 
         Contact? nearest = null;
@@ -65,5 +65,5 @@ internal sealed class Substitutes
     }
 
     private bool IsEligible(SubtreeTask task, in TableEntry entry) =>
-        entry.Contact.Plans.HasFlag(task.Message.Held.Needs) && _timeouts.TrustIn(entry) != Trust.Dead && task.Admits(entry.Contact);
+        entry.Contact.Plans.HasFlag(task.Message.Held.RequiredPlans) && _timeouts.TrustIn(entry) != Trust.Dead && task.Admits(entry.Contact);
 }

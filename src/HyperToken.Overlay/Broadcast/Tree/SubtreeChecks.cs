@@ -18,7 +18,7 @@ internal sealed class SubtreeChecks
     private static readonly TimeSpan AlertFor = TimeSpan.FromMinutes(5);
 
     private readonly TreeSettings _settings;
-    private readonly AnswerTimeouts _timeouts;
+    private readonly ResponseTimeouts _timeouts;
     private readonly NeighbourScores _scores;
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
@@ -27,7 +27,7 @@ internal sealed class SubtreeChecks
     private List<SubtreeCheck>? _open;
     private Instant _alertUntil;
 
-    public SubtreeChecks(TreeSettings settings, AnswerTimeouts timeouts, NeighbourScores scores, RandomSource random, PeerCounters counters)
+    public SubtreeChecks(TreeSettings settings, ResponseTimeouts timeouts, NeighbourScores scores, RandomSource random, PeerCounters counters)
     {
         _settings = settings;
         _timeouts = timeouts;
@@ -40,9 +40,9 @@ internal sealed class SubtreeChecks
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>May schedule a check of a subtree that its delegate has just acknowledged.</summary>
-    public void Plan(SubtreeTask task, Turn turn)
+    public void Schedule(SubtreeTask task, Turn turn)
     {
-        if (_settings.PeersPerCheck == 0 || task is not { Delegate: { } served, IsAftercare: false, Message.Held.IsChunk: false } || _open?.Count == MaxOpen)
+        if (_settings.PeersPerCheck == 0 || task is not { Delegate: { } served, IsRepairOffer: false, Message.Held.IsChunk: false } || _open?.Count == MaxOpen)
             return;
 
         if (turn.Now >= _alertUntil && _random.Next(1 << 16) >= PeersIn(task, turn.Neighbours) / _settings.PeersPerCheck * (1 << 16))
@@ -61,7 +61,7 @@ internal sealed class SubtreeChecks
         if (Take(from, id) is not { } check)
             return false;
 
-        _scores.Kept(check.Delegate.Id, now);
+        _scores.RecordSuccess(check.Delegate.Id, now);
         return true;
     }
 
@@ -73,7 +73,7 @@ internal sealed class SubtreeChecks
             return null;
 
         _counters.RegionsNotServed++;
-        _scores.Broke(check.Delegate.Id, now);
+        _scores.RecordFault(check.Delegate.Id, now);
         _alertUntil = now + AlertFor;
         return check.Task;
     }
@@ -122,12 +122,12 @@ internal sealed class SubtreeChecks
 
     private SubtreeCheck? Take(Contact from, MessageId id)
     {
-        var place = _open?.FindIndex(check => check.Asked?.Id == from.Id && check.Task.Message.Held.Id == id) ?? -1;
-        if (place < 0)
+        var index = _open?.FindIndex(check => check.Asked?.Id == from.Id && check.Task.Message.Held.Id == id) ?? -1;
+        if (index < 0)
             return null;
 
-        var check = _open![place];
-        _open.RemoveAt(place);
+        var check = _open![index];
+        _open.RemoveAt(index);
         FindDeadline();
         return check;
     }

@@ -17,18 +17,18 @@ internal sealed class SubtreeFailover
     private const int TriesInComplete = 7;
 
     /// <summary>How often the deadline of a slow but live delegate is extended, each time for twice as long.</summary>
-    private const int MaxDelays = 4;
+    private const int MaxExtensions = 4;
 
     /// <summary>Acknowledged broadcast: the interval at which a delegate is asked whether it is still alive.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
     private readonly TreeSettings _settings;
-    private readonly AnswerTimeouts _timeouts;
+    private readonly ResponseTimeouts _timeouts;
     private readonly SubtreeTimers _timers;
     private readonly Substitutes _substitutes;
     private readonly PeerCounters _counters;
 
-    public SubtreeFailover(TreeSettings settings, AnswerTimeouts timeouts, SubtreeTimers timers, RandomSource random, PeerCounters counters)
+    public SubtreeFailover(TreeSettings settings, ResponseTimeouts timeouts, SubtreeTimers timers, RandomSource random, PeerCounters counters)
     {
         _settings = settings;
         _timeouts = timeouts;
@@ -56,7 +56,7 @@ internal sealed class SubtreeFailover
         Add(task);
         task.Delegate = chosen;
         BeginRound(task, turn);
-        Ask(task, chosen, turn);
+        SendOffer(task, chosen, turn);
         WaitForRound(task, turn);
     }
 
@@ -91,51 +91,51 @@ internal sealed class SubtreeFailover
     }
 
     /// <summary>Handles a contact that needs an offered message.</summary>
-    public void Wants(SubtreeTask task, Contact from, Turn turn)
+    public void OnWant(SubtreeTask task, Contact from, Turn turn)
     {
-        if (!Answered(task, from, OfferRound.Answer.Want, turn))
+        if (!TryRecordResponse(task, from, OfferRound.Response.Want, turn))
             return;
 
         var offers = task.Offers!;
         if (offers.TriesOf(from) > TriesInComplete)
-            PassOver(task, from, turn);
+            Exclude(task, from, turn);
         else if (task.Delegate is null || task.Delegate.Id == from.Id)
             Send(task, from, turn);
-        else if (offers.Count(OfferRound.Answer.Want, task.Delegate) >= 2 && offers.First(OfferRound.Answer.HaveLess) is null)
-            Send(task, offers.First(OfferRound.Answer.Want)!, turn);
-        else if (offers.Silent == 0)
+        else if (offers.Count(OfferRound.Response.Want, task.Delegate) >= 2 && offers.First(OfferRound.Response.HaveLess) is null)
+            Send(task, offers.First(OfferRound.Response.Want)!, turn);
+        else if (offers.Pending == 0)
             EndRound(task, turn);
         else
             WaitForDelegate(task, turn);
     }
 
     /// <summary>Excludes a contact that keeps requesting the message. It either refuses the payload or never receives it.</summary>
-    private void PassOver(SubtreeTask task, Contact contact, Turn turn)
+    private void Exclude(SubtreeTask task, Contact contact, Turn turn)
     {
         task.Offers!.Unreachable(contact);
-        if (task.Offers.Silent == 0)
+        if (task.Offers.Pending == 0)
             EndRound(task, turn);
     }
 
     /// <summary>Handles a contact that has an offered message but serves only a part of the subtree.</summary>
-    public void HasLess(SubtreeTask task, Contact from, Turn turn)
+    public void OnHaveLess(SubtreeTask task, Contact from, Turn turn)
     {
-        if (Answered(task, from, OfferRound.Answer.HaveLess, turn) && task.Offers!.Silent == 0)
+        if (TryRecordResponse(task, from, OfferRound.Response.HaveLess, turn) && task.Offers!.Pending == 0)
             EndRound(task, turn);
     }
 
     /// <summary>Handles a contact that cannot be reached.</summary>
-    public void Unreachable(SubtreeTask task, Contact contact, Turn turn)
+    public void OnUnreachable(SubtreeTask task, Contact contact, Turn turn)
     {
         if (task.Offers is { } offers && task.Phase == SubtreePhase.Offered)
         {
             offers.Unreachable(contact);
-            if (offers.Silent == 0)
+            if (offers.Pending == 0)
                 EndRound(task, turn);
         }
         else if (task.Delegate?.Id == contact.Id)
         {
-            (task.Offers ??= new OfferRound()).Ask(contact);
+            (task.Offers ??= new OfferRound()).RecordOffer(contact);
             task.Offers.Unreachable(contact);
             task.Delegate = null;
             NextRound(task, turn);
@@ -143,29 +143,29 @@ internal sealed class SubtreeFailover
     }
 
     /// <summary>Handles the time-out of a subtree.</summary>
-    public void TimedOut(SubtreeTask task, Turn turn)
+    public void OnTimeout(SubtreeTask task, Turn turn)
     {
         switch (task.Phase)
         {
-            case SubtreePhase.Sent when IsOnlyLate(task):
-                task.Delays++;
-                _timers.Set(task, turn.Now + ((1 << task.Delays) * _timeouts.Of(task.Delegate!, turn.Neighbours)));
+            case SubtreePhase.Sent when IsSlowButAlive(task):
+                task.Extensions++;
+                _timers.Set(task, turn.Now + ((1 << task.Extensions) * _timeouts.Of(task.Delegate!, turn.Neighbours)));
                 break;
             case SubtreePhase.Sent when task.Message.Held.IsChunk
-                && _timeouts.DueAtOfChunk(task.SentAt, task.Delegate!, turn.Neighbours) is var due && due > turn.Now:
+                && _timeouts.ChunkDeadline(task.SentAt, task.Delegate!, turn.Neighbours) is var due && due > turn.Now:
                 _timers.Set(task, due);
                 break;
             case SubtreePhase.Sent:
                 _counters.Timeouts++;
-                _timeouts.TimedOut(task.Delegate!, turn.Now);
+                _timeouts.RecordTimeout(task.Delegate!, turn.Now);
                 BeginRound(task, turn);
-                Ask(task, task.Delegate!, turn);
-                AskOthers(task, _settings.Offers, maxTries: 1, turn);
+                SendOffer(task, task.Delegate!, turn);
+                OfferToOthers(task, _settings.Offers, maxTries: 1, turn);
                 WaitForRound(task, turn);
                 break;
             case SubtreePhase.Awaited:
                 BeginRound(task, turn);
-                Ask(task, task.Delegate!, turn);
+                SendOffer(task, task.Delegate!, turn);
                 WaitForRound(task, turn);
                 break;
             case SubtreePhase.Offered:
@@ -173,7 +173,7 @@ internal sealed class SubtreeFailover
                 break;
             case SubtreePhase.AskedToServe:
                 _counters.Timeouts++;
-                _timeouts.TimedOut(task.Delegate!, turn.Now);
+                _timeouts.RecordTimeout(task.Delegate!, turn.Now);
                 NextRound(task, turn);
                 break;
         }
@@ -183,16 +183,16 @@ internal sealed class SubtreeFailover
     /// Whether a delegate keeps sending other frames while all responses are late, which means that it is busy rather than dead. Offers to
     /// other contacts would only add load.
     /// </summary>
-    private bool IsOnlyLate(SubtreeTask task) =>
-        _timeouts.AreLate && task.Delays < MaxDelays && _timeouts.FramesOf(task.Delegate!) != task.FramesBefore;
+    private bool IsSlowButAlive(SubtreeTask task) =>
+        _timeouts.AreLate && task.Extensions < MaxExtensions && _timeouts.FramesOf(task.Delegate!) != task.FramesBefore;
 
     /// <summary>
     /// Records a round trip. Also reports it to the routing table if the table's value is outdated, unless the acknowledgement may have
     /// been delayed on purpose.
     /// </summary>
-    public void Measured(Contact contact, TimeSpan roundTrip, Turn turn, bool mayHaveWaited = false)
+    public void RecordRoundTrip(Contact contact, TimeSpan roundTrip, Turn turn, bool mayHaveWaited = false)
     {
-        if (_timeouts.Measured(contact, roundTrip, turn.Neighbours.Table, turn.Now) && !mayHaveWaited)
+        if (_timeouts.RecordRoundTrip(contact, roundTrip, turn.Neighbours.Table, turn.Now) && !mayHaveWaited)
             turn.Signal(new RoundTripMeasured(contact.Id, roundTrip));
     }
 
@@ -213,13 +213,13 @@ internal sealed class SubtreeFailover
         task.Phase = SubtreePhase.Sent;
         task.SentAt = turn.Now;
         task.FramesBefore = _timeouts.FramesOf(to);
-        task.Delays = 0;
+        task.Extensions = 0;
         _timers.Set(task, turn.Now + _timeouts.Of(to, turn.Neighbours));
         _counters.PayloadsSent += task.Message.Held.Count;
         Load.Add(turn.Now);
         var held = task.Message.Held;
         if (held.IsChunk)
-            _timeouts.ExpectAtBest(to, turn.Neighbours.Table);
+            _timeouts.InitialiseMinRoundTrip(to, turn.Neighbours.Table);
 
         // A peer without a region may run a version that cannot parse a scope.
         var scope = to.Region.IsSet ? task.Scope : null;
@@ -233,9 +233,9 @@ internal sealed class SubtreeFailover
         (task.Offers ??= new OfferRound()).Begin(turn.Now);
     }
 
-    private void Ask(SubtreeTask task, Contact contact, Turn turn)
+    private void SendOffer(SubtreeTask task, Contact contact, Turn turn)
     {
-        task.Offers!.Ask(contact);
+        task.Offers!.RecordOffer(contact);
         _counters.OffersSent++;
         turn.Send(contact, new OfferFrame(task.Message.Held.Id, task.Height));
     }
@@ -245,13 +245,13 @@ internal sealed class SubtreeFailover
     /// ones.
     /// </summary>
     /// <returns>Whether any contact was left to ask.</returns>
-    private bool AskOthers(SubtreeTask task, int count, int maxTries, Turn turn)
+    private bool OfferToOthers(SubtreeTask task, int count, int maxTries, Turn turn)
     {
         var entries = ContactsIn(task, turn.Neighbours.Table);
         var asked = 0;
         while (asked < count && _substitutes.Inside(task, entries, maxTries) is { } contact)
         {
-            Ask(task, contact, turn);
+            SendOffer(task, contact, turn);
             asked++;
         }
 
@@ -270,14 +270,14 @@ internal sealed class SubtreeFailover
     };
 
     /// <summary>Records a response. Returns false if it does not belong to the current round.</summary>
-    private bool Answered(SubtreeTask task, Contact from, OfferRound.Answer answer, Turn turn)
+    private bool TryRecordResponse(SubtreeTask task, Contact from, OfferRound.Response answer, Turn turn)
     {
         if (task is not { Phase: SubtreePhase.Offered, Offers: { } offers })
             return false;
 
-        var tries = offers.Answered(from, answer);
+        var tries = offers.RecordResponse(from, answer);
         if (tries == 1 && task.Delegate?.Id != from.Id && _settings.DialRoundTrips == 0)
-            Measured(from, turn.Now - offers.Since, turn);
+            RecordRoundTrip(from, turn.Now - offers.Since, turn);
 
         return tries > 0;
     }
@@ -288,7 +288,7 @@ internal sealed class SubtreeFailover
         var longest = TimeSpan.Zero;
         foreach (ref readonly var asked in task.Offers!.All)
         {
-            if (!asked.IsInRound || (asked.Contact.Id == task.Delegate?.Id && task.Offers.Silent > 1))
+            if (!asked.IsInRound || (asked.Contact.Id == task.Delegate?.Id && task.Offers.Pending > 1))
                 continue;
 
             var timeout = _timeouts.Of(asked.Contact, turn.Neighbours);
@@ -301,7 +301,7 @@ internal sealed class SubtreeFailover
     /// <summary>Another contact could take over. Give the delegate one more regular time-out, because it may have the message.</summary>
     private void WaitForDelegate(SubtreeTask task, Turn turn)
     {
-        var latest = task.Offers!.Since + _timeouts.OnceOf(task.Delegate!, turn.Neighbours);
+        var latest = task.Offers!.Since + _timeouts.WithoutBackOff(task.Delegate!, turn.Neighbours);
         if (latest <= turn.Now)
             EndRound(task, turn);
         else if (latest < task.Deadline)
@@ -314,18 +314,18 @@ internal sealed class SubtreeFailover
         var offers = task.Offers!;
         foreach (ref readonly var asked in offers.All)
         {
-            if (asked is not { IsInRound: true, Answer: OfferRound.Answer.None })
+            if (asked is not { IsInRound: true, Response: OfferRound.Response.None })
                 continue;
 
-            _timeouts.TimedOut(asked.Contact, turn.Now);
+            _timeouts.RecordTimeout(asked.Contact, turn.Now);
             turn.Signal(new ContactSuspected(asked.Contact));
         }
 
         task.IsSilent = IsSilent(task, turn.Now);
 
-        if (offers.First(OfferRound.Answer.Want) is { } wants)
+        if (offers.First(OfferRound.Response.Want) is { } wants)
             Send(task, wants, turn);
-        else if (offers.First(OfferRound.Answer.HaveLess) is { } has)
+        else if (offers.First(OfferRound.Response.HaveLess) is { } has)
             AskToServe(task, has, turn);
         else
             NextRound(task, turn);
@@ -345,14 +345,14 @@ internal sealed class SubtreeFailover
     private void NextRound(SubtreeTask task, Turn turn)
     {
         BeginRound(task, turn);
-        if (AskOthers(task, _settings.Offers + 1, maxTries: 1, turn))
+        if (OfferToOthers(task, _settings.Offers + 1, maxTries: 1, turn))
             WaitForRound(task, turn);
         else if (task.Offers!.All.Length > _settings.Offers && Substitutes.Outside(task) is { } child)
-            Widen(task, child, turn);
-        else if (AskOthers(task, _settings.Offers + 1, task.IsComplete ? TriesInComplete : Tries, turn))
+            AskSibling(task, child, turn);
+        else if (OfferToOthers(task, _settings.Offers + 1, task.IsComplete ? TriesInComplete : Tries, turn))
             WaitForRound(task, turn);
         else if (Substitutes.Outside(task) is { } anyChild)
-            Widen(task, anyChild, turn);
+            AskSibling(task, anyChild, turn);
         else
             GiveUp(task);
     }
@@ -368,9 +368,9 @@ internal sealed class SubtreeFailover
     /// nearest delegate that has acknowledged knows other peers there. Asking the same contacts again would delay everything
     /// behind them.
     /// </summary>
-    private void Widen(SubtreeTask task, Contact child, Turn turn)
+    private void AskSibling(SubtreeTask task, Contact child, Turn turn)
     {
-        task.Offers!.HasWidened = true;
+        task.Offers!.HasAskedSibling = true;
         AskToServe(task, child, turn);
     }
 

@@ -34,7 +34,7 @@ internal sealed class SubtreeSplit
     /// <param name="fanOut">The number of subtrees to aim for.</param>
     /// <param name="receivers">The peers to reach.</param>
     public void Divide(
-        NeighbourSnapshot table, AnswerTimeouts timeouts, int from, int below, TreeSettings settings, int fanOut, in Receivers receivers)
+        NeighbourSnapshot table, ResponseTimeouts timeouts, int from, int below, TreeSettings settings, int fanOut, in Receivers receivers)
     {
         _candidates.Clear();
         _parts.Clear();
@@ -75,7 +75,7 @@ internal sealed class SubtreeSplit
 
     /// <summary>Adds a bucket as a subtree. <paramref name="nearer"/> is the number of live contacts in lower buckets.</summary>
     /// <returns>The number of live contacts in the bucket.</returns>
-    private int Add(NeighbourSnapshot table, int bucket, AnswerTimeouts timeouts, int nearer, bool isServed, in Receivers receivers)
+    private int Add(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, int nearer, bool isServed, in Receivers receivers)
     {
         var start = _candidates.Count;
         var live = 0;
@@ -100,7 +100,7 @@ internal sealed class SubtreeSplit
         return live;
     }
 
-    private void AddCouriers(NeighbourSnapshot table, int bucket, AnswerTimeouts timeouts, in Receivers receivers)
+    private void AddCouriers(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, in Receivers receivers)
     {
         foreach (ref readonly var entry in table.Bucket(bucket))
         {

@@ -31,7 +31,7 @@ internal sealed class SubtreeTask
     public bool IsComplete { get; }
 
     /// <summary>Whether the subtree is finished as soon as any contact in it has the message, whatever part it serves.</summary>
-    public bool IsAftercare { get; init; }
+    public bool IsRepairOffer { get; init; }
 
     /// <summary>The peers of the subtree that are to be reached, or null for all.</summary>
     public RegionScope? Scope { get; init; }
@@ -65,7 +65,7 @@ internal sealed class SubtreeTask
     public uint FramesBefore { get; set; }
 
     /// <summary>How often the deadline was extended because the delegate is slow but alive.</summary>
-    public int Delays { get; set; }
+    public int Extensions { get; set; }
 
     public Instant Deadline { get; set; }
 

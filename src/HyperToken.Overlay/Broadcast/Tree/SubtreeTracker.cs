@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// </summary>
 internal sealed class SubtreeTracker(
     MessageMemory memory,
-    AnswerTimeouts timeouts,
+    ResponseTimeouts timeouts,
     SubtreeTimers timers,
     SubtreeFailover failover,
     Delegator delegator,
@@ -34,7 +34,7 @@ internal sealed class SubtreeTracker(
     /// <summary>Processes the acknowledgement of a payload or of a request to serve a subtree.</summary>
     public void OnAck(Contact from, AckFrame ack, Turn turn)
     {
-        timeouts.Loaded(from, ack.Load);
+        timeouts.RecordLoad(from, ack.Load);
         if (MessageOf(ack.Id)?.OpenSubtreeOf(from, ack.Height, isServe: ack.Reached == 0) is not { } task)
         {
             counters.LateAnswers++;
@@ -43,19 +43,19 @@ internal sealed class SubtreeTracker(
 
         // Measure late acknowledgements too, so that time-outs grow if all responses are slow.
         if (task is { IsFirstTry: true, IsTimed: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered } && task.Delegate?.Id == from.Id)
-            failover.Measured(from, turn.Now - task.SentAt, turn, mayHaveWaited: delaysAcks);
+            failover.RecordRoundTrip(from, turn.Now - task.SentAt, turn, mayHaveWaited: delaysAcks);
 
         if (task.Message.Header.WantsReach && ack.Reached is null)
         {
             task.Delegate = from;
             failover.Await(task, turn);
-            own.Progressed(task.Message, hasAnswered: true, turn.Now);
+            own.OnProgress(task.Message, hasAnswered: true, turn.Now);
         }
         else
         {
             task.Reached = ack.Reached ?? 0;
             if (task.Delegate?.Id == from.Id && task.Message.Reach is null)
-                checks.Plan(task, turn);
+                checks.Schedule(task, turn);
 
             CloseSubtree(task, turn);
         }
@@ -71,9 +71,9 @@ internal sealed class SubtreeTracker(
         {
             counters.LateAnswers++;
         }
-        else if (have.Served < task.Height && !task.IsAftercare)
+        else if (have.Served < task.Height && !task.IsRepairOffer)
         {
-            failover.HasLess(task, from, turn);
+            failover.OnHaveLess(task, from, turn);
             ReportIfClosed(task, turn);
         }
         else
@@ -91,7 +91,7 @@ internal sealed class SubtreeTracker(
             return;
         }
 
-        failover.Unreachable(task, from, turn);
+        failover.OnUnreachable(task, from, turn);
         ReportIfClosed(task, turn);
     }
 
@@ -113,7 +113,7 @@ internal sealed class SubtreeTracker(
             return;
         }
 
-        failover.Wants(task, from, turn);
+        failover.OnWant(task, from, turn);
         ReportIfClosed(task, turn);
     }
 
@@ -143,7 +143,7 @@ internal sealed class SubtreeTracker(
         if (task is null)
             return;
 
-        failover.Unreachable(task, contact, turn);
+        failover.OnUnreachable(task, contact, turn);
         ReportIfClosed(task, turn);
     }
 
@@ -152,9 +152,9 @@ internal sealed class SubtreeTracker(
     {
         while (timers.TryTake(turn.Now, out var task))
         {
-            failover.TimedOut(task, turn);
+            failover.OnTimeout(task, turn);
             if (task.IsSilent)
-                own.Progressed(task.Message, hasAnswered: false, turn.Now);
+                own.OnProgress(task.Message, hasAnswered: false, turn.Now);
             ReportIfClosed(task, turn);
         }
 
@@ -169,7 +169,7 @@ internal sealed class SubtreeTracker(
             ReportProgress(task.Message, hasAnswered: false, turn);
     }
 
-    private TreeMessage? MessageOf(MessageId id) => memory.Find(id)?.Work as TreeMessage;
+    private TreeMessage? MessageOf(MessageId id) => memory.Find(id)?.ForwardingState as TreeMessage;
 
     private void CloseSubtree(SubtreeTask task, Turn turn)
     {
@@ -182,13 +182,13 @@ internal sealed class SubtreeTracker(
     /// </summary>
     private void ReportProgress(TreeMessage message, bool hasAnswered, Turn turn)
     {
-        own.Progressed(message, hasAnswered, turn.Now);
+        own.OnProgress(message, hasAnswered, turn.Now);
         if (message.Open > 0)
             return;
 
         own.OnAllServed(message, turn.Now);
         if (message.Reach is null)
-            message.Held.Work = null;
+            message.Held.ForwardingState = null;
         else
             _reach.OnAllServed(message, turn.Output);
     }

@@ -19,7 +19,7 @@ internal sealed class TreeBroadcasts
     private readonly PeerCounters _counters;
     private readonly Delegator _delegator;
     private readonly ForwardLoad _load;
-    private readonly Aftercare _aftercare;
+    private readonly RepairOfferLimiter _repairOffers;
     private readonly bool _delaysAcks;
 
     public TreeBroadcasts(
@@ -33,11 +33,11 @@ internal sealed class TreeBroadcasts
         bool delaysAcks)
     {
         Own = own;
-        _aftercare = new Aftercare(memory.Keeps);
+        _repairOffers = new RepairOfferLimiter(memory.Keeps);
         _memory = memory;
         _counters = counters;
         _delaysAcks = delaysAcks;
-        Timeouts = new AnswerTimeouts(settings);
+        Timeouts = new ResponseTimeouts(settings);
 
         var timers = new SubtreeTimers();
         var failover = new SubtreeFailover(settings, Timeouts, timers, random, counters);
@@ -48,7 +48,7 @@ internal sealed class TreeBroadcasts
     }
 
     /// <summary>The round-trip estimates for this peer's contacts.</summary>
-    public AnswerTimeouts Timeouts { get; }
+    public ResponseTimeouts Timeouts { get; }
 
     /// <summary>The subtrees that this peer has delegated.</summary>
     public SubtreeTracker Subtrees { get; }
@@ -69,10 +69,10 @@ internal sealed class TreeBroadcasts
     {
         var header = new HopHeader(held.Id, plan, MaxHops - 1, 1, WantsReach: reachLimit is not null);
         var subtrees = _delegator.ServeNew(held, header, PeerId.Bits, origin: null, turn);
-        if (held.Work is TreeMessage { Open: > 0 } message)
+        if (held.ForwardingState is TreeMessage { Open: > 0 } message)
         {
-            Own.Published(message);
-            Own.Progressed(message, hasAnswered: false, turn.Now);
+            Own.OnPublished(message);
+            Own.OnProgress(message, hasAnswered: false, turn.Now);
         }
 
         if (reachLimit is { } limit)
@@ -82,17 +82,17 @@ internal sealed class TreeBroadcasts
     }
 
     /// <summary>Publishes a chunk of this peer: another peer spreads it to everybody.</summary>
-    public void PublishThrough(Contact first, HeldMessage chunk, BroadcastPlan plan, Turn turn)
+    public void PublishThrough(Contact firstHop, HeldMessage chunk, BroadcastPlan plan, Turn turn)
     {
-        _delegator.HandOn(first, chunk, new HopHeader(chunk.Id, plan, MaxHops - 1, 1), turn);
-        Own.Published((TreeMessage)chunk.Work!);
+        _delegator.DelegateWholeNetwork(firstHop, chunk, new HopHeader(chunk.Id, plan, MaxHops - 1, 1), turn);
+        Own.OnPublished((TreeMessage)chunk.ForwardingState!);
     }
 
     /// <summary>Acknowledges a chunk of a leaf, and lets another peer spread it to everybody.</summary>
-    public void OnChunkOfLeaf(HeldMessage chunk, Contact leaf, in HopHeader header, Contact first, Turn turn)
+    public void OnChunkOfLeaf(HeldMessage chunk, Contact leaf, in HopHeader header, Contact firstHop, Turn turn)
     {
         Acknowledge(leaf, header.Id, header.Height, reached: 1, turn);
-        _delegator.HandOn(first, chunk, header.Next(), turn);
+        _delegator.DelegateWholeNetwork(firstHop, chunk, header.Next(), turn);
     }
 
     /// <summary>Acknowledges and forwards a message that was received for the first time.</summary>
@@ -134,7 +134,7 @@ internal sealed class TreeBroadcasts
     /// <summary>Offers a repaired message to the nearest neighbours, because they were probably skipped like this peer.</summary>
     public void OnRepairedPayload(HeldMessage held, Turn turn)
     {
-        if (!_aftercare.TryBegin(held.AgeAt(turn.Now), turn.Now))
+        if (!_repairOffers.TryBegin(held.AgeAt(turn.Now), turn.Now))
             return;
 
         var header = new HopHeader(held.Id, BroadcastPlan.Tree, MaxHops / 2, 1);
@@ -153,7 +153,7 @@ internal sealed class TreeBroadcasts
 
         // A repeated offer from a parent that waits for the count: either the count or the request to keep waiting was lost.
         if (ReachTally.Find(held, from, offer.Height) is not { } message)
-            turn.Send(from, new HaveFrame(offer.Id, held.Served));
+            turn.Send(from, new HaveFrame(offer.Id, held.ServedHeight));
         else if (ReachTally.ReportedCount(message) is { } sum)
             turn.Send(from, new DoneFrame(offer.Id, offer.Height, sum));
         else
@@ -173,7 +173,7 @@ internal sealed class TreeBroadcasts
         }
 
         var subtree = new Subtree(serve.Point, serve.Length);
-        var header = (held.Work as TreeMessage)?.Header ?? new HopHeader(serve.Id, BroadcastPlan.Tree, MaxHops / 2, held.Hops).Next();
+        var header = (held.ForwardingState as TreeMessage)?.Header ?? new HopHeader(serve.Id, BroadcastPlan.Tree, MaxHops / 2, held.Hops).Next();
         header = header with { Scope = held.Scope };
         Acknowledge(from, serve.Id, subtree.Height, reached: 0, turn);
         if (subtree.Contains(turn.Neighbours.Table.Self))

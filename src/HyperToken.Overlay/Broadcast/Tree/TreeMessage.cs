@@ -28,7 +28,7 @@ internal sealed class TreeMessage
     public bool IsOwnUnacknowledged { get; set; }
 
     /// <summary>Whether this peer published the message, and the message occupies the publish window.</summary>
-    public bool IsOwnUnderWay { get; set; }
+    public bool IsOwnInFlight { get; set; }
 
     /// <summary>Whether this peer published the message, and a subtree that is not silent has yet to acknowledge it.</summary>
     public bool IsOwnAwaited { get; set; }
@@ -55,8 +55,8 @@ internal sealed class TreeMessage
     /// <summary>Returns a message's forwarding state. If there is none, it is created with this header.</summary>
     public static TreeMessage Of(HeldMessage held, in HopHeader header)
     {
-        if (held.Work is not TreeMessage message)
-            held.Work = message = new TreeMessage(held, header);
+        if (held.ForwardingState is not TreeMessage message)
+            held.ForwardingState = message = new TreeMessage(held, header);
 
         return message;
     }
@@ -112,6 +112,6 @@ internal enum ServeMode
     /// <summary>Offer the message first, because it is large, or because many peers may have it.</summary>
     Offer,
 
-    /// <summary>Offer a repaired message to the neighbours, which most likely have it; see <see cref="Tree.Aftercare"/>.</summary>
-    Aftercare,
+    /// <summary>Offer a repaired message to the neighbours, which most likely have it; see <see cref="Tree.RepairOfferLimiter"/>.</summary>
+    RepairOffer,
 }

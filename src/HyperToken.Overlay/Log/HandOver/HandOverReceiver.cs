@@ -18,7 +18,7 @@ internal sealed class HandOverReceiver(
         }
 
         foreach (var head in request.HandOver.Heads)
-            heads.Learn(head);
+            heads.MergeHead(head);
 
         _fetches[from] = new Fetch(request, new Queue<KeptRange>(request.HandOver.Ranges.Select(range => range.Clone())));
     }
@@ -53,7 +53,7 @@ internal sealed class HandOverReceiver(
             if (catalog.Find(range.Stream.ToStream()) is not { } stream
                 || (range.First = Math.Max(range.First, stream.Filled + 1)) > range.Last)
                 fetch.Ranges.Dequeue();
-            else if (!TryPass(peer, fetch, stream, range))
+            else if (!TryAdvanceRange(peer, fetch, stream, range))
                 return false;
         }
 
@@ -61,7 +61,7 @@ internal sealed class HandOverReceiver(
     }
 
     /// <summary>Moves the beginning of a range past the next messages that this log has, or that the peer cannot send.</summary>
-    private bool TryPass(LogPeer peer, Fetch fetch, LogStream stream, KeptRange range)
+    private bool TryAdvanceRange(LogPeer peer, Fetch fetch, LogStream stream, KeptRange range)
     {
         var here = local.Read(stream, range.First, context.PageBytes);
         if (here.Count > 0 && here[0].First <= range.First)
@@ -76,12 +76,12 @@ internal sealed class HandOverReceiver(
             fetch.Hole = hole = new Hole(stream, range.First, Since: Instant.Zero, context.Now) { Last = last };
         }
 
-        if (hole.Lacking.Contains(peer))
+        if (hole.LackingPeers.Contains(peer))
             range.First = hole.Last + 1;
         else
             fetcher.FillFrom(peer, hole);
 
-        return hole.Lacking.Contains(peer);
+        return hole.LackingPeers.Contains(peer);
     }
 
     private void Answer(LogPeer to, LogMessage request, bool isAccepted) =>

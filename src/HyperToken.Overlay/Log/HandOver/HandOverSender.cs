@@ -52,16 +52,16 @@ internal sealed class HandOverSender(
         foreach (var peer in awaitCursors.Where(each => keepers.HandOver(cursors.All, each)))
             Offer(peer);
 
-        HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done) || context.HasCome(_firstDoneAt + GraceAfterFirst);
+        HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done) || context.IsDueElseWake(_firstDoneAt + GraceAfterFirst);
     }
 
     /// <summary>Members are ordered by directory rank, because every reader queries the directory.</summary>
     private IEnumerable<LogPeer> Candidates()
     {
-        var able = partners.Known.Where(
-            peer => peer is { TakesHandOvers: true, IsLinked: true } && (!peer.IsSilent || _receivers.ContainsKey(peer)));
-        return context.IsMember ? able.Where(partners.IsMember).OrderBy(peer => LogPartners.DirectoryRankOf(peer.Node!))
-            : context.IsPrivate ? able.OrderBy(peer => (!peer.HasFile, !partners.All.Contains(peer)))
+        var eligible = partners.Known.Where(
+            peer => peer is { SupportsHandOver: true, IsLinked: true } && (!peer.IsSilent || _receivers.ContainsKey(peer)));
+        return context.IsMember ? eligible.Where(partners.IsMember).OrderBy(peer => LogPartners.DirectoryRankOf(peer.Node!))
+            : context.IsPrivate ? eligible.OrderBy(peer => (!peer.HasFile, !partners.All.Contains(peer)))
             : [];
     }
 

@@ -15,10 +15,10 @@ internal sealed class HeadExchange(
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxRemembered = TimeSpan.FromDays(4000);
 
-    private Instant _twinUntil;
+    private Instant _duplicateNameUntil;
 
     /// <summary>Whether another live node has this node's name.</summary>
-    public bool HasTwin => context.Now < _twinUntil;
+    public bool HasDuplicateName => context.Now < _duplicateNameUntil;
 
     public void Advance()
     {
@@ -60,7 +60,7 @@ internal sealed class HeadExchange(
         End = stream.End == StreamEnd.Watched ? 0 : (uint)stream.End,
     };
 
-    public void Learn(Head head)
+    public void MergeHead(Head head)
     {
         var forgetAt = context.Now + TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, MaxRemembered.TotalMicroseconds));
         if (catalog.Find(head.Stream.ToStream()) is null && !catalog.Admits(forgetAt))
@@ -71,9 +71,9 @@ internal sealed class HeadExchange(
 
         var stream = head.IsSigned && context.IsMember ? catalog.GetSigned(head.Stream.ToStream()) : catalog.Get(head.Stream.ToStream());
         stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
-        stream.IsSaidToBeSigned |= head.IsSigned;
+        stream.IsReportedSigned |= head.IsSigned;
         stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
-        catalog.Extend(stream, new DatedNumber(head.Last, context.TimeOf(head.LastAge)), forgetAt);
+        catalog.Extend(stream, new TimestampedSequence(head.Last, context.TimeOf(head.LastAge)), forgetAt);
         ends.OnHead(stream, head);
     }
 
@@ -99,14 +99,14 @@ internal sealed class HeadExchange(
         from.SurveyedVersion = list.Version;
         SetHasFile(from, list.HasFile);
         foreach (var head in list.Heads)
-            Learn(head);
+            MergeHead(head);
         if (!list.Running.IsEmpty && catalog.Find(list.Running.ToStream()) is { } running)
             ends.OnRunning(from, running);
 
         foreach (var contact in list.Files.Select(ContactCodec.Read).OfType<Contact>())
             partners.OnReferral(contact);
         if (list.HasTwin)
-            WarnOfTwin();
+            WarnOfDuplicateName();
     }
 
     private void SetHasFile(LogPeer peer, bool value)
@@ -118,26 +118,26 @@ internal sealed class HeadExchange(
     /// <summary>
     /// Two peers with the same name run concurrently if their requests interleave. Otherwise the node has only restarted.
     /// </summary>
-    private bool IsNameTaken(LogPeer asker, string name)
+    private bool IsNameTaken(LogPeer requester, string name)
     {
         if (name.Length == 0)
             return false;
         if (name == context.Settings.NodeName)
         {
-            WarnOfTwin();
+            WarnOfDuplicateName();
             return true;
         }
 
-        var since = Instant.Max(asker.Named?.FirstAt ?? context.Now, context.Now + (-2 * Interval));
-        asker.Named = (name, since, context.Now);
-        return partners.Known.Any(other => other != asker && other.Named is { } named && named.Name == name && named.LastAt > since);
+        var since = Instant.Max(requester.Named?.FirstAt ?? context.Now, context.Now + (-2 * Interval));
+        requester.Named = (name, since, context.Now);
+        return partners.Known.Any(other => other != requester && other.Named is { } named && named.Name == name && named.LastAt > since);
     }
 
-    private void WarnOfTwin()
+    private void WarnOfDuplicateName()
     {
-        _twinUntil = context.Now + (5 * Interval);
+        _duplicateNameUntil = context.Now + (5 * Interval);
         context.Warn(
-            nameof(HasTwin),
+            nameof(HasDuplicateName),
             $"Another live node is named '{context.Settings.NodeName}' too, so both may miss messages after a restart. Give each its own hypertoken.log.node-name.");
     }
 }

@@ -42,7 +42,7 @@ internal sealed class LogPartners(LogContext context)
     public bool IsLastMember => _members is not null && !LacksMembers && !All.Any(peer => peer is { Node: not null, IsLinked: true });
 
     /// <summary>Whether this peer has links, but only to versions without a log.</summary>
-    public bool IsOnlyLog => IsSurveyed && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, KnowsLog: false });
+    public bool IsOnlyLog => IsSurveyed && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, SupportsLog: false });
 
     /// <summary>Whether the partners are known, and each has listed its streams or timed out.</summary>
     public bool IsSurveyed => !IsStale
@@ -52,7 +52,7 @@ internal sealed class LogPartners(LogContext context)
 
     /// <summary>The other members of the cluster, without those that are known to run no peer.</summary>
     public IEnumerable<string> MembersWithPeers =>
-        (_members ?? []).Where(member => context.Now >= member.VacantUntil).Select(member => member.Node);
+        (_members ?? []).Where(member => context.Now >= member.HasNoPeerUntil).Select(member => member.Node);
 
     public IEnumerable<string> UnlinkedMembers =>
         MembersWithPeers.Except(Known.Where(peer => peer.IsLinked).Select(peer => peer.Node ?? ""));
@@ -73,7 +73,7 @@ internal sealed class LogPartners(LogContext context)
     public bool IsMember(LogPeer peer) => _members?.Any(member => member.Node == peer.Node) == true && !HasSuccessor(peer);
 
     /// <summary>Whether this log may query a peer and trust its responses.</summary>
-    public bool Trusts(LogPeer peer) => peer.KnowsLog && (!context.IsMember || !peer.IsLinked || peer.Node is not null);
+    public bool Trusts(LogPeer peer) => peer.SupportsLog && (!context.IsMember || !peer.IsLinked || peer.Node is not null);
 
     /// <param name="contact">The other side.</param>
     /// <param name="node">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
@@ -105,14 +105,14 @@ internal sealed class LogPartners(LogContext context)
     }
 
     /// <summary>Records that a member runs no peer.</summary>
-    public void OnVacant(string node)
+    public void OnMemberHasNoPeer(string node)
     {
         if (_members?.FirstOrDefault(each => each.Node == node) is { } member)
-            (member.VacantUntil, member.WantedSince, IsStale) = (context.Now + LookUpInterval, Instant.Never, true);
+            (member.HasNoPeerUntil, member.WantedSince, IsStale) = (context.Now + LookUpInterval, Instant.Never, true);
     }
 
     public void OnLookedUp(IEnumerable<Contact> closest) =>
-        (_directory, IsStale) = ([.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.KnowsLog != false).Take(DirectorySize).Select(Get)], true);
+        (_directory, IsStale) = ([.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false).Take(DirectorySize).Select(Get)], true);
 
     /// <summary>Records a peer that has a file, according to a partner.</summary>
     public void OnReferral(Contact contact)
@@ -174,10 +174,10 @@ internal sealed class LogPartners(LogContext context)
         // The link to a node's previous process may still be open, so use the latest link.
         var linked = Known.Where(peer => peer.IsLinked).ToLookup(peer => peer.Node);
         foreach (var member in (_members ?? []).Where(each => linked.Contains(each.Node)))
-            (member.WantedSince, member.VacantUntil) = (Instant.Never, Instant.Zero);
+            (member.WantedSince, member.HasNoPeerUntil) = (Instant.Never, Instant.Zero);
 
-        var able = (_members ?? []).Where(member => linked[member.Node].LastOrDefault()?.KnowsLog ?? context.Now >= member.VacantUntil).ToArray();
-        var wanted = able.Take(Neighbours).Union(able.OrderBy(member => member.DirectoryRank).Take(DirectorySize)).ToArray();
+        var eligible = (_members ?? []).Where(member => linked[member.Node].LastOrDefault()?.SupportsLog ?? context.Now >= member.HasNoPeerUntil).ToArray();
+        var wanted = eligible.Take(Neighbours).Union(eligible.OrderBy(member => member.DirectoryRank).Take(DirectorySize)).ToArray();
         _unlinked = Array.FindAll(wanted, member => !linked.Contains(member.Node));
         return wanted.SelectMany(member => linked[member.Node].TakeLast(1));
     }
@@ -186,7 +186,7 @@ internal sealed class LogPartners(LogContext context)
 
     private sealed record Member(string Node, PeerId Rank, PeerId DirectoryRank)
     {
-        public Instant VacantUntil { get; set; }
+        public Instant HasNoPeerUntil { get; set; }
 
         public Instant WantedSince { get; set; } = Instant.Never;
     }
@@ -205,11 +205,11 @@ internal sealed class LogPeer(Contact contact)
     /// <summary>Assumed until a link shows otherwise.</summary>
     public LinkAbilities Abilities { get; set; } = LinkAbilities.Log;
 
-    public bool KnowsLog => Abilities.HasFlag(LinkAbilities.Log);
+    public bool SupportsLog => Abilities.HasFlag(LinkAbilities.Log);
 
-    public bool TakesHandOvers => Abilities.HasFlag(LinkAbilities.HandOver);
+    public bool SupportsHandOver => Abilities.HasFlag(LinkAbilities.HandOver);
 
-    public bool TakesSteering => Abilities.HasFlag(LinkAbilities.Steering);
+    public bool SupportsSteering => Abilities.HasFlag(LinkAbilities.Steering);
 
     /// <summary>The number of cursors sent to the peer in a hand-over and not yet acknowledged.</summary>
     public int CursorsInFlight { get; set; }

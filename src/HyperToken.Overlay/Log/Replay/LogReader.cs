@@ -10,8 +10,8 @@ internal sealed class LogReader(
     private const int ReadAheadBytes = 64 << 10;
 
     /// <summary>Most holes come from reordered broadcasts, and close without a fetch within this time.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReorderGracePeriod = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<LogStream, Track> _tracks = [];
     private readonly HashSet<Track> _behind = [];
@@ -57,11 +57,11 @@ internal sealed class LogReader(
     /// Resolves the start time to a position in each stream, even while no subscriber reads. Returns false if a response from another log
     /// is still needed.
     /// </summary>
-    public bool Place()
+    public bool TryResolveStart()
     {
         var open = Start == default
             ? 0
-            : _behind.Count(track => track.Position.Read == 0 && NextOf(track) is null && track.IsBehind && !track.WasSought);
+            : _behind.Count(track => track.Position.Read == 0 && NextOf(track) is null && track.IsBehind && !track.HasAskedAllPartners);
         return open == 0 || Start.Since == Instant.Zero;
     }
 
@@ -148,7 +148,7 @@ internal sealed class LogReader(
                 return entry;
             }
 
-            if (track.IsBehind && !TryPass(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.HoleLimit)))
+            if (track.IsBehind && !TryResolveHole(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.HoleLimit)))
                 break;
         }
 
@@ -173,25 +173,25 @@ internal sealed class LogReader(
 
         // A file that fails gets the whole gap time-out to recover, however old the messages are.
         if (context.Counters.FileFailures > failures && track.Hole is null)
-            track.Known = new DatedNumber(stream.Last, context.Now);
+            track.Known = new TimestampedSequence(stream.Last, context.Now);
 
         return track.Ahead.TryPeek(out entry) ? entry : null;
     }
 
     /// <summary>Tries to resolve the hole at a track's position. Returns true if the track has moved past the hole.</summary>
-    private bool TryPass(Track track, ulong last)
+    private bool TryResolveHole(Track track, ulong last)
     {
         var hole = track.Hole?.First == track.Next ? track.Hole : OpenHole(track);
 
         // A hole must not grow while peers are queried, or a gap would include messages that were never requested.
         hole.Last = Math.Min(hole.Last, last);
-        if (hole.TooOld > 0)
+        if (hole.LastTooOld > 0)
         {
-            track.BeginAfter(Math.Min(hole.TooOld, last));
+            track.BeginAfter(Math.Min(hole.LastTooOld, last));
             return true;
         }
 
-        if (!context.HasCome(hole.AskAt) || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
+        if (!context.IsDueElseWake(hole.AskAt) || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
             return false;
 
         // These messages were already reported as unreadable.
@@ -215,12 +215,12 @@ internal sealed class LogReader(
         }
 
         // Time without a reachable peer does not count: after a partition, the first peer to reconnect may not have the messages.
-        if (!IsAnswered(hole))
+        if (!HasEvidenceOfLoss(hole))
             track.Known = track.Known with { At = context.Now };
 
         // The file is searched again too, because a read may have failed.
-        (track.Searched, track.WasSought) = (default, true);
-        context.WakeAt(OpenHole(track).AskAt = context.Now + AskAgainAfter);
+        (track.Searched, track.HasAskedAllPartners) = (default, true);
+        context.WakeAt(OpenHole(track).AskAt = context.Now + RetryInterval);
         return false;
     }
 
@@ -228,10 +228,10 @@ internal sealed class LogReader(
     {
         // Holes that were discovered together share one time-out, instead of waiting one after the other.
         if (track.Next > track.Known.Number)
-            track.Known = new DatedNumber(track.Stream.Last, track.Stream.GrewAt);
+            track.Known = new TimestampedSequence(track.Stream.Last, track.Stream.GrewAt);
 
         var since = track.Position.Read == 0 ? Start.Since : Instant.Zero;
-        return track.Hole = new Hole(track.Stream, track.Next, since, track.Known.At) { AskAt = track.Known.At + Grace };
+        return track.Hole = new Hole(track.Stream, track.Next, since, track.Known.At) { AskAt = track.Known.At + ReorderGracePeriod };
     }
 
     /// <summary>
@@ -250,12 +250,12 @@ internal sealed class LogReader(
 
         // Waiting for messages that have expired everywhere would only let the next ones expire too.
         var hasExpired = hole.Last <= Math.Max(hole.Expired, local.HasFile ? 0 : hole.Stream.Evicted.Number);
-        return IsAnswered(hole) && (isOverdue || (!hole.AwaitsFile && (hasExpired || IsHistory(track))));
+        return HasEvidenceOfLoss(hole) && (isOverdue || (!hole.AwaitsFile && (hasExpired || IsHistory(track))));
     }
 
     /// <summary>Whether there is evidence that the messages are lost. Being unable to reach any peer is no evidence.</summary>
-    private bool IsAnswered(Hole hole) =>
-        hole.Lacking.Count > 0 || partners.IsLastMember || partners.IsOnlyLog || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
+    private bool HasEvidenceOfLoss(Hole hole) =>
+        hole.LackingPeers.Count > 0 || partners.IsLastMember || partners.IsOnlyLog || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
 
     /// <summary>
     /// Whether a reader that starts in the past has yet to find the oldest retained message of a stream. In an active stream, only the

@@ -52,7 +52,7 @@ internal sealed class LogRequests(LogContext context)
     {
         if ((message.KeepCursor ?? message.Kept?.Cursor)?.CalculateSize() > context.Peer.Broadcast.MaxFramePayloadBytes)
             context.Warn(nameof(Send), "hypertoken.max-frame takes effect: a cursor is too long to be sent to other members");
-        else if (to.KnowsLog)
+        else if (to.SupportsLog)
             context.Signal(new SendLogFrame(to.Contact.Id, new LogFrame(message)));
     }
 }

@@ -22,12 +22,12 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         if (_reading.ContainsValue(hole.Stream))
             return true;
 
-        var left = SourcesOf(hole.Stream).Except(hole.Lacking).ToArray();
+        var left = SourcesOf(hole.Stream).Except(hole.LackingPeers).ToArray();
         if (left.Where(peer => !peer.IsSilent).MinBy(peer => !peer.HasFile) is not { } next)
             return !partners.IsSurveyed || left.Any(peer => context.Now - peer.SilentSince < context.Settings.GapTimeout);
 
         if (!_reading.ContainsKey(next))
-            Ask(next, hole, begun: null);
+            Ask(next, hole, partialEntry: null);
 
         return true;
     }
@@ -36,7 +36,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
     public void FillFrom(LogPeer peer, Hole hole)
     {
         if (!_reading.ContainsKey(peer) && !_reading.ContainsValue(hole.Stream))
-            Ask(peer, hole, begun: null);
+            Ask(peer, hole, partialEntry: null);
     }
 
     private IEnumerable<LogPeer> SourcesOf(LogStream stream) =>
@@ -44,8 +44,8 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
 
     /// <param name="peer">The peer to ask.</param>
     /// <param name="hole">The hole.</param>
-    /// <param name="begun">The beginning of an entry that is longer than a page, or null.</param>
-    private void Ask(LogPeer peer, Hole hole, ArrayBufferWriter<byte>? begun)
+    /// <param name="partialEntry">The beginning of an entry that is longer than a page, or null.</param>
+    private void Ask(LogPeer peer, Hole hole, ArrayBufferWriter<byte>? partialEntry)
     {
         var read = new ReadPage
         {
@@ -53,11 +53,11 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
             First = hole.First,
             Last = hole.Last,
             MaxBytes = (uint)context.PageBytes >> peer.PageHalvings,
-            Offset = (uint)(begun?.WrittenCount ?? 0),
+            Offset = (uint)(partialEntry?.WrittenCount ?? 0),
         };
 
         // Allow for the round trip, so that transit time does not make a wanted message look too old.
-        if (hole.Since > Instant.Zero && begun is null)
+        if (hole.Since > Instant.Zero && partialEntry is null)
             read.MaxAge = context.AgeOf(hole.Since + -LogRequests.Timeout);
 
         var askedAt = context.Now;
@@ -67,28 +67,28 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
             _reading.Remove(peer);
             peer.PageHalvings = Math.Clamp(peer.PageHalvings + (context.Now - askedAt > LogRequests.Timeout / 3 ? 1 : -1), 0, MaxHalvings);
             if (answer is not null)
-                OnPage(peer, hole, answer.Page ?? new Page(), begun);
+                OnPage(peer, hole, answer.Page ?? new Page(), partialEntry);
             else if (++hole.Timeouts > 2 * MaxHalvings && context.Now - hole.KnownSince > context.Settings.GapTimeout)
-                hole.Lacking.Add(peer);
+                hole.LackingPeers.Add(peer);
         });
     }
 
-    private void OnPage(LogPeer from, Hole hole, Page page, ArrayBufferWriter<byte>? begun)
+    private void OnPage(LogPeer from, Hole hole, Page page, ArrayBufferWriter<byte>? partialEntry)
     {
         (hole.Expired, hole.AwaitsFile) = (Math.Max(hole.Expired, page.Expired), hole.AwaitsFile || page.AwaitsFile);
         if (page.LeftOut >= hole.First && context.TimeOf(page.LeftOutAge) < hole.Since)
         {
-            hole.TooOld = page.LeftOut;
+            hole.LastTooOld = page.LeftOut;
             return;
         }
 
-        if (page.Entries is [var part] && (page.Rest > 0 || begun is not null))
+        if (page.Entries is [var part] && (page.Rest > 0 || partialEntry is not null))
         {
-            (begun ??= new ArrayBufferWriter<byte>()).Write(part.Content.Span);
-            var fits = begun.WrittenCount + page.Rest <= (2L * context.Peer.Broadcast.MaxPayloadBytes) + context.PageBytes;
+            (partialEntry ??= new ArrayBufferWriter<byte>()).Write(part.Content.Span);
+            var fits = partialEntry.WrittenCount + page.Rest <= (2L * context.Peer.Broadcast.MaxPayloadBytes) + context.PageBytes;
             if (page.Rest > 0 && fits && part.Content.Length >= PageSender.MinBytes)
             {
-                Ask(from, hole, begun);
+                Ask(from, hole, partialEntry);
                 return;
             }
         }
@@ -96,7 +96,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         var isFilled = false;
         foreach (var received in page.Entries)
         {
-            if (Check(from, hole.Stream, received, begun?.WrittenSpan.ToArray() ?? received.Content.Memory) is not { } entry)
+            if (Check(from, hole.Stream, received, partialEntry?.WrittenSpan.ToArray() ?? received.Content.Memory) is not { } entry)
             {
                 context.Counters.Refused++;
                 context.Warn(nameof(PageFetcher),
@@ -110,7 +110,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         }
 
         if (!isFilled)
-            hole.Lacking.Add(from);
+            hole.LackingPeers.Add(from);
     }
 
     /// <summary>Returns an entry with the sequence numbers that its publisher has signed, or null if it cannot be accepted.</summary>
@@ -147,10 +147,10 @@ internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instan
     public bool AwaitsFile { get; set; }
 
     /// <summary>The last message that another peer knows to be from before <see cref="Since"/>.</summary>
-    public ulong TooOld { get; set; }
+    public ulong LastTooOld { get; set; }
 
     /// <summary>The peers that did not have the first message.</summary>
-    public HashSet<LogPeer> Lacking { get; } = [];
+    public HashSet<LogPeer> LackingPeers { get; } = [];
 
     public int Timeouts { get; set; }
 

@@ -24,12 +24,12 @@ internal sealed class PageSender(
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(30);
 
     private readonly OrderedDictionary<LogPeer, LogMessage> _reads = [];
-    private Instant _freeAt;
+    private Instant _nextSendAt;
 
     /// <summary>An entry that is longer than a page, kept for the reads of its other parts.</summary>
-    private LogEntry? _begun;
+    private LogEntry? _partialEntry;
 
-    public Instant NextDeadline => _reads.Count == 0 ? Instant.Never : _freeAt;
+    public Instant NextDeadline => _reads.Count == 0 ? Instant.Never : _nextSendAt;
 
     public void OnRead(LogPeer from, LogMessage request) => _reads[from] = request;
 
@@ -42,12 +42,12 @@ internal sealed class PageSender(
             if (!peer.IsLinked)
                 continue;
 
-            _freeAt = Instant.Max(_freeAt, context.Now + -Burst);
+            _nextSendAt = Instant.Max(_nextSendAt, context.Now + -Burst);
             var page = catalog.Find(request.Read.Stream.ToStream()) is { } stream ? PageOf(stream, request.Read, peer) : new Page();
             page.AwaitsFile = partners.Known.Any(static each => each is { HasFile: true, IsSilent: true });
             var bytes = page.CalculateSize();
             context.Counters.BytesSent += bytes;
-            _freeAt += TimeSpan.FromSeconds((double)Math.Max(bytes, MinBytes) / context.Settings.ReplayBytesPerSecond);
+            _nextSendAt += TimeSpan.FromSeconds((double)Math.Max(bytes, MinBytes) / context.Settings.ReplayBytesPerSecond);
             requests.Answer(peer, request, new LogMessage { Page = page });
         }
     }
@@ -59,8 +59,8 @@ internal sealed class PageSender(
             return new Page { LeftOut = old.Number, LeftOutAge = context.AgeOf(old.At) };
 
         var page = new Page { Expired = stream.Evicted.Number };
-        var room = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
-        foreach (var entry in Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
+        var remainingBytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
+        foreach (var entry in Read(stream, read.First, remainingBytes).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
         {
             // A peer outside the closed cluster would reject the unsigned entry as forged. That peer asks the publisher next, which signs
             // the entry.
@@ -69,18 +69,18 @@ internal sealed class PageSender(
                 break;
 
             var bytes = entry.SignedLate ?? entry.Bytes;
-            if (page.Entries.Count > 0 && (read.Offset > 0 || bytes.Length > room))
+            if (page.Entries.Count > 0 && (read.Offset > 0 || bytes.Length > remainingBytes))
                 break;
 
             var rest = bytes[(int)Math.Min(read.Offset, bytes.Length)..];
-            var part = rest[..Math.Min(rest.Length, room)];
+            var part = rest[..Math.Min(rest.Length, remainingBytes)];
             page.Entries.Add(new PageEntry { Content = UnsafeByteOperations.UnsafeWrap(part), IsChunked = entry.IsChunked, Age = context.AgeOf(entry.At) });
             page.Rest = (uint)(rest.Length - part.Length);
-            room -= part.Length + EntryOverhead;
+            remainingBytes -= part.Length + EntryOverhead;
             if (page.Rest > 0)
-                _begun = entry;
-            else if (ReferenceEquals(entry, _begun))
-                _begun = null;
+                _partialEntry = entry;
+            else if (ReferenceEquals(entry, _partialEntry))
+                _partialEntry = null;
         }
 
         return page;
@@ -88,11 +88,11 @@ internal sealed class PageSender(
 
     private List<LogEntry> Read(LogStream stream, ulong first, int bytes)
     {
-        if (_begun?.Stream == stream.Id && _begun.First == first)
-            return [_begun];
+        if (_partialEntry?.Stream == stream.Id && _partialEntry.First == first)
+            return [_partialEntry];
 
         var entries = local.Read(stream, first, bytes);
-        _freeAt += TimeSpan.FromSeconds(Math.Max(0, entries.Sum(entry => entry.Bytes.Length) - bytes) / ReadBytesPerSecond);
+        _nextSendAt += TimeSpan.FromSeconds(Math.Max(0, entries.Sum(entry => entry.Bytes.Length) - bytes) / ReadBytesPerSecond);
         return entries;
     }
 }

@@ -12,7 +12,7 @@ internal sealed class StreamEnds
     /// <summary>
     /// A process that disappears this soon after its last response has crashed. A cluster takes longer to down a partitioned node.
     /// </summary>
-    private static readonly TimeSpan CrashLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan CrashThreshold = TimeSpan.FromSeconds(20);
 
     private readonly LogContext _context;
     private readonly StreamCatalog _catalog;
@@ -20,7 +20,7 @@ internal sealed class StreamEnds
 
     /// <summary>The watched streams. The publisher is null if it has not responded since the log started.</summary>
     private readonly Dictionary<LogStream, (LogPeer? Publisher, Instant HeardAt)> _watched = [];
-    private Instant _inTouchSince = Instant.Never;
+    private Instant _connectedSince = Instant.Never;
 
     public StreamEnds(LogContext context, StreamCatalog catalog, LogPartners partners)
     {
@@ -65,9 +65,9 @@ internal sealed class StreamEnds
     /// <summary>Adopts another log's view of a stream's end, unless this log has newer information.</summary>
     public void OnHead(LogStream stream, Head head)
     {
-        var isHeard = _watched.TryGetValue(stream, out var watch) && watch.Publisher is { IsSilent: false };
+        var isResponsive = _watched.TryGetValue(stream, out var watch) && watch.Publisher is { IsSilent: false };
         var isBetter = (StreamEnd)head.End == StreamEnd.Complete
-            || ((StreamEnd)head.End == StreamEnd.Lost && stream.End < StreamEnd.Lost && !isHeard);
+            || ((StreamEnd)head.End == StreamEnd.Lost && stream.End < StreamEnd.Lost && !isResponsive);
         if (isBetter && head.Last >= stream.Last && stream != Running)
             _catalog.SetEnd(stream, (StreamEnd)head.End);
     }
@@ -75,20 +75,20 @@ internal sealed class StreamEnds
     public void Advance()
     {
         // A publisher that this log cannot reach may still be running, and another log may know of its end.
-        var isInTouch = _partners.IsSurveyed && (_context.IsMember
+        var isConnected = _partners.IsSurveyed && (_context.IsMember
             ? !_partners.LacksMembers && _partners.All.All(peer => !peer.IsSilent)
             : _partners.All.Any(peer => !peer.IsSilent));
-        _inTouchSince = isInTouch ? Instant.Min(_inTouchSince, _context.Now) : Instant.Never;
-        foreach (var (stream, (publisher, heardAt)) in _watched.ToArray())
-            _catalog.SetEnd(stream, Judge(stream, publisher, heardAt));
+        _connectedSince = isConnected ? Instant.Min(_connectedSince, _context.Now) : Instant.Never;
+        foreach (var (stream, (publisher, lastSeenAt)) in _watched.ToArray())
+            _catalog.SetEnd(stream, ClassifyEnd(stream, publisher, lastSeenAt));
     }
 
-    private StreamEnd Judge(LogStream stream, LogPeer? publisher, Instant heardAt)
+    private StreamEnd ClassifyEnd(LogStream stream, LogPeer? publisher, Instant lastSeenAt)
     {
         // A link also closes in a partition, so a member has to be gone from the cluster too.
         var hasCrashed = publisher is not null && (_context.IsMember
-            ? !_partners.IsMember(publisher) && _context.Now - heardAt < CrashLimit
-            : !publisher.IsLinked && _context.Now - heardAt < 2 * LogRequests.Timeout);
+            ? !_partners.IsMember(publisher) && _context.Now - lastSeenAt < CrashThreshold
+            : !publisher.IsLinked && _context.Now - lastSeenAt < 2 * LogRequests.Timeout);
         if (hasCrashed)
             return StreamEnd.Complete;
 
@@ -99,7 +99,7 @@ internal sealed class StreamEnds
 
         // Outside a cluster, nothing declares a peer dead, so also wait for as long as the peer would retain its messages.
         var limit = _context.Settings.GapTimeout + (_context.IsMember ? TimeSpan.Zero : _context.Peer.Broadcast.Repair.Window);
-        return _context.Now >= Instant.Max(Instant.Max(heardAt + CrashLimit, stream.GrewAt), _inTouchSince) + limit
+        return _context.Now >= Instant.Max(Instant.Max(lastSeenAt + CrashThreshold, stream.GrewAt), _connectedSince) + limit
             ? StreamEnd.Lost
             : StreamEnd.Watched;
     }
@@ -107,7 +107,7 @@ internal sealed class StreamEnds
     private void OnChanged(LogStream stream)
     {
         if (stream.End == StreamEnd.Watched)
-            _watched.TryAdd(stream, (null, _context.Now + -CrashLimit));
+            _watched.TryAdd(stream, (null, _context.Now + -CrashThreshold));
         else
             _watched.Remove(stream);
     }

@@ -32,10 +32,10 @@ internal sealed class Track(LogStream stream)
     public Hole? Hole { get; set; }
 
     /// <summary>A head of the stream, and when the log learned of it.</summary>
-    public DatedNumber Known { get; set; }
+    public TimestampedSequence Known { get; set; }
 
     /// <summary>Whether all partners have been asked for a hole without success.</summary>
-    public bool WasSought { get; set; }
+    public bool HasAskedAllPartners { get; set; }
 
     public ulong LastGapEnd { get; set; }
 

@@ -11,16 +11,16 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     private const int MaxShownBytes = 16 << 10;
 
     /// <summary>Whether a cursor is behind or has parked messages, and may have no subscriber.</summary>
-    public bool HasIdleCursor => Idle().Any(IdleWatch.IsUnattended);
+    public bool HasIdleCursor => Idle().Any(UnattendedSubscriptionMonitor.IsUnattended);
 
     /// <param name="request">The request.</param>
-    /// <param name="mayKnow">Whether the requesting node may see a subscription.</param>
-    public SubscriptionList List(ListSubscriptions request, Func<CursorName, bool> mayKnow)
+    /// <param name="isVisible">Whether the requesting node may see a subscription.</param>
+    public SubscriptionList List(ListSubscriptions request, Func<CursorName, bool> isVisible)
     {
         var page = new SubscriptionList();
         page.HasMore = request.FailedOf is not { } name
-            ? Fill(page.Subscriptions, Running().Concat(Idle()).Where(each => mayKnow(each.Name)), request.Skip)
-            : mayKnow(name) && Fill(page.Messages, FailedOf(name), request.Skip);
+            ? Fill(page.Subscriptions, Running().Concat(Idle()).Where(each => isVisible(each.Name)), request.Skip)
+            : isVisible(name) && Fill(page.Messages, FailedOf(name), request.Skip);
         return page;
     }
 

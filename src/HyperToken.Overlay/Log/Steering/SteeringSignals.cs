@@ -20,7 +20,7 @@ internal sealed record ListFailedMessages(CursorName Name) : SubscriptionRequest
 internal sealed record SteerMessages(CursorName Name, ulong? Id, bool IsRetry) : SubscriptionRequest(Name);
 
 /// <summary>Moves a subscription to a point in time. Later messages are redelivered, and earlier ones are skipped.</summary>
-internal sealed record RewindSubscription(CursorName Name, TimeSpan Ago) : SubscriptionRequest(Name);
+internal sealed record RewindSubscription(CursorName Name, TimeSpan Lookback) : SubscriptionRequest(Name);
 
 internal sealed record DeleteSubscription(CursorName Name) : SubscriptionRequest(Name);
 
@@ -28,8 +28,8 @@ internal sealed record SteeringRefused(string Reason);
 
 /// <summary>The subscriptions that the nodes run or keep a cursor of.</summary>
 /// <param name="Subscriptions">For each subscription, the report of the node that runs it, or else the newest cursor.</param>
-/// <param name="Unheard">The members of the cluster that have not responded, or run an earlier version.</param>
-internal sealed record SurveyResult(IReadOnlyList<SurveyedSubscription> Subscriptions, IReadOnlyList<string> Unheard);
+/// <param name="Unresponsive">The members of the cluster that have not responded, or run an earlier version.</param>
+internal sealed record SurveyResult(IReadOnlyList<SurveyedSubscription> Subscriptions, IReadOnlyList<string> Unresponsive);
 
 /// <param name="Info">The subscription.</param>
 /// <param name="Source">The peer that has described it, or null for this peer.</param>

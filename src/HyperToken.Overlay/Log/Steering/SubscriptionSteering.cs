@@ -33,8 +33,8 @@ internal sealed class SubscriptionSteering(
     public void OnRequest(LogPeer from, LogMessage request)
     {
         if (request.ListSubscriptions is { } listing)
-            requests.Answer(from, request, new LogMessage { Subscriptions = local.List(listing, name => keepers.Shares(name, from)) });
-        else if (keepers.Shares(request.Steer.Name, from) && (from.Node is not null || !context.IsMember))
+            requests.Answer(from, request, new LogMessage { Subscriptions = local.List(listing, name => keepers.MayAccess(name, from)) });
+        else if (keepers.MayAccess(request.Steer.Name, from) && (from.Node is not null || !context.IsMember))
             requests.Answer(from, request, new LogMessage { Steered = local.Steer(request.Steer) });
         else
             context.Counters.Refused++;
@@ -103,7 +103,7 @@ internal sealed class SubscriptionSteering(
 
     private void Rewind(RewindSubscription request, SubscriptionInfo info, FailedMessage[] failed)
     {
-        var since = Instant.Max(Instant.Zero, Instant.Min(context.Now, context.Now + -request.Ago));
+        var since = Instant.Max(Instant.Zero, Instant.Min(context.Now, context.Now + -request.Lookback));
         if (failed.Count(message => message.IsParked && message.PublishedAt < since.Micros) is > 0 and var parked)
             Refuse(request, $"That could drop {parked} parked messages of the {info.Name.Describe()}. Retry or skip them first.");
         else

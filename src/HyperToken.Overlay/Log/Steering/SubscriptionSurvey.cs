@@ -13,7 +13,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     /// <summary>The surveys that wait for links to the members.</summary>
     private readonly List<(Instant Deadline, Action<SurveyResult> OnDone)> _waiting = [];
 
-    public IEnumerable<LogPeer> Peers => partners.Known.Where(peer => peer is { IsLinked: true, TakesSteering: true }
+    public IEnumerable<LogPeer> Peers => partners.Known.Where(peer => peer is { IsLinked: true, SupportsSteering: true }
         && (context.IsMember ? partners.IsMember(peer) : context.IsPrivate));
 
     public void Begin(Action<SurveyResult> onDone)
@@ -27,7 +27,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     public void Advance()
     {
         foreach (var survey in _waiting.Count == 0
-            ? [] : _waiting.FindAll(each => !partners.UnlinkedMembers.Any() || context.HasCome(each.Deadline)))
+            ? [] : _waiting.FindAll(each => !partners.UnlinkedMembers.Any() || context.IsDueElseWake(each.Deadline)))
         {
             _waiting.Remove(survey);
             AskAll(survey.OnDone);
@@ -47,7 +47,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
         {
             var request = new ListSubscriptions { FailedOf = failedOf, Skip = all.Subscriptions.Count + all.Messages.Count };
             if (peer is null)
-                OnPage(local.List(request, mayKnow: static _ => true));
+                OnPage(local.List(request, isVisible: static _ => true));
             else
                 requests.Ask(peer, new LogMessage { ListSubscriptions = request }, answer => OnPage(answer?.Subscriptions));
         }
@@ -63,12 +63,12 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
         }
     }
 
-    private static SurveyedSubscription Merge(IEnumerable<SurveyedSubscription> copies, bool hasHeardAll)
+    private static SurveyedSubscription Merge(IEnumerable<SurveyedSubscription> copies, bool allResponded)
     {
         var best = copies.MaxBy(each => (each.Info.RunsHere, each.Info.Cursor.Generation, each.Info.Cursor.Version))!;
 
         // If every node has responded, the node that runs the subscription would have reported it.
-        best.Info.SeemsToRun &= !hasHeardAll;
+        best.Info.SeemsToRun &= !allResponded;
         return best;
     }
 
@@ -76,7 +76,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     {
         LogPeer?[] asked = [null, .. Peers];
         var (found, open) = (new List<SurveyedSubscription>(), asked.Length);
-        var unheard = partners.MembersWithPeers.ToHashSet();
+        var unresponsive = partners.MembersWithPeers.ToHashSet();
         foreach (var peer in asked)
         {
             Read(peer, failedOf: null, list =>
@@ -84,14 +84,14 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
                 var name = peer?.Node ?? (peer is null && context.IsMember
                     ? context.Settings.NodeName : (peer?.Contact ?? context.Self).Id.ShortId);
                 found.AddRange(list?.Subscriptions.Select(info => new SurveyedSubscription(info, peer?.Contact.Id, name)) ?? []);
-                unheard.Remove(list is null ? "" : name);
+                unresponsive.Remove(list is null ? "" : name);
                 if (--open > 0)
                     return;
 
                 // Outside a cluster, any node without a link to this one may run a group.
                 var merged = found.GroupBy(
-                    each => each.Info.Name, (name, copies) => Merge(copies, context.IsMember ? unheard.Count == 0 : !name.IsGroup));
-                onDone(new SurveyResult([.. merged.Where(each => !each.Info.IsDeleted)], [.. unheard]));
+                    each => each.Info.Name, (name, copies) => Merge(copies, context.IsMember ? unresponsive.Count == 0 : !name.IsGroup));
+                onDone(new SurveyResult([.. merged.Where(each => !each.Info.IsDeleted)], [.. unresponsive]));
             });
         }
     }

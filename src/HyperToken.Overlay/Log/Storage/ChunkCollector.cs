@@ -7,13 +7,13 @@ namespace HyperToken.Overlay.Log;
 internal sealed class ChunkCollector(LogContext context)
 {
     private const int MaxMessages = 256;
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<(StreamId Stream, ulong Number), Chunks> _messages = [];
 
     /// <summary>Whether a message's chunks are still arriving, so that no fetch is needed.</summary>
     public bool IsArriving(StreamId stream, ulong number) =>
-        _messages.TryGetValue((stream, number), out var chunks) && (chunks.IsOwn || context.Now - chunks.LatestAt < MaxPause);
+        _messages.TryGetValue((stream, number), out var chunks) && (chunks.IsOwn || context.Now - chunks.LatestAt < StallTimeout);
 
     /// <summary>Adds a chunk. Returns the entry of its message if the message is complete now.</summary>
     public LogEntry? Add(LogEntry part)
@@ -29,7 +29,7 @@ internal sealed class ChunkCollector(LogContext context)
             _messages.Add((stream, place.Message), chunks = new Chunks(place, IsOwn: body.Origin == context.Self.Id));
         }
 
-        if (place.IsBeside(chunks.Place))
+        if (place.IsOfSameMessage(chunks.Place))
             (chunks.Envelopes[place.Index], chunks.LatestAt) = (part.Bytes, context.Now);
 
         return chunks.Envelopes.Count == chunks.Place.Count && _messages.Remove((stream, place.Message))

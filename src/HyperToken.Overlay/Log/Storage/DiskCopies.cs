@@ -7,10 +7,10 @@ namespace HyperToken.Overlay.Log;
 /// <summary>Lets publishers wait until their messages are on disk, in this peer's file and in the files of other peers.</summary>
 internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogFile? file, LogPartners partners, LogRequests requests)
 {
-    private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    private readonly Dictionary<(StreamId, ulong), Waiting> _unsealed = [];
-    private readonly List<(Waiting Wait, HashSet<LogPeer> Holders)> _spreading = [];
+    private readonly Dictionary<(StreamId, ulong), PendingWait> _awaitingEntry = [];
+    private readonly List<(PendingWait Wait, HashSet<LogPeer> Holders)> _awaitingCopies = [];
     private readonly HashSet<LogPeer> _asked = [];
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
@@ -19,14 +19,14 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
 
     /// <summary>Begins a wait. Call it before the message's entry arrives.</summary>
     public void Add(DiskWait wait) =>
-        _unsealed.Add((wait.Stream, wait.Number), new Waiting(wait, wait.Limit is { } limit ? context.Now + limit : Instant.Never));
+        _awaitingEntry.Add((wait.Stream, wait.Number), new PendingWait(wait, wait.Limit is { } limit ? context.Now + limit : Instant.Never));
 
     public void OnOwnEntry(LogEntry entry)
     {
-        var waits = new List<Waiting>();
-        for (var number = entry.First; number <= entry.Last && _unsealed.Count > 0; number++)
+        var waits = new List<PendingWait>();
+        for (var number = entry.First; number <= entry.Last && _awaitingEntry.Count > 0; number++)
         {
-            if (_unsealed.Remove((entry.Stream, number), out var wait))
+            if (_awaitingEntry.Remove((entry.Stream, number), out var wait))
                 waits.Add(wait);
         }
 
@@ -49,7 +49,7 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
             return;
 
         Expire();
-        NextDeadline = _spreading.Count == 0 ? Instant.Never : context.Now + AskInterval;
+        NextDeadline = _awaitingCopies.Count == 0 ? Instant.Never : context.Now + PollInterval;
         foreach (var peer in partners.All.Where(each => each is { HasFile: true, IsLinked: true } && !_asked.Contains(each)))
             Ask(peer);
     }
@@ -84,7 +84,7 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
         }
     }
 
-    private void OnCommitted(List<Waiting> waits, IOException? failure)
+    private void OnCommitted(List<PendingWait> waits, IOException? failure)
     {
         foreach (var wait in waits)
         {
@@ -94,14 +94,14 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
                 continue;
             }
 
-            _spreading.Add((wait, []));
+            _awaitingCopies.Add((wait, []));
             NextDeadline = context.Now;
         }
     }
 
     private void Ask(LogPeer peer)
     {
-        var open = _spreading.Where(each => !each.Holders.Contains(peer)).Take(LogFrame.MaxItems).GroupBy(each => each.Wait.Stream).FirstOrDefault();
+        var open = _awaitingCopies.Where(each => !each.Holders.Contains(peer)).Take(LogFrame.MaxItems).GroupBy(each => each.Wait.Stream).FirstOrDefault();
         if (open is null)
             return;
 
@@ -113,30 +113,30 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
             foreach (var (_, holders) in open.IntersectBy(answer?.OnDisk?.Numbers ?? [], each => each.Wait.Number))
                 holders.Add(peer);
 
-            _spreading.FindAll(HasEnough).ForEach(each => End(each.Wait, failure: null));
-            _spreading.RemoveAll(HasEnough);
+            _awaitingCopies.FindAll(HasEnough).ForEach(each => End(each.Wait, failure: null));
+            _awaitingCopies.RemoveAll(HasEnough);
         });
     }
 
-    private bool HasEnough((Waiting Wait, HashSet<LogPeer> Holders) message) => OwnCopies + FilesOf(message.Holders) >= message.Wait.Copies;
+    private bool HasEnough((PendingWait Wait, HashSet<LogPeer> Holders) message) => OwnCopies + FilesOf(message.Holders) >= message.Wait.Copies;
 
-    private void Fail(Func<Waiting, bool> fails, Func<Waiting, int, Exception> cause)
+    private void Fail(Func<PendingWait, bool> fails, Func<PendingWait, int, Exception> cause)
     {
-        foreach (var (key, wait) in _unsealed.Where(each => fails(each.Value)))
+        foreach (var (key, wait) in _awaitingEntry.Where(each => fails(each.Value)))
         {
-            _unsealed.Remove(key);
+            _awaitingEntry.Remove(key);
             End(wait, cause(wait, 0));
         }
 
-        foreach (var (wait, holders) in _spreading.Where(each => fails(each.Wait)))
+        foreach (var (wait, holders) in _awaitingCopies.Where(each => fails(each.Wait)))
             End(wait, cause(wait, OwnCopies + FilesOf(holders)));
 
-        _spreading.RemoveAll(each => fails(each.Wait));
+        _awaitingCopies.RemoveAll(each => fails(each.Wait));
     }
 
-    private void End(Waiting wait, Exception? failure) => context.Signal(new DiskWaitEnded(wait.Request, failure));
+    private void End(PendingWait wait, Exception? failure) => context.Signal(new DiskWaitEnded(wait.Request, failure));
 
-    private readonly record struct Waiting(DiskWait Request, Instant Deadline)
+    private readonly record struct PendingWait(DiskWait Request, Instant Deadline)
     {
         public StreamId Stream => Request.Stream;
 

@@ -39,7 +39,7 @@ internal interface ILogStore : IDisposable
     IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes);
 
     /// <summary>Returns the last message of a stream that arrived before a time, or the default.</summary>
-    DatedNumber LastBefore(StreamId stream, Instant time);
+    TimestampedSequence LastBefore(StreamId stream, Instant time);
 
     /// <summary>
     /// Writes all of a batch or nothing, and removes the oldest entries beyond the limits. An entry replaces those that end within it,
@@ -102,15 +102,15 @@ internal readonly record struct SubscriptionKey(string Topic, string Name)
     /// <summary>Whether the subscription has no cursor and ends with its subscriber. Its name is only a unique id.</summary>
     public bool IsTransient { get; init; }
 
-    public string ShownTopic => Topics.LoggedTopic.Show(Topic);
+    public string DisplayTopic => Topics.LoggedTopic.ToDisplayName(Topic);
 
-    public string ShownName => IsGroup ? $"{Name} (group)" : Name;
+    public string DisplayName => IsGroup ? $"{Name} (group)" : Name;
 
-    public override string ToString() => $"{(IsGroup ? "group " : "")}'{Name}'{(Topic.Length == 0 ? "" : $" of topic '{ShownTopic}'")}";
+    public override string ToString() => $"{(IsGroup ? "group " : "")}'{Name}'{(Topic.Length == 0 ? "" : $" of topic '{DisplayTopic}'")}";
 }
 
 /// <summary>A message's sequence number, and a time by which the message had been published.</summary>
-internal readonly record struct DatedNumber(ulong Number, Instant At)
+internal readonly record struct TimestampedSequence(ulong Number, Instant At)
 {
-    public static DatedNumber Max(DatedNumber one, DatedNumber other) => one.Number >= other.Number ? one : other;
+    public static TimestampedSequence Max(TimestampedSequence one, TimestampedSequence other) => one.Number >= other.Number ? one : other;
 }

@@ -16,7 +16,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
             return stream;
 
         stream.Additions++;
-        catalog.Extend(stream, new DatedNumber(entry.Last, entry.At), entry.At + context.Settings.RememberFor);
+        catalog.Extend(stream, new TimestampedSequence(entry.Last, entry.At), entry.At + context.Settings.RememberFor);
         file?.Append(stream, entry);
         return stream;
     }
@@ -43,15 +43,15 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     }
 
     /// <summary>Returns the last message that is known to be from before a time, retained or not; the default if there is none.</summary>
-    public DatedNumber LastBefore(LogStream stream, Instant time)
+    public TimestampedSequence LastBefore(LogStream stream, Instant time)
     {
         if (stream.FirstAt >= time)
             return default;
         if (stream.LastAt < time)
-            return new DatedNumber(stream.Last, stream.LastAt);
+            return new TimestampedSequence(stream.Last, stream.LastAt);
 
-        var known = DatedNumber.Max(stream.InMemory.LastBefore(time), stream.Evicted.At < time ? stream.Evicted : default);
-        return DatedNumber.Max(known, file?.LastBefore(stream, time) ?? default);
+        var known = TimestampedSequence.Max(stream.InMemory.LastBefore(time), stream.Evicted.At < time ? stream.Evicted : default);
+        return TimestampedSequence.Max(known, file?.LastBefore(stream, time) ?? default);
     }
 
     /// <summary>

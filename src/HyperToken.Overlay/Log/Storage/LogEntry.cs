@@ -84,8 +84,8 @@ internal sealed class EntryIndex
     /// <summary>Returns the first entry that ends at or after a sequence number, or null.</summary>
     public LogEntry? Find(ulong number) => _ends.Count == 0 || number > _ends.Max ? null : _entries[_ends.GetViewBetween(number, ulong.MaxValue).Min];
 
-    public DatedNumber LastBefore(Instant time) =>
-        _ends.Reverse().Where(end => _entries[end].At < time).Select(end => new DatedNumber(end, _entries[end].At)).FirstOrDefault();
+    public TimestampedSequence LastBefore(Instant time) =>
+        _ends.Reverse().Where(end => _entries[end].At < time).Select(end => new TimestampedSequence(end, _entries[end].At)).FirstOrDefault();
 
     /// <summary>Adds an entry, unless another one contains it. Entries overlap when a pack also arrives as single messages.</summary>
     public bool TryAdd(LogEntry entry)

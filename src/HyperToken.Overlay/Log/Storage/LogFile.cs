@@ -12,7 +12,7 @@ internal sealed class LogFile
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>The store removes old entries as it writes, so an idle log writes at this interval too.</summary>
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWriteInterval = TimeSpan.FromMinutes(1);
 
     private readonly LogContext _context;
     private readonly ILogStore _store;
@@ -33,7 +33,7 @@ internal sealed class LogFile
         foreach (var head in store.ReadHeads())
         {
             _stored.Add(head.Stream);
-            catalog.Restore(Redate(head));
+            catalog.Restore(CorrectTimes(head));
         }
 
         catalog.Changed += Save;
@@ -54,7 +54,7 @@ internal sealed class LogFile
         [.. (Try(() => _store.Read(stream.Id, from, bytes)) ?? [])
             .Select(entry => entry.At > _context.Now ? entry with { At = _context.StartedAt } : entry)];
 
-    public DatedNumber LastBefore(LogStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time));
+    public TimestampedSequence LastBefore(LogStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time));
 
     /// <summary>Returns false if the store cannot be read.</summary>
     public bool TryReadCursor(SubscriptionKey key, out byte[]? cursor)
@@ -138,7 +138,7 @@ internal sealed class LogFile
             return;
         }
 
-        (Failure, _writeAt, _bytes) = (null, _context.Now + MaxPause, 0);
+        (Failure, _writeAt, _bytes) = (null, _context.Now + MaxWriteInterval, 0);
         _stored.UnionWith(_heads.Select(stream => stream.Id));
         _entries.Clear();
         _heads.Clear();
@@ -151,7 +151,7 @@ internal sealed class LogFile
     /// Corrects a head's times, because the clock may have changed since an earlier process wrote them. No message time may lie in the
     /// future, and a stream must not expire while the store retains its messages.
     /// </summary>
-    private StreamHead Redate(StreamHead head)
+    private StreamHead CorrectTimes(StreamHead head)
     {
         var keptUntil = _context.Now + _context.Settings.KeepFor;
         return head with

@@ -47,7 +47,7 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
     /// <summary>
     /// Evicts the overdue entries that have been read, and warns of a backlog that will soon be too large. Call it periodically.
     /// </summary>
-    public void Review()
+    public void CheckBacklogs()
     {
         _backlogs = null;
         if (_overdue.Count > 0)
@@ -58,16 +58,16 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
                 Remove(read);
         }
 
-        if (IsHalfOfRoom(Count, _bytes) && !Backlogs.IsEmpty && !partners.Known.Any(peer => peer.HasFile))
+        if (ExceedsHalfCapacity(Count, _bytes) && !Backlogs.IsEmpty && !partners.Known.Any(peer => peer.HasFile))
             WarnOfBacklog();
     }
 
-    private bool IsHalfOfRoom(int count, long bytes) => count > Limits.MaxMessages / 2 || bytes > Limits.MaxBytes / 2;
+    private bool ExceedsHalfCapacity(int count, long bytes) => count > Limits.MaxMessages / 2 || bytes > Limits.MaxBytes / 2;
 
     private void WarnOfBacklog()
     {
         var unread = _overdue.Concat(_recent).Select(each => each.Entry).Where(Backlogs.Contains).ToList();
-        if (!IsHalfOfRoom(unread.Count, unread.Sum(entry => (long)entry.Bytes.Length)))
+        if (!ExceedsHalfCapacity(unread.Count, unread.Sum(entry => (long)entry.Bytes.Length)))
             return;
 
         context.Warn(
@@ -82,6 +82,6 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
         var (stream, entry, _) = kept;
         _bytes -= entry.Bytes.Length;
         stream.InMemory.Remove(entry);
-        stream.Evicted = DatedNumber.Max(stream.Evicted, new DatedNumber(entry.Last, entry.At));
+        stream.Evicted = TimestampedSequence.Max(stream.Evicted, new TimestampedSequence(entry.Last, entry.At));
     }
 }

@@ -75,7 +75,7 @@ internal sealed class StreamCatalog(LogContext context)
         || (All.Count == MaxStreams && (All.All(stream => stream.LastAt > savedAt) || followed.Any(id => Find(id) is null)));
 
     /// <summary>Records that a stream extends at least to a given message.</summary>
-    public void Extend(LogStream stream, DatedNumber message, Instant forgetAt)
+    public void Extend(LogStream stream, TimestampedSequence message, Instant forgetAt)
     {
         stream.FirstAt = Instant.Min(stream.FirstAt, message.At);
         if (message.Number > stream.Last)
@@ -106,7 +106,7 @@ internal sealed class StreamCatalog(LogContext context)
     {
         var stream = head.IsSigned ? GetSigned(head.Stream) : Get(head.Stream);
         (stream.Publisher, stream.FirstAt, stream.Filled, stream.IsOwn) = (head.Publisher, head.FirstAt, head.Filled, head.IsOwn);
-        Extend(stream, new DatedNumber(head.Last, head.LastAt), head.ForgetAt);
+        Extend(stream, new TimestampedSequence(head.Last, head.LastAt), head.ForgetAt);
         stream.End = head.End;
     }
 
@@ -138,12 +138,12 @@ internal sealed class LogStream(StreamId id)
     /// <summary>Whether the stream's messages are signed. Null until a message, a member or the file has shown that.</summary>
     public bool? IsSigned { get; set; }
 
-    public bool IsSaidToBeSigned { get; set; }
+    public bool IsReportedSigned { get; set; }
 
     /// <summary>
     /// Whether pages without signatures are rejected. Until a message has arrived, one partner's report is enough for that.
     /// </summary>
-    public bool NeedsSignatures => IsSigned ?? IsSaidToBeSigned;
+    public bool NeedsSignatures => IsSigned ?? IsReportedSigned;
 
     /// <summary>The highest sequence number that this log has seen, or that another log has reported.</summary>
     public ulong Last { get; set; }
@@ -178,7 +178,7 @@ internal sealed class LogStream(StreamId id)
     public EntryIndex InMemory { get; } = new();
 
     /// <summary>The last message that was evicted from memory.</summary>
-    public DatedNumber Evicted { get; set; }
+    public TimestampedSequence Evicted { get; set; }
 
     /// <summary>The number of entries added. A reader at a hole looks again when it changes.</summary>
     public long Additions { get; set; }

@@ -24,7 +24,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     private IEnumerable<LogPeer> Members => partners.All.Where(peer => peer is { Node: not null, IsLinked: true });
 
     /// <summary>Returns the peers that get the next save of a cursor.</summary>
-    public IEnumerable<LogPeer> CurrentOf(CursorName name) =>
+    public IEnumerable<LogPeer> CurrentKeepersOf(CursorName name) =>
         KeepersOf(name).Where(peer => !peer.IsSilent).Where((peer, rank) => name.IsGroup || rank < Copies || peer.HasFile);
 
     public CursorSearch BeginSearch(CursorName name) => _searches[name] = new CursorSearch(name);
@@ -57,15 +57,15 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         search.Since = Instant.Min(search.Since, context.Now);
         search.IsCertain |= kept.RemembersAll && (file is not null || !search.Name.IsGroup);
         return (!partners.LacksMembers && KeepersOf(search.Name).All(search.Answered.Contains))
-            || (search.HasFound && context.HasCome(search.Since + LogRequests.Timeout))
-            || (search.Answered.Count > 0 && context.HasCome(search.Since + context.Settings.GapTimeout));
+            || (search.HasFound && context.IsDueElseWake(search.Since + LogRequests.Timeout))
+            || (search.Answered.Count > 0 && context.IsDueElseWake(search.Since + context.Settings.GapTimeout));
     }
 
     /// <summary>Saves a cursor. Reports true if a restart would find this version rather than an older one.</summary>
     public void Save(Cursor cursor, Action<bool> report)
     {
         OnOtherCopy(kept.KeepOwn(cursor));
-        var keepers = CurrentOf(cursor.Name).ToArray();
+        var keepers = CurrentKeepersOf(cursor.Name).ToArray();
         var (open, isSaved) = (keepers.Length + 1, false);
         foreach (var keeper in keepers)
         {
@@ -81,9 +81,9 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         else
             file.AfterCommit(failure => Count(failure is null));
 
-        void Count(bool hasIt)
+        void Count(bool isStored)
         {
-            isSaved |= hasIt;
+            isSaved |= isStored;
             if (--open == 0)
                 report(isSaved);
         }
@@ -95,19 +95,19 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         OnOtherCopy(cursor);
         var isOwn = !cursor.Name.IsGroup && cursor.Name.Node == context.Settings.NodeName;
         var hasAll = (isOwn ? kept.KeepOwn(cursor) : kept.Keep(cursor, context.Self.Id)) is null;
-        var keepers = Array.FindAll(peers, peer => Shares(cursor.Name, peer));
+        var keepers = Array.FindAll(peers, peer => MayAccess(cursor.Name, peer));
         var open = keepers.Length + 1;
         foreach (var keeper in keepers)
             requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer => Count(answer?.Kept is { Cursor: null }));
 
         if (file is null)
-            Count(hasIt: true);
+            Count(isStored: true);
         else
             file.AfterCommit(failure => Count(failure is null));
 
-        void Count(bool hasIt)
+        void Count(bool isStored)
         {
-            hasAll &= hasIt;
+            hasAll &= isStored;
             if (--open == 0)
                 report(hasAll);
         }
@@ -117,7 +117,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     public void OnRequest(LogPeer from, LogMessage request)
     {
         var name = request.KeepCursor?.Name ?? request.FindCursor;
-        if (!Shares(name, from))
+        if (!MayAccess(name, from))
         {
             context.Counters.Refused++;
         }
@@ -168,7 +168,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     public bool HandOver(IEnumerable<KeptCopy> copies, LogPeer to)
     {
         var due = copies.Where(each =>
-            Shares(each.Cursor.Name, to) && each.Bytes <= context.Peer.Broadcast.MaxFramePayloadBytes && each.HandedTo.Add(to));
+            MayAccess(each.Cursor.Name, to) && each.Bytes <= context.Peer.Broadcast.MaxFramePayloadBytes && each.HandedTo.Add(to));
         foreach (var copy in due.Take(MaxHandOvers - to.CursorsInFlight))
         {
             to.CursorsInFlight++;
@@ -183,7 +183,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     }
 
     /// <summary>Whether a peer may read and move a cursor.</summary>
-    public bool Shares(CursorName name, LogPeer peer) => peer.Node is not null || (name.IsGroup && context.IsPrivate);
+    public bool MayAccess(CursorName name, LogPeer peer) => peer.Node is not null || (name.IsGroup && context.IsPrivate);
 
     private IEnumerable<LogPeer> KeepersOf(CursorName name) => name.IsGroup ? partners.All.Where(peer => peer.IsLinked) : Members;
 

@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Log;
 internal sealed class CursorLineage
 {
     /// <summary>A margin for versions that an earlier run saved after the copy that was found, in case the clock was set back.</summary>
-    private const ulong VersionsPerLife = 1UL << 16;
+    private const ulong VersionsPerRun = 1UL << 16;
 
     private readonly LogContext _context;
     private readonly StreamCatalog _catalog;
@@ -44,21 +44,21 @@ internal sealed class CursorLineage
 
         // The version starts at the current time, so that this run also supersedes a run whose last save was not found.
         _earlierVersion = found?.Version ?? 0;
-        _firstVersion = _head.Version = Math.Max(_earlierVersion + VersionsPerLife, (ulong)context.Now.Micros);
+        _firstVersion = _head.Version = Math.Max(_earlierVersion + VersionsPerRun, (ulong)context.Now.Micros);
         if (found is null or { IsDeleted: true })
             return;
 
         foreach (var saved in found.Streams)
             SavedTrack.Restore(TrackOf(saved, found), saved, found.HasStarts);
 
-        TakeMarks(found);
+        MergeDuplicateMarks(found);
     }
 
     /// <summary>
     /// Messages up to this time are marked as possible duplicates, because an earlier run may have delivered beyond the leases that were
     /// found.
     /// </summary>
-    public Instant MarkUntil { get; private set; }
+    public Instant MarkDuplicatesUntil { get; private set; }
 
     /// <summary>Whether an earlier cursor may be lost. Stays true only for as long as that cursor's messages would be retained.</summary>
     public bool MayHaveLostEarlier => _head.MayHaveLostEarlier && _context.Now < new Instant(_head.Created) + _context.Settings.KeepFor;
@@ -74,7 +74,7 @@ internal sealed class CursorLineage
         (cursor.Saved, cursor.IsRunning) = (_context.Now.Micros, isRunning);
 
         // A dispatcher that has not stopped gracefully may be partitioned, and may save longer leases on its side of the partition.
-        cursor.MarkUntil = !cursor.Name.IsGroup ? 0 : isRunning ? long.MaxValue : MarkUntil.Micros;
+        cursor.MarkUntil = !cursor.Name.IsGroup ? 0 : isRunning ? long.MaxValue : MarkDuplicatesUntil.Micros;
         return cursor;
     }
 
@@ -83,19 +83,19 @@ internal sealed class CursorLineage
         other.Generation > _head.Generation && (other.Created != _head.Created || other.Version > _earlierVersion);
 
     /// <summary>Whether a copy contains information that this run lacks.</summary>
-    public bool IsNews(Cursor other) => other.Created == _head.Created
+    public bool HasNewInformation(Cursor other) => other.Created == _head.Created
         ? other.Version > _head.Version || (other.Version > _earlierVersion && other.Version <= _firstVersion)
         : !_head.Absorbed.Contains(other.Created);
 
-    /// <summary>Merges a copy for which <see cref="IsNews"/> is true. Returns true if it is of an earlier lineage.</summary>
+    /// <summary>Merges a copy for which <see cref="HasNewInformation"/> is true. Returns true if it is of an earlier lineage.</summary>
     public bool Absorb(Cursor other)
     {
         var saved = other.Streams.ToDictionary(each => TrackOf(each, other));
-        _head.Version = Math.Min(Math.Max(_head.Version, other.Version), long.MaxValue - VersionsPerLife);
+        _head.Version = Math.Min(Math.Max(_head.Version, other.Version), long.MaxValue - VersionsPerRun);
         foreach (var (track, theirs) in saved)
             track.Lease.Use(Math.Max(theirs.Lease, theirs.Read));
 
-        TakeMarks(other);
+        MergeDuplicateMarks(other);
         var isOverruled = other.Generation < _head.Generation || other.IsDeleted;
         _head.Generation = Math.Max(_head.Generation, other.Generation);
         if (other.Created == _head.Created)
@@ -115,12 +115,12 @@ internal sealed class CursorLineage
         _reader.ForgetStart();
         (_head.Since, _head.MayHaveLostEarlier) = (Math.Min(_head.Since, other.Since), false);
         foreach (var track in _reader.Tracks.ToArray())
-            GoBack(track, saved.GetValueOrDefault(track) ?? new CursorStream());
+            Rewind(track, saved.GetValueOrDefault(track) ?? new CursorStream());
 
         return true;
     }
 
-    private void GoBack(Track track, CursorStream earlier)
+    private void Rewind(Track track, CursorStream earlier)
     {
         var position = new Position(earlier.Read, earlier.Skipped);
         var isUntouched = track is { Position.Read: 0, Done.IsEmpty: true } && track.Position.Skipped == track.Start;
@@ -139,9 +139,9 @@ internal sealed class CursorLineage
         _reader.Follow(track.Stream);
     }
 
-    private void TakeMarks(Cursor cursor)
+    private void MergeDuplicateMarks(Cursor cursor)
     {
-        MarkUntil = Instant.Max(MarkUntil, new Instant(Math.Min(cursor.MarkUntil, _context.Now.Micros)));
+        MarkDuplicatesUntil = Instant.Max(MarkDuplicatesUntil, new Instant(Math.Min(cursor.MarkUntil, _context.Now.Micros)));
         foreach (var track in cursor.MarkUntil == long.MaxValue ? _reader.Tracks : [])
             track.Lease.Use(track.Stream.Last);
     }
@@ -151,7 +151,7 @@ internal sealed class CursorLineage
         var (id, savedAt) = (saved.Stream.ToStream(), new Instant(Math.Min(cursor.Saved, _context.Now.Micros)));
         var stream = saved.IsSigned ? _catalog.GetSigned(id) : _catalog.Get(id);
         if (stream.Last < saved.Read || stream.Version == 0)
-            _catalog.Extend(stream, new DatedNumber(saved.Read, savedAt), _context.Now + _context.Settings.RememberFor);
+            _catalog.Extend(stream, new TimestampedSequence(saved.Read, savedAt), _context.Now + _context.Settings.RememberFor);
 
         var track = _reader.Follow(stream);
         track.NextAt = savedAt;

@@ -38,42 +38,42 @@ internal sealed class CursorWriter(
         reader.Tracks.Concat(window.All.Select(delivery => delivery.Track).Distinct()).DistinctBy(track => track.Stream.Id);
 
     /// <summary>Starts the next save without waiting for the interval.</summary>
-    public void Hurry()
+    public void SaveSoon()
     {
         if (!HasFailed && !IsSaving)
             _saveAt = Instant.Zero;
     }
 
     /// <summary>Starts the next save immediately, even if the last one has failed or still waits for a keeper.</summary>
-    public void Overtake() => (_saved, _saving, HasFailed, _saveAt) = (IsSaving ? null : _saved, null, false, Instant.Zero);
+    public void RestartSave() => (_saved, _saving, HasFailed, _saveAt) = (IsSaving ? null : _saved, null, false, Instant.Zero);
 
     /// <summary>Forces the next save even if nothing has changed, because a keeper has rejected the last save.</summary>
-    public void Repeat() => _saved = null;
+    public void ForceNextSave() => _saved = null;
 
-    /// <param name="wantsMore">Whether the subscription keeps delivering. Otherwise it releases the unused part of its leases.</param>
-    public void Advance(bool wantsMore)
+    /// <param name="isDelivering">Whether the subscription keeps delivering. Otherwise it releases the unused part of its leases.</param>
+    public void Advance(bool isDelivering)
     {
         if (context.Now < NextDeadline)
             return;
 
         _saveAt = context.Now + Interval;
-        var cursor = lineage.NextVersion(isRunning: wantsMore);
+        var cursor = lineage.NextVersion(isRunning: isDelivering);
         var unconfirmed = window.All.ToLookup(delivery => delivery.Track);
         foreach (var track in Tracks)
         {
             // A shorter lease applies immediately, and a longer one only when it is saved.
             var lease = track.Lease;
-            var handedOut = unconfirmed[track].Where(each => each.IsOut || wantsMore).Select(each => each.Message.Sequence);
-            lease.Asked = handedOut.Append(lease.Used).Append(wantsMore ? Forecast(track) : 0).Max();
-            lease.Granted = Math.Min(lease.Granted, lease.Asked);
+            var handedOut = unconfirmed[track].Where(each => each.IsInFlight || isDelivering).Select(each => each.Message.Sequence);
+            lease.Requested = handedOut.Append(lease.Used).Append(isDelivering ? Forecast(track) : 0).Max();
+            lease.Granted = Math.Min(lease.Granted, lease.Requested);
             cursor.Streams.Add(SavedTrack.Of(track, [.. unconfirmed[track]]));
         }
 
         Shorten(cursor);
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
-        LogPeer[] current = [.. keepers.CurrentOf(cursor.Name)];
-        if (_saved is { } saved && SaysTheSame(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current)
-            && !IsReminderDue(saved.At, wantsMore))
+        LogPeer[] current = [.. keepers.CurrentKeepersOf(cursor.Name)];
+        if (_saved is { } saved && HasSameContent(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current)
+            && !IsRefreshDue(saved.At, isDelivering))
             return;
 
         _saving = cursor;
@@ -101,13 +101,13 @@ internal sealed class CursorWriter(
         }
     }
 
-    private static bool SaysTheSame(Cursor one, Cursor other) =>
+    private static bool HasSameContent(Cursor one, Cursor other) =>
         one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps)
             && (one.MarkUntil, one.IsRunning) == (other.MarkUntil, other.IsRunning);
 
     /// <summary>Keepers retain a backlog only for a cursor that they have received recently.</summary>
-    private bool IsReminderDue(Instant savedAt, bool wantsMore) =>
-        wantsMore && context.Now - savedAt > context.Peer.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.All.Any());
+    private bool IsRefreshDue(Instant savedAt, bool isDelivering) =>
+        isDelivering && context.Now - savedAt > context.Peer.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.All.Any());
 
     /// <summary>Estimates how far the subscription will advance in one or two seconds, at its own pace and at the publisher's.</summary>
     private ulong Forecast(Track track)
@@ -129,7 +129,7 @@ internal sealed class CursorWriter(
 
         HasBegun = true;
         foreach (var track in Tracks)
-            track.Lease.Granted = track.Lease.Asked;
+            track.Lease.Granted = track.Lease.Requested;
     }
 }
 
@@ -142,7 +142,7 @@ internal sealed class Lease
     public ulong Granted { get; set; }
 
     /// <summary>The lease in the latest save.</summary>
-    public ulong Asked { get; set; }
+    public ulong Requested { get; set; }
 
     /// <summary>Counts the messages that the subscription has read.</summary>
     public RecentCount Progress { get; } = new();

@@ -25,7 +25,7 @@ internal sealed class DeliveryWindow(LogContext context)
     public int Size { get; set; }
 
     /// <summary>A limit that the user has set counts from the oldest open message on, so 1 gives a strict order.</summary>
-    public bool HasRoom => _bytes.Open < _maxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
+    public bool HasCapacity => _bytes.Open < _maxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
         ? Added - Removed < limit
         : _open.Count - FailingCount < Size && _open.Count < MaxOpen);
 
@@ -122,10 +122,10 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
     public long Index { get; set; }
 
     /// <summary>Whether the message is marked as a possible duplicate, because a subscriber may have handled it.</summary>
-    public bool IsMarked { get; set; }
+    public bool IsPossibleDuplicate { get; set; }
 
     /// <summary>Whether a subscriber or a dispatcher currently holds the message.</summary>
-    public bool IsOut { get; set; }
+    public bool IsInFlight { get; set; }
 
     public int Offers { get; set; }
 
@@ -145,11 +145,11 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
 /// <param name="Attempts">The number of failed attempts.</param>
 /// <param name="Cause">The reason for the last failure.</param>
 /// <param name="At">The time of the last failure.</param>
-/// <param name="Pause">The delay before the next attempt.</param>
+/// <param name="RetryDelay">The delay before the next attempt.</param>
 /// <param name="IsParked">Whether the message is parked, so that no attempt follows.</param>
-internal sealed record Failure(ulong Id, int Attempts, string Cause, Instant At, TimeSpan Pause, bool IsParked)
+internal sealed record Failure(ulong Id, int Attempts, string Cause, Instant At, TimeSpan RetryDelay, bool IsParked)
 {
     /// <summary>Returns the remaining delay. It never exceeds the full delay, even if a clock was changed.</summary>
-    public TimeSpan PauseLeftAt(Instant now) =>
-        TimeSpan.FromTicks(Math.Clamp((Pause - (now - Instant.Min(At, now))).Ticks, 0, Outcome.MaxPause.Ticks));
+    public TimeSpan RemainingDelayAt(Instant now) =>
+        TimeSpan.FromTicks(Math.Clamp((RetryDelay - (now - Instant.Min(At, now))).Ticks, 0, Outcome.MaxRetryDelay.Ticks));
 }

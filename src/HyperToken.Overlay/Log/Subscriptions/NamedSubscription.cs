@@ -10,10 +10,10 @@ namespace HyperToken.Overlay.Log;
 internal sealed class NamedSubscription
 {
     /// <summary>The time-out for a graceful stop. It fits into one phase of Akka.NET's coordinated shutdown.</summary>
-    public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4.5);
+    public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4.5);
 
-    /// <summary>The part of <see cref="StopLimit"/> in which the subscriber may still confirm.</summary>
-    public static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
+    /// <summary>The part of <see cref="StopTimeout"/> in which the subscriber may still confirm.</summary>
+    public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
 
     private readonly LogContext _context;
     private readonly ReaderStart _start;
@@ -28,7 +28,7 @@ internal sealed class NamedSubscription
     /// <summary>Null until the cursor search has enough responses.</summary>
     private Running? _running;
     private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
-    private Instant _placeBy;
+    private Instant _resolveStartDeadline;
     private Instant _stoppedAt = Instant.Never;
     private bool _isAnnounced;
     private bool _isDrained;
@@ -63,7 +63,7 @@ internal sealed class NamedSubscription
     public bool HasEnded { get; private set; }
 
     public Instant NextDeadline =>
-        _hasMore ? Instant.Zero : _placeBy > _context.Now ? _placeBy : _running?.Writer.NextDeadline ?? Instant.Never;
+        _hasMore ? Instant.Zero : _resolveStartDeadline > _context.Now ? _resolveStartDeadline : _running?.Writer.NextDeadline ?? Instant.Never;
 
     private bool IsDelivering => _subscriber.IsAttached && !IsStopping;
 
@@ -77,17 +77,17 @@ internal sealed class NamedSubscription
     /// <summary>Stops delivering, waits for pending confirmations, and saves the cursor.</summary>
     public void Stop()
     {
-        (_stoppedAt, _placeBy) = (Instant.Min(_stoppedAt, _context.Now), Instant.Zero);
-        _subscriber.Tell(new SubscriptionStopping());
+        (_stoppedAt, _resolveStartDeadline) = (Instant.Min(_stoppedAt, _context.Now), Instant.Zero);
+        _subscriber.Notify(new SubscriptionStopping());
     }
 
-    public void SaveSoon() => _running?.Writer.Hurry();
+    public void SaveSoon() => _running?.Writer.SaveSoon();
 
     /// <summary>Saves the cursor at once, because the log is about to close.</summary>
     public void SaveLast()
     {
-        _running?.Writer.Overtake();
-        _running?.Writer.Advance(wantsMore: false);
+        _running?.Writer.RestartSave();
+        _running?.Writer.Advance(isDelivering: false);
     }
 
     public void Close()
@@ -110,7 +110,7 @@ internal sealed class NamedSubscription
         while (_running is not null && _search.HasFound && !HasEnded)
             OnOtherCopy(_running, _search.Take()!);
 
-        _subscriber.ForgetHeardGaps(isEnding: IsStopping);
+        _subscriber.RemoveProcessedGaps(isEnding: IsStopping);
         if (HasEnded || (Key.IsTransient && !IsDelivering))
             HasEnded = true;
         else if (IsStopping)
@@ -136,7 +136,7 @@ internal sealed class NamedSubscription
             : SubscriptionState.Running;
         var stuck = _subscriber.FindStuck();
         return new SubscriptionReport(
-            Key.ShownTopic, Key.ShownName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count,
+            Key.DisplayTopic, Key.DisplayName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count,
                 _subscriber.GapCount)
         {
             MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true,
@@ -166,10 +166,10 @@ internal sealed class NamedSubscription
         var isIncomplete = found is null ? _search.IsDamaged : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
         var reader = _readers.Open(start, _subscriber.OnGap);
         var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
-        _placeBy = origin != SubscriptionOrigin.Cursor && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
+        _resolveStartDeadline = origin != SubscriptionOrigin.Cursor && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
         _hadCursor = found is { IsDeleted: false };
         if (!Key.IsTransient)
-            _context.Signal(new CursorSought(Key, origin));
+            _context.Signal(new CursorResolved(Key, origin));
 
         ReportGapsOf(found, isIncomplete);
         var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _subscriber.Gaps) { IsTransient = Key.IsTransient };
@@ -201,15 +201,15 @@ internal sealed class NamedSubscription
 
     private void Absorb(Running running, Cursor other)
     {
-        if (!running.Lineage.IsNews(other))
+        if (!running.Lineage.HasNewInformation(other))
             return;
 
         var isIncomplete = MayHaveForgotten(other);
-        running.Writer.Repeat();
+        running.Writer.ForceNextSave();
         if (!running.Lineage.Absorb(other))
             return;
 
-        _context.Signal(new CursorSought(Key, SubscriptionOrigin.LateCursor));
+        _context.Signal(new CursorResolved(Key, SubscriptionOrigin.LateCursor));
         ReportGapsOf(other, isIncomplete);
     }
 
@@ -234,32 +234,32 @@ internal sealed class NamedSubscription
 
         // The first save waits until the start time is resolved to a position in each stream, because the next process resumes from
         // positions alone.
-        if (!reader.Place() && _context.Now < _placeBy)
+        if (!reader.TryResolveStart() && _context.Now < _resolveStartDeadline)
             return;
 
-        _placeBy = Instant.Zero;
+        _resolveStartDeadline = Instant.Zero;
         reader.ReportLostEnds();
-        writer.Advance(wantsMore: IsDelivering);
+        writer.Advance(isDelivering: IsDelivering);
 
         // A node with no file and no other members has saved its cursor already, and may have a longer lease now.
-        _hasMore |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced || _subscriber.HasMoreToOffer);
+        _hasMore |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries);
     }
 
     private void Deliver(Running running)
     {
         if (!_isAnnounced)
-            _subscriber.Tell(new SubscriptionBegun { HadCursor = _hadCursor });
+            _subscriber.Notify(new SubscriptionBegun { HadCursor = _hadCursor });
 
         _isAnnounced = true;
-        if (!_subscriber.TryOfferAgain())
+        if (!_subscriber.TryRedeliver())
         {
-            if (_subscriber.HasMoreToOffer)
-                running.Writer.Hurry();
+            if (_subscriber.HasPendingRedeliveries)
+                running.Writer.SaveSoon();
 
             return;
         }
 
-        for (var budget = LogComponent.EntriesPerTurn; _window.HasRoom && running.Reader.Peek() is var (track, entry); budget--)
+        for (var budget = LogComponent.EntriesPerTurn; _window.HasCapacity && running.Reader.Peek() is var (track, entry); budget--)
         {
             _hasMore |= budget == 0;
             if (budget == 0)
@@ -286,12 +286,12 @@ internal sealed class NamedSubscription
             if (_filter.Wants(message) && IsForSubscriber(message, at, track, running.Reader.Start))
             {
                 if (message.Sequence > lease.Granted)
-                    running.Writer.Hurry();
-                if (message.Sequence > lease.Granted || !_window.HasRoom)
+                    running.Writer.SaveSoon();
+                if (message.Sequence > lease.Granted || !_window.HasCapacity)
                     return false;
 
-                var isMarked = message.Sequence <= lease.Used || at < running.Lineage.MarkUntil;
-                _subscriber.Deliver(new Delivery(_context.NextDelivery(), message, at, track) { IsMarked = isMarked });
+                var isPossibleDuplicate = message.Sequence <= lease.Used || at < running.Lineage.MarkDuplicatesUntil;
+                _subscriber.Deliver(new Delivery(_context.NextDelivery(), message, at, track) { IsPossibleDuplicate = isPossibleDuplicate });
                 track.AwaitsEnd = true;
             }
 
@@ -324,23 +324,23 @@ internal sealed class NamedSubscription
 
     private bool TryEnd(CursorWriter? writer)
     {
-        var open = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsOut) : 0;
-        var isDrained = open == 0 || _context.HasCome(_stoppedAt + DrainLimit);
+        var open = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsInFlight) : 0;
+        var isDrained = open == 0 || _context.IsDueElseWake(_stoppedAt + DrainTimeout);
         if (isDrained && !_isDrained && open > 0)
         {
             _context.Warn($"stop {Key}", $"Subscription {Key} stops with {open} unconfirmed messages, which will be redelivered as possible duplicates.");
         }
 
         if (isDrained && !_isDrained)
-            writer?.Overtake();
+            writer?.RestartSave();
         else if (isDrained)
-            writer?.Hurry();
+            writer?.SaveSoon();
 
         _isDrained = isDrained;
-        _running?.Reader.Place();
-        writer?.Advance(wantsMore: false);
+        _running?.Reader.TryResolveStart();
+        writer?.Advance(isDelivering: false);
         return (isDrained && writer is { IsSaved: true } or { HasFailed: true })
-            || _context.HasCome(_stoppedAt + (writer is null ? DrainLimit / 3 : StopLimit));
+            || _context.IsDueElseWake(_stoppedAt + (writer is null ? DrainTimeout / 3 : StopTimeout));
     }
 
     private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer);

@@ -31,7 +31,7 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
 /// </summary>
 internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
 {
-    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
 
     private readonly List<OpenGap> _open = [];
 
@@ -46,22 +46,22 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
             _open.Add(new OpenGap(gap, window.Added) { Latest = gap });
     }
 
-    public void OnTold(LogGap gap) => _open.Find(each => !each.IsTold && (each.Latest == gap || each.Gap == gap))?.IsTold = true;
+    public void OnDelivered(LogGap gap) => _open.Find(each => !each.IsDelivered && (each.Latest == gap || each.Gap == gap))?.IsDelivered = true;
 
     /// <summary>Marks all gaps as undelivered, because the subscriber is new.</summary>
-    public void Reset() => _open.ForEach(open => (open.IsTold, open.ReachedAt) = (false, Instant.Never));
+    public void Reset() => _open.ForEach(open => (open.IsDelivered, open.ReachedAt) = (false, Instant.Never));
 
     /// <summary>Removes the gaps that the subscriber has processed. Call it only while a subscriber is attached.</summary>
     /// <param name="isEnding">Whether the subscription is stopping gracefully, and cannot wait for the grace period.</param>
-    public void RemoveHeard(bool isEnding)
+    public void RemoveProcessed(bool isEnding)
     {
         if (_open.Count == 0)
             return;
 
-        foreach (var open in _open.Where(each => each.IsTold && window.Removed >= each.MessagesBefore))
+        foreach (var open in _open.Where(each => each.IsDelivered && window.Removed >= each.MessagesBefore))
             open.ReachedAt = Instant.Min(open.ReachedAt, context.Now);
 
-        _open.RemoveAll(open => context.HasCome(open.ReachedAt + (isEnding ? TimeSpan.Zero : Moment)));
+        _open.RemoveAll(open => context.IsDueElseWake(open.ReachedAt + (isEnding ? TimeSpan.Zero : GracePeriod)));
     }
 
     private sealed record OpenGap(LogGap Gap, long MessagesBefore)
@@ -69,7 +69,7 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
         /// <summary>The last gap that this entry represents.</summary>
         public required LogGap Latest { get; init; }
 
-        public bool IsTold { get; set; }
+        public bool IsDelivered { get; set; }
 
         public Instant ReachedAt { get; set; } = Instant.Never;
     }

@@ -33,7 +33,7 @@ internal static class SavedTrack
             Stream = track.Stream.Id.ToBytes(),
             Read = position.Read,
             Skipped = position.Skipped,
-            Lease = track.Lease.Asked,
+            Lease = track.Lease.Requested,
             IsSigned = track.Stream.IsSigned == true,
             Start = track.Start,
             AwaitsEnd = track.AwaitsEnd,
@@ -82,7 +82,7 @@ internal static class SavedTrack
         Attempts = failure.Attempts,
         Cause = failure.Cause,
         At = failure.At.Micros,
-        PauseMillis = (uint)failure.Pause.TotalMilliseconds,
+        PauseMillis = (uint)failure.RetryDelay.TotalMilliseconds,
         IsParked = failure.IsParked,
     };
 

@@ -12,10 +12,10 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// <summary>A subscription is stalled when messages wait behind a failed one, and none was confirmed for this long.</summary>
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
 
-    private readonly Queue<Delivery> _toOffer = [];
+    private readonly Queue<Delivery> _redeliveries = [];
     private StartSubscription? _subscriber;
     private bool _awaitsReturns;
-    private Instant _movedAt;
+    private Instant _lastProgressAt;
 
     public OpenGaps Gaps { get; } = new(context, window);
 
@@ -28,16 +28,16 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public bool IsAttached => _subscriber is not null;
 
     /// <summary>Whether returned messages are waiting for a longer lease.</summary>
-    public bool HasMoreToOffer => _toOffer.Count > 0;
+    public bool HasPendingRedeliveries => _redeliveries.Count > 0;
 
     public bool IsStalled => window.IsFullOfParked
-        || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasRoom)
-            && context.Now - _movedAt >= StalledAfter);
+        || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasCapacity)
+            && context.Now - _lastProgressAt >= StalledAfter);
 
     /// <summary>Returns the oldest open message if its subscriber has had it for two time-outs without reporting an outcome.</summary>
     public StuckMessage? FindStuck()
     {
-        if (_subscriber is null || window.Open.FirstOrDefault() is not { IsOut: true } oldest)
+        if (_subscriber is null || window.Open.FirstOrDefault() is not { IsInFlight: true } oldest)
             return null;
 
         var timeout = _subscriber.Timeout > context.Settings.ConfirmTimeout ? _subscriber.Timeout.Value : context.Settings.ConfirmTimeout;
@@ -50,20 +50,20 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public void Attach(StartSubscription subscriber)
     {
         Detach();
-        (_subscriber, window.Size, _awaitsReturns, _movedAt) = (subscriber, subscriber.Window, true, context.Now);
+        (_subscriber, window.Size, _awaitsReturns, _lastProgressAt) = (subscriber, subscriber.Window, true, context.Now);
         Gaps.Reset();
         foreach (var gap in Gaps.All)
-            Tell(new GapFound(gap));
+            Notify(new GapFound(gap));
     }
 
     public void Detach()
     {
-        Tell(new SubscriptionEnded());
+        Notify(new SubscriptionEnded());
         _subscriber = null;
-        _toOffer.Clear();
+        _redeliveries.Clear();
     }
 
-    public void Tell(SubscriberSignal signal)
+    public void Notify(SubscriberSignal signal)
     {
         if (_subscriber is not null)
             context.Signal(signal.For(key, _subscriber.Subscriber));
@@ -75,7 +75,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         var (track, number) = (delivery.Track, delivery.Message.Sequence);
         track.Unreadable.Remove(number, number);
         if (track.Failures.Remove(number, out var failure))
-            (delivery.Failure, delivery.IsMarked) = (failure, true);
+            (delivery.Failure, delivery.IsPossibleDuplicate) = (failure, true);
 
         window.Add(delivery);
         if (!delivery.IsParked)
@@ -86,17 +86,17 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// Redelivers the returned messages. Returns false while any of them still awaits redelivery, because later messages must not overtake
     /// it.
     /// </summary>
-    public bool TryOfferAgain()
+    public bool TryRedeliver()
     {
-        if (_awaitsReturns && window.Open.Any(delivery => delivery.IsOut))
+        if (_awaitsReturns && window.Open.Any(delivery => delivery.IsInFlight))
             return false;
 
         foreach (var delivery in _awaitsReturns ? window.Open : [])
-            _toOffer.Enqueue(delivery);
+            _redeliveries.Enqueue(delivery);
 
-        for (_awaitsReturns = false; _toOffer.TryPeek(out var next); _toOffer.Dequeue())
+        for (_awaitsReturns = false; _redeliveries.TryPeek(out var next); _redeliveries.Dequeue())
         {
-            if (window.Find(next.Number) is not { IsOut: false, IsParked: false })
+            if (window.Find(next.Number) is not { IsInFlight: false, IsParked: false })
                 continue;
 
             // The lease was released while there was no subscriber.
@@ -114,11 +114,11 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (window.Find(number) is not { } delivery)
             return;
 
-        delivery.IsOut &= outcome.Kind == OutcomeKind.Failed;
+        delivery.IsInFlight &= outcome.Kind == OutcomeKind.Failed;
         if (outcome.Kind == OutcomeKind.Returned)
             return;
 
-        delivery.IsMarked = true;
+        delivery.IsPossibleDuplicate = true;
         delivery.Track.Lease.Use(delivery.Message.Sequence);
         switch (outcome.Kind)
         {
@@ -129,7 +129,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             case OutcomeKind.Parked when key.IsTransient:
                 Remove(delivery, isWithdrawn: false);
                 context.Counters.Dropped++;
-                context.Warn("parks without a name", $"A reader of '{key.ShownTopic}' drops message {delivery.Stamp}, " +
+                context.Warn("parks without a name", $"A reader of '{key.DisplayTopic}' drops message {delivery.Stamp}, " +
                     $"because only a named subscription or a group can park messages. {outcome.Cause}");
                 break;
             case OutcomeKind.Failed or OutcomeKind.Parked:
@@ -155,27 +155,27 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             return;
 
         window.SetFailure(
-            delivery, failure with { Attempts = failure.IsParked ? 0 : failure.Attempts, Pause = TimeSpan.Zero, IsParked = false });
-        if (delivery.IsOut)
-            Tell(new DeliveryHurried(delivery.Number));
+            delivery, failure with { Attempts = failure.IsParked ? 0 : failure.Attempts, RetryDelay = TimeSpan.Zero, IsParked = false });
+        if (delivery.IsInFlight)
+            Notify(new RetryRequested(delivery.Number));
         else if (IsAttached)
-            _toOffer.Enqueue(delivery);
+            _redeliveries.Enqueue(delivery);
     }
 
     public void OnGap(LogGap gap)
     {
         GapCount++;
         Gaps.Add(gap);
-        Tell(new GapFound(gap));
+        Notify(new GapFound(gap));
         if (!gap.IsUnreadable)
             context.Warn($"gap {key}", $"Subscription {key} {Describe(gap)}. A file keeps them longer: see hypertoken.log.");
     }
 
-    /// <inheritdoc cref="OpenGaps.RemoveHeard"/>
-    public void ForgetHeardGaps(bool isEnding)
+    /// <inheritdoc cref="OpenGaps.RemoveProcessed"/>
+    public void RemoveProcessedGaps(bool isEnding)
     {
         if (IsAttached)
-            Gaps.RemoveHeard(isEnding);
+            Gaps.RemoveProcessed(isEnding);
     }
 
     private static string Describe(LogGap gap) => gap switch
@@ -189,39 +189,39 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     private void Offer(Delivery delivery)
     {
-        var pause = delivery.Failure?.PauseLeftAt(context.Now) ?? TimeSpan.Zero;
-        (delivery.IsOut, delivery.Offers, delivery.DueAt) = (true, delivery.Offers + 1, context.Now + pause);
-        Tell(new MessageDelivered(delivery.Number, delivery.Message, delivery.IsMarked)
+        var pause = delivery.Failure?.RemainingDelayAt(context.Now) ?? TimeSpan.Zero;
+        (delivery.IsInFlight, delivery.Offers, delivery.DueAt) = (true, delivery.Offers + 1, context.Now + pause);
+        Notify(new MessageDelivered(delivery.Number, delivery.Message, delivery.IsPossibleDuplicate)
         {
             At = delivery.At,
             Failures = delivery.Failure?.Attempts ?? 0,
-            Pause = pause,
+            RetryDelay = pause,
         });
     }
 
     private void Remove(Delivery delivery, bool isWithdrawn)
     {
         window.Remove(delivery);
-        _movedAt = context.Now;
+        _lastProgressAt = context.Now;
         if (isWithdrawn)
-            Tell(new DeliveryWithdrawn(delivery.Number));
+            Notify(new DeliveryWithdrawn(delivery.Number));
     }
 
     private void OnFailed(Delivery delivery, Outcome outcome)
     {
         var (stamp, attempts) = (delivery.Stamp, (delivery.Failure?.Attempts ?? 0) + 1);
-        _movedAt = window.FailingCount == 0 ? context.Now : _movedAt;
+        _lastProgressAt = window.FailingCount == 0 ? context.Now : _lastProgressAt;
         window.SetFailure(
-            delivery, new Failure(stamp.Id, attempts, outcome.Cause, context.Now, outcome.Pause, outcome.Kind == OutcomeKind.Parked));
-        delivery.DueAt = context.Now + outcome.Pause;
+            delivery, new Failure(stamp.Id, attempts, outcome.Cause, context.Now, outcome.RetryDelay, outcome.Kind == OutcomeKind.Parked));
+        delivery.DueAt = context.Now + outcome.RetryDelay;
         FailureCount++;
-        var (kind, news) =
+        var (kind, consequence) =
             window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")
             : delivery.IsParked ? ("parked", "is parked")
             : IsStalled ? ("stalled", "holds up later ones until it succeeds or is skipped")
-            : ("failed", FormattableString.Invariant($"will be redelivered in {outcome.Pause.TotalSeconds:0.###} s"));
+            : ("failed", FormattableString.Invariant($"will be redelivered in {outcome.RetryDelay.TotalSeconds:0.###} s"));
         context.Warn(
-            $"{kind} {key}", $"Message {stamp} of subscription {key} has failed in attempt {attempts}, and {news}. {outcome.Cause}");
+            $"{kind} {key}", $"Message {stamp} of subscription {key} has failed in attempt {attempts}, and {consequence}. {outcome.Cause}");
     }
 
     /// <summary>Skips the message, because it would block all later ones. The next process may be able to read it.</summary>
@@ -243,11 +243,11 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         Gaps.Add(gap);
         if (!key.IsGroup)
         {
-            Gaps.OnTold(gap);
+            Gaps.OnDelivered(gap);
             return;
         }
 
-        Tell(new GapFound(gap));
+        Notify(new GapFound(gap));
         context.Warn($"unreadable {key}",
             $"No member of {key} can read message {delivery.Stamp}. It is a gap, and the next dispatcher tries again. " +
             "This is logged once a minute: 'hypertoken status' counts all gaps.");

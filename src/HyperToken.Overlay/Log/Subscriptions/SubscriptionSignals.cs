@@ -8,8 +8,8 @@ namespace HyperToken.Overlay.Log;
 /// <param name="Key">Its name.</param>
 /// <param name="Subscriber">The subscriber, or none for a group.</param>
 /// <param name="At">The time of the request, by the peer's clock.</param>
-/// <param name="Ago">How long before that time the subscription starts if it has no cursor.</param>
-internal sealed record StartSubscription(SubscriptionKey Key, HostRef Subscriber, Instant At, TimeSpan Ago) : NodeSignal
+/// <param name="Lookback">How long before that time the subscription starts if it has no cursor.</param>
+internal sealed record StartSubscription(SubscriptionKey Key, HostRef Subscriber, Instant At, TimeSpan Lookback) : NodeSignal
 {
     /// <inheritdoc cref="DeliveryWindow.Size"/>
     public required int Window { get; init; }
@@ -33,10 +33,10 @@ internal sealed record SubscriberStopped(HostRef Subscriber) : NodeSignal;
 internal sealed record DeliverySettled(SubscriptionKey Key, long Delivery, Outcome Outcome) : NodeSignal;
 
 /// <summary>The subscriber, or a member of the group, has received a <see cref="GapFound"/>.</summary>
-internal sealed record GapHeard(SubscriptionKey Key, LogGap Gap) : NodeSignal;
+internal sealed record GapDelivered(SubscriptionKey Key, LogGap Gap) : NodeSignal;
 
 /// <summary>Reports to the operator where a subscription or a group begins on this node.</summary>
-internal sealed record CursorSought(SubscriptionKey Key, SubscriptionOrigin Origin) : NodeSignal;
+internal sealed record CursorResolved(SubscriptionKey Key, SubscriptionOrigin Origin) : NodeSignal;
 
 internal enum SubscriptionOrigin
 {
@@ -89,14 +89,14 @@ internal sealed record MessageDelivered(long Delivery, EnvelopeBody Message, boo
     public int Failures { get; init; }
 
     /// <summary>The time that has to pass before the next attempt.</summary>
-    public TimeSpan Pause { get; init; }
+    public TimeSpan RetryDelay { get; init; }
 }
 
 /// <summary>The subscription needs no outcome of a delivery any more.</summary>
 internal sealed record DeliveryWithdrawn(long Delivery) : SubscriberSignal;
 
 /// <summary>An operator wants the next attempt at a failed message now.</summary>
-internal sealed record DeliveryHurried(long Delivery) : SubscriberSignal;
+internal sealed record RetryRequested(long Delivery) : SubscriberSignal;
 
 internal sealed record GapFound(LogGap Gap) : SubscriberSignal;
 

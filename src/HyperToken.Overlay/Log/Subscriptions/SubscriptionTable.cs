@@ -19,8 +19,8 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
             case DeliverySettled settled:
                 _subscriptions.GetValueOrDefault(settled.Key)?.Subscriber.Settle(settled.Delivery, settled.Outcome);
                 break;
-            case GapHeard heard:
-                _subscriptions.GetValueOrDefault(heard.Key)?.Subscriber.Gaps.OnTold(heard.Gap);
+            case GapDelivered delivered:
+                _subscriptions.GetValueOrDefault(delivered.Key)?.Subscriber.Gaps.OnDelivered(delivered.Gap);
                 break;
             case StartSubscription start:
                 Start(start);
@@ -63,7 +63,7 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
         }
 
         var at = request.At + context.Offset;
-        var start = new ReaderStart(Instant.Max(Instant.Zero, Instant.Min(at, at + -request.Ago)), at);
+        var start = new ReaderStart(Instant.Max(Instant.Zero, Instant.Min(at, at + -request.Lookback)), at);
         if (!_subscriptions.ContainsKey(key))
             _subscriptions.Add(key, new NamedSubscription(context, key, start, catalog, keepers, readers));
 

@@ -15,10 +15,10 @@ internal sealed class ChunkReceiver
     private const int MaxMessages = 256;
 
     private readonly BroadcastSettings _settings;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _reassemblyTimeout;
     private readonly SeenCache _seen;
     private readonly PeerCounters _counters;
-    private readonly Dictionary<MessageId, Arrival> _arrivals = [];
+    private readonly Dictionary<MessageId, Reassembly> _reassemblies = [];
 
     public ChunkReceiver(PeerSettings settings, SeenCache seen, PeerCounters counters)
     {
@@ -27,61 +27,61 @@ internal sealed class ChunkReceiver
         _counters = counters;
 
         // A sender whose chunks do not arrive gives up before this time-out.
-        _patience = (LargeMessage.MaxFailures + 1) * settings.RouteTimeout;
+        _reassemblyTimeout = (LargeMessage.MaxFailures + 1) * settings.RouteTimeout;
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(_arrivals.Values, GiveUpAt);
+    public Instant NextDeadline => Instant.EarliestOf(_reassemblies.Values, ExpiresAt);
 
     /// <summary>The maximum total length of one origin's messages in reassembly.</summary>
-    public static long MaxBytesOfOne(BroadcastSettings settings) => settings.Repair.MaxBytes / 2;
+    public static long MaxBytesPerOrigin(BroadcastSettings settings) => settings.Repair.MaxBytes / 2;
 
     /// <summary>Processes a chunk. A chunk that this peer cannot store is not acknowledged, so its sender retries later.</summary>
     public void OnChunk(Contact from, RouteFrame frame, EnvelopeBody chunk, int hops, Turn turn)
     {
-        var place = chunk.Chunk!;
-        var id = MessageId.Of(chunk.Origin, Chunk.OtherStream(chunk.Incarnation), place.Message);
+        var header = chunk.Chunk!;
+        var id = MessageId.Of(chunk.Origin, Chunk.OtherStream(chunk.Incarnation), header.Message);
         if (_seen.Contains(id, turn.Now))
         {
             Acknowledge((from, frame.Id), turn.Output);
             return;
         }
 
-        if (Find(id, chunk, turn.Now) is not { } arrival)
+        if (Find(id, chunk, turn.Now) is not { } reassembly)
             return;
 
-        arrival.Chunks.Add(chunk, turn.Now);
-        if (place.Index == place.Count - 1)
-            arrival.Last = (from, frame.Id);
+        reassembly.Chunks.Add(chunk, turn.Now);
+        if (header.Index == header.Count - 1)
+            reassembly.Last = (from, frame.Id);
         else
             Acknowledge((from, frame.Id), turn.Output);
 
-        if (arrival.Chunks.Missing > 0)
+        if (reassembly.Chunks.Missing > 0)
             return;
 
-        _arrivals.Remove(id);
+        _reassemblies.Remove(id);
         _seen.Add(id, turn.Now);
         _counters.Delivered++;
-        turn.Output.Deliver(arrival.Chunks.ToWhole(), hops);
-        Acknowledge(arrival.Last!.Value, turn.Output);
+        turn.Output.Deliver(reassembly.Chunks.ToWhole(), hops);
+        Acknowledge(reassembly.Last!.Value, turn.Output);
     }
 
     /// <summary>Drops incomplete messages whose senders have stopped.</summary>
     public void Advance(Instant now)
     {
-        foreach (var (id, _) in _arrivals.Where(entry => GiveUpAt(entry.Value) <= now).ToArray())
+        foreach (var (id, _) in _reassemblies.Where(entry => ExpiresAt(entry.Value) <= now).ToArray())
         {
-            _arrivals.Remove(id);
+            _reassemblies.Remove(id);
             _counters.LargeGivenUp++;
         }
     }
 
     /// <summary>Returns the message that a chunk belongs to, or null if the chunk contradicts earlier ones or the buffer is full.</summary>
-    private Arrival? Find(MessageId id, EnvelopeBody chunk, Instant now)
+    private Reassembly? Find(MessageId id, EnvelopeBody chunk, Instant now)
     {
-        var isKnown = _arrivals.TryGetValue(id, out var arrival);
-        if (isKnown && arrival!.Chunks.Place.IsBeside(chunk.Chunk!))
-            return arrival;
+        var isKnown = _reassemblies.TryGetValue(id, out var reassembly);
+        if (isKnown && reassembly!.Chunks.Header.IsOfSameMessage(chunk.Chunk!))
+            return reassembly;
 
         if (isKnown || chunk.Chunk!.IsParity || chunk.Chunk.Length > _settings.MaxPayloadBytes)
         {
@@ -89,36 +89,36 @@ internal sealed class ChunkReceiver
             return null;
         }
 
-        if (!HasRoomFor(chunk))
+        if (!HasCapacityFor(chunk))
         {
             _counters.RoutesRefused++;
             return null;
         }
 
-        arrival = new Arrival(new PartialMessage(chunk, now));
-        _arrivals.Add(id, arrival);
-        return arrival;
+        reassembly = new Reassembly(new PartialMessage(chunk, now));
+        _reassemblies.Add(id, reassembly);
+        return reassembly;
     }
 
-    private bool HasRoomFor(EnvelopeBody chunk)
+    private bool HasCapacityFor(EnvelopeBody chunk)
     {
-        var all = _arrivals.Values.Select(arrival => arrival.Chunks).ToList();
+        var all = _reassemblies.Values.Select(reassembly => reassembly.Chunks).ToList();
         var own = all.FindAll(message => message.Origin == chunk.Origin);
         var length = chunk.Chunk!.Length;
-        return Fits(length, all, MaxMessages, _settings.Repair.MaxBytes) && Fits(length, own, MaxMessages / 2, MaxBytesOfOne(_settings));
+        return Fits(length, all, MaxMessages, _settings.Repair.MaxBytes) && Fits(length, own, MaxMessages / 2, MaxBytesPerOrigin(_settings));
     }
 
     /// <summary>Whether one more message is within the limits. The first message is accepted whatever its length.</summary>
     private static bool Fits(int length, List<PartialMessage> others, int maxMessages, long maxBytes) =>
         others.Count == 0 || (others.Count < maxMessages && length + others.Sum(message => (long)message.Length) <= maxBytes);
 
-    private Instant GiveUpAt(Arrival arrival) => arrival.Chunks.LatestAt + _patience;
+    private Instant ExpiresAt(Reassembly reassembly) => reassembly.Chunks.LatestAt + _reassemblyTimeout;
 
     private static void Acknowledge((Contact From, MessageId Id) frame, IPeerOutput output) =>
         output.Send(frame.From, new RouteResultFrame(frame.Id, RouteOutcome.Delivered));
 
     /// <summary>A message of which some chunks have arrived.</summary>
-    private sealed class Arrival(PartialMessage chunks)
+    private sealed class Reassembly(PartialMessage chunks)
     {
         public PartialMessage Chunks { get; } = chunks;
 

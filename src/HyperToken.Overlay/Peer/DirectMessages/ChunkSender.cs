@@ -98,7 +98,7 @@ internal sealed class ChunkSender : IPeerFeature
 
         // The other chunks of a message that was given up may still be in flight.
         var message = attempt.Message;
-        if (message.Ended(attempt, chunkOutcome, turn.Now) is { } outcome && _messages.Remove(message))
+        if (message.OnAttemptEnded(attempt, chunkOutcome, turn.Now) is { } outcome && _messages.Remove(message))
         {
             turn.Signal(new SendCompleted(message.Id, outcome));
             _waiting.RemoveAll(TryBegin);
@@ -130,7 +130,7 @@ internal sealed class ChunkSender : IPeerFeature
     private bool TryBegin(EnvelopeBody body)
     {
         var others = _messages.Where(message => message.Target == body.Target).Sum(message => (long)message.Length);
-        if (others > 0 && others + body.Payload.Length > ChunkReceiver.MaxBytesOfOne(_settings))
+        if (others > 0 && others + body.Payload.Length > ChunkReceiver.MaxBytesPerOrigin(_settings))
             return false;
 
         _messages.Add(new LargeMessage(body));
@@ -143,7 +143,7 @@ internal sealed class ChunkSender : IPeerFeature
     /// </summary>
     private void SendNext(Turn turn)
     {
-        while (_attempts.Count < MaxChunks && _messages.Where(message => message.IsReady(turn.Now)).MinBy(message => message.UnderWay) is { } next)
+        while (_attempts.Count < MaxChunks && _messages.Where(message => message.IsReady(turn.Now)).MinBy(message => message.InFlight) is { } next)
         {
             // Each attempt has its own id: intermediate peers may still have the previous attempt in flight, and would refuse its id.
             var (chunk, attempt) = next.Next(turn.Now);

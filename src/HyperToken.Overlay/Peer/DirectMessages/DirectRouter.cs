@@ -133,7 +133,7 @@ public sealed class DirectRouter : IPeerFeature
         if (Find(frame.Id) is not null || IsFull || frame.TimeToLive == 0)
         {
             _counters.RoutesRefused++;
-            Answer(from, frame.Id, RouteOutcome.NoRoute, turn.Output);
+            SendResult(from, frame.Id, RouteOutcome.NoRoute, turn.Output);
             return true;
         }
 
@@ -177,7 +177,7 @@ public sealed class DirectRouter : IPeerFeature
     void IPeerFeature.Advance(Turn turn)
     {
         _receiver?.Advance(turn.Now);
-        while (HandOvers?.TakeSilent(turn.Now) is { } silent)
+        while (HandOvers?.TakeTimedOut(turn.Now) is { } silent)
             TryNext(silent, turn);
 
         while (_routes?.TakeDueRetry(turn.Now) is { } retry)
@@ -220,7 +220,7 @@ public sealed class DirectRouter : IPeerFeature
             route.Tried.Add(next);
             turn.Send(next, route.Frame);
         }
-        else if (HandOvers?.TryNext(route, turn) != true && !TryPostpone(route, turn.Now))
+        else if (HandOvers?.TryNext(route, turn) != true && !TryScheduleRetry(route, turn.Now))
         {
             Close(route, SendOutcome.NoRoute, turn);
         }
@@ -230,13 +230,13 @@ public sealed class DirectRouter : IPeerFeature
     /// Schedules a second attempt for a message of this peer. The locate record of a leaf that has just joined is stored with a
     /// short delay, and a response to the leaf's first message must not fail because of it.
     /// </summary>
-    private bool TryPostpone(Route route, Instant now)
+    private bool TryScheduleRetry(Route route, Instant now)
     {
-        var againAt = now + (_settings.RouteTimeout / 2);
-        if (HandOvers is null || route.From is not null || route.AgainAt != Instant.Never || againAt >= route.Deadline)
+        var retryAt = now + (_settings.RouteTimeout / 2);
+        if (HandOvers is null || route.From is not null || route.RetryAt != Instant.Never || retryAt >= route.Deadline)
             return false;
 
-        _routes!.ScheduleRetry(route, againAt);
+        _routes!.ScheduleRetry(route, retryAt);
         return true;
     }
 
@@ -276,7 +276,7 @@ public sealed class DirectRouter : IPeerFeature
         if (route.From is null)
             Complete(route, outcome, turn);
         else
-            Answer(route.From, route.Frame.Id, outcome == SendOutcome.Delivered ? RouteOutcome.Delivered : RouteOutcome.NoRoute, turn.Output);
+            SendResult(route.From, route.Frame.Id, outcome == SendOutcome.Delivered ? RouteOutcome.Delivered : RouteOutcome.NoRoute, turn.Output);
     }
 
     private void Forget(Route route)
@@ -300,6 +300,6 @@ public sealed class DirectRouter : IPeerFeature
             OnChunkCompleted?.Invoke(body.Id, outcome, turn);
     }
 
-    private static void Answer(Contact to, MessageId id, RouteOutcome outcome, IPeerOutput output) =>
+    private static void SendResult(Contact to, MessageId id, RouteOutcome outcome, IPeerOutput output) =>
         output.Send(to, new RouteResultFrame(id, outcome));
 }

@@ -12,7 +12,7 @@ internal sealed class HandOvers
 {
     private readonly PeerId _self;
     private readonly LeafLocator _locator;
-    private readonly TimeSpan _wait;
+    private readonly TimeSpan _responseTimeout;
     private readonly PeerCounters _counters;
     private readonly Dictionary<PeerId, List<Route>> _searching = [];
     private readonly LinkedList<Route> _handedOver = [];
@@ -21,7 +21,7 @@ internal sealed class HandOvers
     {
         _self = self;
         _locator = locator;
-        _wait = settings.RouteTimeout / 5;
+        _responseTimeout = settings.RouteTimeout / 5;
         _counters = counters;
     }
 
@@ -51,7 +51,7 @@ internal sealed class HandOvers
         {
             _counters.RoutesHandedOver++;
             route.Tried.Add(supernode);
-            handOver.NextTryAt = turn.Now + _wait;
+            handOver.NextTryAt = turn.Now + _responseTimeout;
             handOver.Waiting = _handedOver.AddLast(route);
             turn.Send(supernode, route.Frame);
             return true;
@@ -68,7 +68,7 @@ internal sealed class HandOvers
     }
 
     /// <summary>Removes and returns the first message whose supernode has been silent for too long, or null.</summary>
-    public Route? TakeSilent(Instant now)
+    public Route? TakeTimedOut(Instant now)
     {
         if (_handedOver.First?.Value is not { } route || route.HandOver!.NextTryAt > now)
             return null;

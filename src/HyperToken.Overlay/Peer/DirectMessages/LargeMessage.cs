@@ -13,7 +13,7 @@ internal sealed class LargeMessage
     public const int MaxFailures = 5;
 
     /// <summary>The delay before a retry if there is no route or the router is busy. A chunk that timed out is retried at once.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly EnvelopeBody[] _chunks;
     private readonly Queue<int> _waiting;
@@ -21,14 +21,14 @@ internal sealed class LargeMessage
     private int _delivered;
     private int _round;
     private int _failures;
-    private bool _wasSilent;
+    private bool _hasTimedOut;
 
     public LargeMessage(EnvelopeBody whole)
     {
         Id = whole.Id;
         Target = whole.Target;
         Length = whole.Payload.Length;
-        _chunks = Chunk.Cut(whole, first: 1);
+        _chunks = Chunk.Split(whole, first: 1);
         _waiting = new Queue<int>(Enumerable.Range(0, _chunks.Length));
     }
 
@@ -40,30 +40,30 @@ internal sealed class LargeMessage
     public int Length { get; }
 
     /// <summary>The number of chunks in flight.</summary>
-    public int UnderWay { get; private set; }
+    public int InFlight { get; private set; }
 
     /// <summary>The earliest time at which chunks may be sent.</summary>
     public Instant ResumesAt { get; private set; }
 
     /// <summary>Whether the next chunk may be sent.</summary>
-    public bool IsReady(Instant now) => _waiting.Count > 0 && UnderWay < _window.Size && ResumesAt <= now;
+    public bool IsReady(Instant now) => _waiting.Count > 0 && InFlight < _window.Size && ResumesAt <= now;
 
     /// <summary>Returns the next chunk, and the attempt to deliver it.</summary>
     public (EnvelopeBody Chunk, Attempt Attempt) Next(Instant now)
     {
         var index = _waiting.Dequeue();
-        UnderWay++;
+        InFlight++;
         return (_chunks[index], new Attempt(this, index, _round, now));
     }
 
     /// <summary>Processes the outcome of an attempt.</summary>
     /// <returns>The outcome of the whole message, or null if it is still in flight.</returns>
-    public SendOutcome? Ended(Attempt attempt, SendOutcome outcome, Instant now)
+    public SendOutcome? OnAttemptEnded(Attempt attempt, SendOutcome outcome, Instant now)
     {
         if (outcome is SendOutcome.Delivered or SendOutcome.TimedOut)
-            _window.Acknowledged(attempt.SentAt, now, UnderWay);
+            _window.OnAcknowledged(attempt.SentAt, now, InFlight);
 
-        UnderWay--;
+        InFlight--;
         if (outcome == SendOutcome.Delivered)
         {
             _failures = 0;
@@ -71,9 +71,9 @@ internal sealed class LargeMessage
         }
 
         _waiting.Enqueue(attempt.Index);
-        _wasSilent |= outcome == SendOutcome.TimedOut;
+        _hasTimedOut |= outcome == SendOutcome.TimedOut;
         if (outcome != SendOutcome.TimedOut)
-            ResumesAt = now + Pause;
+            ResumesAt = now + RetryDelay;
 
         // Chunks that were in flight together count as one failure.
         if (attempt.Round != _round)
@@ -84,7 +84,7 @@ internal sealed class LargeMessage
             return null;
 
         // A silent target may have received everything.
-        return _wasSilent ? SendOutcome.TimedOut : outcome;
+        return _hasTimedOut ? SendOutcome.TimedOut : outcome;
     }
 
     /// <summary>An attempt to deliver a chunk.</summary>

@@ -22,7 +22,7 @@ internal sealed class PendingRoutes(int maxRoutes)
 
     public Instant NextDeadline => Instant.Min(
         _deadlines.TryPeek(out var oldest) ? oldest.Deadline : Instant.Never,
-        _retries.TryPeek(out var retry) ? retry.AgainAt : Instant.Never);
+        _retries.TryPeek(out var retry) ? retry.RetryAt : Instant.Never);
 
     public Route? Find(MessageId id) => _routes.GetValueOrDefault(id);
 
@@ -35,12 +35,12 @@ internal sealed class PendingRoutes(int maxRoutes)
 
     public void ScheduleRetry(Route route, Instant at)
     {
-        route.TryAgain(at);
+        route.ScheduleRetry(at);
         _retries.Enqueue(route);
     }
 
     /// <summary>Dequeues the next retry that is due, or returns null.</summary>
-    public Route? TakeDueRetry(Instant now) => _retries.TryPeek(out var retry) && retry.AgainAt <= now ? _retries.Dequeue() : null;
+    public Route? TakeDueRetry(Instant now) => _retries.TryPeek(out var retry) && retry.RetryAt <= now ? _retries.Dequeue() : null;
 
     /// <summary>Returns the oldest message that is past its deadline, or null.</summary>
     public Route? PeekExpired(Instant now) => _deadlines.TryPeek(out var oldest) && oldest.Deadline <= now ? oldest : null;

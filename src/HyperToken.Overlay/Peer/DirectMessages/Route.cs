@@ -22,12 +22,12 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
     public HandOver? HandOver { get; set; }
 
     /// <summary>The time of the second attempt, or <see cref="Instant.Never"/> if none is scheduled.</summary>
-    public Instant AgainAt { get; private set; } = Instant.Never;
+    public Instant RetryAt { get; private set; } = Instant.Never;
 
     /// <summary>Schedules the second attempt and forgets the contacts tried, because they may know the target by then.</summary>
-    public void TryAgain(Instant at)
+    public void ScheduleRetry(Instant at)
     {
-        AgainAt = at;
+        RetryAt = at;
         HandOver = null;
         Tried.Clear();
     }

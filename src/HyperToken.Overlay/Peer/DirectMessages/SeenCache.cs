@@ -33,7 +33,7 @@ public sealed class SeenCache
     /// <summary>Whether the cache contains an id.</summary>
     public bool Contains(MessageId id, Instant now)
     {
-        Age(now);
+        Expire(now);
         return (_young?.Contains(id) ?? false) || (_old?.Contains(id) ?? false);
     }
 
@@ -47,7 +47,7 @@ public sealed class SeenCache
         if (_young?.Count >= _capacity)
         {
             ForgottenEarly += _old?.Count ?? 0;
-            Turn(now);
+            Rotate(now);
         }
 
         _young ??= [];
@@ -55,7 +55,7 @@ public sealed class SeenCache
         return true;
     }
 
-    private void Age(Instant now)
+    private void Expire(Instant now)
     {
         var age = now - _youngSince;
         if (age < _window)
@@ -67,10 +67,10 @@ public sealed class SeenCache
         if (isOver)
             _young?.Clear();
 
-        Turn(isOver ? now : _youngSince + _window);
+        Rotate(isOver ? now : _youngSince + _window);
     }
 
-    private void Turn(Instant since)
+    private void Rotate(Instant since)
     {
         (_old, _young) = (_young, _old);
         _young?.Clear();

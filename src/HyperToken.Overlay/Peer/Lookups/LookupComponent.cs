@@ -14,14 +14,14 @@ public sealed class LookupComponent
     /// <summary>
     /// Marks the request number of a retried query. Its response is no round-trip sample, because the query may have been late.
     /// </summary>
-    private const ulong IsRepeated = 1UL << 32;
+    private const ulong RetryFlag = 1UL << 32;
 
     private const int PingsToSilentNeighbour = 2;
 
     private readonly PeerId _self;
     private readonly LookupRequested _request;
     private readonly KademliaSettings _settings;
-    private readonly RegionAnswers? _region;
+    private readonly RangeResponses? _range;
     private NodeLookup _lookup;
 
     /// <summary>Prepares a lookup; <see cref="Start"/> sends its first queries.</summary>
@@ -30,7 +30,7 @@ public sealed class LookupComponent
         ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(settings);
         (_self, _request, _settings, Number) = (self, request, settings, request.Number);
-        _region = request.Region is { } region ? new RegionAnswers(self, request, region) : null;
+        _range = request.Range is { } range ? new RangeResponses(self, request, range) : null;
         _lookup = Begin(request.Width);
     }
 
@@ -58,17 +58,17 @@ public sealed class LookupComponent
             case QueryAnswered answer when NumberOf(answer.Request) == Number:
                 if (_lookup.Answered(answer.From.Id, answer.Contacts, now) is { } roundTrip)
                 {
-                    _region?.Answered(answer.From.Id, answer.Contacts);
-                    if (_region?.IsWidened != true && answer.Request == Number)
+                    _range?.OnResponse(answer.From.Id, answer.Contacts);
+                    if (_range?.IsWidened != true && answer.Request == Number)
                         output.Signal(new RoundTripMeasured(answer.From.Id, roundTrip));
                 }
 
                 break;
             case SendFailed failed when _lookup.Failed(failed.Contact.Id):
-                _region?.Failed(failed.Contact.Id);
+                _range?.OnFailure(failed.Contact.Id);
                 break;
             case LinkClosed closed when _lookup.Failed(closed.Contact.Id):
-                _region?.Failed(closed.Contact.Id);
+                _range?.OnFailure(closed.Contact.Id);
                 break;
             default:
                 return;
@@ -84,7 +84,7 @@ public sealed class LookupComponent
         List<Contact> givenUp = [], repeated = [];
         _lookup.Advance(now, givenUp, repeated);
         foreach (var contact in repeated)
-            Ask(contact, Number | IsRepeated, output);
+            Query(contact, Number | RetryFlag, output);
 
         foreach (var contact in givenUp)
             GiveUp(contact, output);
@@ -97,17 +97,17 @@ public sealed class LookupComponent
         if (IsCompleted)
             return;
 
-        Ask(now, output);
+        Query(now, output);
         while (_lookup.IsComplete)
         {
-            foreach (var silent in _lookup.Spared)
+            foreach (var silent in _lookup.Stragglers)
                 GiveUp(silent, output);
 
-            if (_region?.TryWiden() != true)
+            if (_range?.TryWiden() != true)
                 break;
 
-            _lookup = Begin(_region.Width);
-            Ask(now, output);
+            _lookup = Begin(_range.Width);
+            Query(now, output);
         }
 
         IsCompleted = _lookup.IsComplete;
@@ -118,7 +118,7 @@ public sealed class LookupComponent
 
     private void GiveUp(Contact contact, IPeerOutput output)
     {
-        _region?.Failed(contact.Id);
+        _range?.OnFailure(contact.Id);
 
         // A latency-sensitive lookup has not waited long enough to count a failure. The routing table pings the contact.
         output.Signal(_request.Pace is null ? new ContactFailed(contact, Refused: false) : new ContactSuspected(contact));
@@ -131,21 +131,21 @@ public sealed class LookupComponent
 
     private NodeLookup Begin(int width) => new(_self, _request.Target, width, _request.Alpha, _settings, _request.Seeds) { Pace = _request.Pace };
 
-    private void Ask(Instant now, IPeerOutput output)
+    private void Query(Instant now, IPeerOutput output)
     {
         while (_lookup.TryNext(now, out var contact))
         {
-            if (_region?.Repeat(contact.Id, _lookup, now) == true)
+            if (_range?.TryReplay(contact.Id, _lookup, now) == true)
                 continue;
 
-            Ask(contact, Number, output);
+            Query(contact, Number, output);
         }
     }
 
-    private void Ask(Contact contact, ulong request, IPeerOutput output)
+    private void Query(Contact contact, ulong request, IPeerOutput output)
     {
         output.Send(contact, new FindNodeFrame(request, _request.Target, _request.Wanted));
-        if (_request.Region is { } region && region.Asks(contact, _request.Target))
-            output.Send(contact, region.Question);
+        if (_request.Range is { } range && range.SendsRequestTo(contact, _request.Target))
+            output.Send(contact, range.Request);
     }
 }

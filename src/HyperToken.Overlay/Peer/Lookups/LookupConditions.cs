@@ -15,7 +15,7 @@ internal sealed class LookupConditions(KademliaSettings settings)
     private const double MaxFactor = 2;
 
     /// <summary>The weight of the history in the moving average, in queried contacts. This is about one lookup.</summary>
-    private const double WeightOfPast = 20;
+    private const double HistoryWeight = 20;
 
     /// <summary>The number of lookups for which a sign of loss counts. Filling a routing table takes about half as many.</summary>
     private const int LossMemory = 128;
@@ -27,19 +27,19 @@ internal sealed class LookupConditions(KademliaSettings settings)
     public bool IsLossy => _lossyLookups > 0;
 
     /// <summary>The number of queries to keep in flight.</summary>
-    public int Alpha => settings.AdaptsAlpha ? Raised(settings.Alpha) : settings.Alpha;
+    public int Alpha => settings.AdaptsAlpha ? ScaleForFailures(settings.Alpha) : settings.Alpha;
 
     /// <summary>Returns how many contacts a lookup queries beyond the closest <paramref name="width"/>, because some will fail.</summary>
-    public int SparesFor(int width) => settings.AdaptsK ? Raised(width) - width : 0;
+    public int SparesFor(int width) => settings.AdaptsK ? ScaleForFailures(width) - width : 0;
 
     /// <summary>Records a frame from a contact whose last exchange had failed.</summary>
-    public void SuspectAnswered() => _lossyLookups = LossMemory;
+    public void OnSuspectResponded() => _lossyLookups = LossMemory;
 
-    public void Completed(LookupResult result)
+    public void OnLookupCompleted(LookupResult result)
     {
-        _failedShare = ((WeightOfPast * _failedShare) + result.Failures) / (WeightOfPast + result.Queries - result.Repeated);
+        _failedShare = ((HistoryWeight * _failedShare) + result.Failures) / (HistoryWeight + result.Queries - result.Repeated);
         _lossyLookups = result.HasLateAnswers ? LossMemory : Math.Max(0, _lossyLookups - 1);
     }
 
-    private int Raised(int usual) => (int)Math.Round(usual / Math.Max(1 - _failedShare, 1 / MaxFactor));
+    private int ScaleForFailures(int usual) => (int)Math.Round(usual / Math.Max(1 - _failedShare, 1 / MaxFactor));
 }

@@ -11,8 +11,8 @@ namespace HyperToken.Overlay.Peer;
 internal sealed class LookupStarter
 {
     private readonly KademliaSettings _settings;
-    private readonly int _wantedOfMesh;
-    private HashSet<uint>? _owned;
+    private readonly int _meshReplySize;
+    private HashSet<uint>? _tableFills;
     private uint _lastNumber;
 
     public LookupStarter(PeerSettings settings, PeerCounters counters)
@@ -20,7 +20,7 @@ internal sealed class LookupStarter
         _settings = settings.Kademlia;
 
         // A peer in a full mesh needs to know every other peer, so its maintenance asks for as many contacts as a frame can hold.
-        _wantedOfMesh = settings.Strategy == RoutingStrategy.Naive ? Math.Min(settings.MaxNaiveLinks, FrameCodec.MaxContacts) : 0;
+        _meshReplySize = settings.Strategy == RoutingStrategy.Naive ? Math.Min(settings.MaxNaiveLinks, FrameCodec.MaxContacts) : 0;
         Counters = counters;
         Conditions = new LookupConditions(_settings);
     }
@@ -40,11 +40,11 @@ internal sealed class LookupStarter
     /// <param name="width">The number of closest contacts that must answer.</param>
     /// <param name="neighbours">The contacts to begin with.</param>
     /// <param name="output">Receives the signal.</param>
-    /// <param name="region">See <see cref="LookupRequested.Region"/>.</param>
-    public uint Start(LookupPurpose purpose, in PeerId target, int width, PeerNeighbours neighbours, IPeerOutput output, LookupRegion? region = null)
+    /// <param name="range">See <see cref="LookupRequested.Range"/>.</param>
+    public uint Start(LookupPurpose purpose, in PeerId target, int width, PeerNeighbours neighbours, IPeerOutput output, LookupRange? range = null)
     {
         // Hostile peers around the target can fill one bucket, so a range lookup also needs contacts from another bucket.
-        var count = region is not null ? _settings.AnswerSize : _settings.SeedsFor(width);
+        var count = range is not null ? _settings.AnswerSize : _settings.InitialContactsFor(width);
         IReadOnlyList<Contact> seeds = neighbours.Role is { IsLeaf: true } leaf ? leaf.Supernodes : neighbours.Table.Closest(target, count);
 
         // Maintenance is not latency-sensitive, and should cost as little as possible. A range lookup may query only a limited number of
@@ -53,48 +53,48 @@ internal sealed class LookupStarter
             ? null
             : LookupPace.Of(neighbours.Table, _settings, width) with
             {
-                ReplacesSilent = region is null,
-                NeedsEverybody = region?.NeedsEverybody ?? true,
-                Spares = region is null ? Conditions.SparesFor(width) : 0,
-                RepeatsAll = region is not null || Conditions.IsLossy,
+                ReplacesSilent = range is null,
+                WaitsForAll = range?.WaitsForAll ?? true,
+                Spares = range is null ? Conditions.SparesFor(width) : 0,
+                RepeatsAll = range is not null || Conditions.IsLossy,
             };
-        return Start(purpose, target, width, seeds, output, region, pace);
+        return Start(purpose, target, width, seeds, output, range, pace);
     }
 
     /// <summary>
     /// Starts a lookup that fills the routing table. It begins with the table's closest contacts and <paramref name="extra"/>.
     /// </summary>
-    public void StartOwned(in PeerId target, int width, NeighbourSnapshot table, IReadOnlyList<Contact> extra, IPeerOutput output)
+    public void StartTableFill(in PeerId target, int width, NeighbourSnapshot table, IReadOnlyList<Contact> extra, IPeerOutput output)
     {
         IReadOnlyList<Contact> seeds = extra.Count == 0
-            ? table.Closest(target, _settings.SeedsFor(width))
-            : [.. table.Closest(target, _settings.SeedsFor(width)), .. extra];
+            ? table.Closest(target, _settings.InitialContactsFor(width))
+            : [.. table.Closest(target, _settings.InitialContactsFor(width)), .. extra];
 
         // Remember the number before the request goes out: a host may run the whole lookup synchronously.
-        (_owned ??= []).Add(NextNumber);
+        (_tableFills ??= []).Add(NextNumber);
         Start(LookupPurpose.Maintenance, target, width, seeds, output);
     }
 
     /// <summary>Whether the lookup was one that fills the routing table. It is forgotten, so a second call returns false.</summary>
-    public bool Ended(uint number) => _owned?.Remove(number) ?? false;
+    public bool TryEndTableFill(uint number) => _tableFills?.Remove(number) ?? false;
 
     private uint Start(
-        LookupPurpose purpose, in PeerId target, int width, IReadOnlyList<Contact> seeds, IPeerOutput output, LookupRegion? region = null, LookupPace? pace = null)
+        LookupPurpose purpose, in PeerId target, int width, IReadOnlyList<Contact> seeds, IPeerOutput output, LookupRange? range = null, LookupPace? pace = null)
     {
         var number = ++_lastNumber;
         Counters.Lookups++;
 
         // A bucket refresh is not latency-sensitive. With one query at a time, it finds as many contacts with a third of the queries. A
         // range lookup for a claim is latency-sensitive, and all of the closest contacts have to respond anyway.
-        var alpha = region is not null ? Math.Max(_settings.Alpha, _settings.K)
+        var alpha = range is not null ? Math.Max(_settings.Alpha, _settings.K)
             : pace is not null ? Conditions.Alpha
             : width < _settings.K ? 1
             : _settings.Alpha;
 
         // A latency-sensitive lookup queries k contacts at once. If each listed the whole mesh, the responses would time out on a slow
         // connection.
-        var wanted = Math.Max(pace is null ? _wantedOfMesh : 0, _settings.WantedFor(width));
-        output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds) { Region = region, Pace = pace });
+        var wanted = Math.Max(pace is null ? _meshReplySize : 0, _settings.WantedFor(width));
+        output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds) { Range = range, Pace = pace });
         return number;
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ProbeSet
 
     public ProbeSet(KademliaSettings settings) => _settings = settings;
 
-    public bool HasRoom => (_byContact?.Count ?? 0) < _settings.MaxPings;
+    public bool HasCapacity => (_byContact?.Count ?? 0) < _settings.MaxPings;
 
     /// <summary>The time-out of the oldest ping. If that ping was answered meanwhile, the host wakes up once in vain.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
@@ -30,11 +30,11 @@ internal sealed class ProbeSet
     {
         _byContact ??= [];
         _byDeadline ??= [];
-        if (!HasRoom || !_byContact.TryAdd(contact.Id, new Probe(contact, ++_lastRequest, now)))
+        if (!HasCapacity || !_byContact.TryAdd(contact.Id, new Probe(contact, ++_lastRequest, now)))
             return null;
 
         _byDeadline.Enqueue((now + _settings.PingTimeout, contact.Id, _lastRequest));
-        NoteDeadline();
+        UpdateDeadline();
         return _lastRequest;
     }
 
@@ -74,7 +74,7 @@ internal sealed class ProbeSet
             return false;
 
         _byDeadline.Dequeue();
-        NoteDeadline();
+        UpdateDeadline();
         _byContact!.Remove(oldest.Contact, out var probe);
         silent = probe.Contact;
         return true;
@@ -87,11 +87,11 @@ internal sealed class ProbeSet
                && (!_byContact!.TryGetValue(oldest.Contact, out var probe) || probe.Request != oldest.Request))
             _byDeadline.Dequeue();
 
-        NoteDeadline();
+        UpdateDeadline();
     }
 
     /// <summary>Caches the deadline: hosts read it after every frame, and few frames change it.</summary>
-    private void NoteDeadline() => NextDeadline = _byDeadline?.TryPeek(out var oldest) == true ? oldest.Deadline : Instant.Never;
+    private void UpdateDeadline() => NextDeadline = _byDeadline?.TryPeek(out var oldest) == true ? oldest.Deadline : Instant.Never;
 
     private readonly record struct Probe(Contact Contact, ulong Request, Instant SentAt);
 }
@@ -105,7 +105,7 @@ internal sealed class RoundOfProbes
     private const int MaxTries = 3;
     private readonly Queue<Contact> _waiting = [];
     private readonly HashSet<PeerId> _open = [];
-    private readonly Dictionary<PeerId, int> _silences = [];
+    private readonly Dictionary<PeerId, int> _failures = [];
 
     public RoundOfProbes(NeighbourSnapshot table)
     {
@@ -129,7 +129,7 @@ internal sealed class RoundOfProbes
         if (!_waiting.TryDequeue(out contact))
             return false;
 
-        Pinged += _silences.ContainsKey(contact.Id) ? 0 : 1;
+        Pinged += _failures.ContainsKey(contact.Id) ? 0 : 1;
         _open.Add(contact.Id);
         return true;
     }
@@ -137,7 +137,7 @@ internal sealed class RoundOfProbes
     /// <summary>Sends as many of the remaining pings as the limit allows.</summary>
     public void SendPings(ProbeSet probes, Instant now, IPeerOutput output)
     {
-        while (probes.HasRoom && TryNext(out var contact))
+        while (probes.HasCapacity && TryNext(out var contact))
         {
             if (!probes.Ping(contact, now, output) && !probes.Contains(contact.Id))
                 Done(contact.Id);
@@ -151,14 +151,14 @@ internal sealed class RoundOfProbes
     /// Records that a contact did not answer. The ping may have been lost, so the contact is pinged again unless it is
     /// certainly gone.
     /// </summary>
-    public void Silent(Contact contact, bool isGone)
+    public void OnFailure(Contact contact, bool isGone)
     {
         if (!_open.Remove(contact.Id))
             return;
 
-        var silences = _silences.GetValueOrDefault(contact.Id) + 1;
-        _silences[contact.Id] = silences;
-        if (!isGone && silences < MaxTries)
+        var failures = _failures.GetValueOrDefault(contact.Id) + 1;
+        _failures[contact.Id] = failures;
+        if (!isGone && failures < MaxTries)
             _waiting.Enqueue(contact);
         else
             Failed++;

@@ -86,34 +86,34 @@ public sealed class RoutingTableComponent
                 BecomeLeaf(now, output);
                 break;
             case ContactSeen seen:
-                Seen(seen.Contact, now, output);
+                OnSeen(seen.Contact, now, output);
                 break;
             case ContactsSeen many:
                 foreach (var contact in many.Contacts)
-                    SeenBefore(contact, now, output);
+                    OnSeenEarlier(contact, now, output);
                 break;
             case ContactSuspected suspected when !IsAtAnotherAddress(signal):
-                Suspected(suspected.Contact, now, output);
+                OnSuspected(suspected.Contact, now, output);
                 break;
-            case ContactDistrusted distrusted when _table.IsAwaited(distrusted.Contact.Id):
-                Failed(distrusted.Contact, refused: true, now, output);
+            case ContactDistrusted distrusted when _table.HasReplacementFor(distrusted.Contact.Id):
+                OnFailed(distrusted.Contact, refused: true, now, output);
                 break;
             case RoundTripMeasured measured:
                 _table.Measured(measured.Contact, measured.RoundTrip);
                 break;
             case QueryReceived query:
-                output.Send(query.From, new FindNodeReplyFrame(query.Request, AnswerTo(query)));
+                output.Send(query.From, new FindNodeReplyFrame(query.Request, ClosestFor(query)));
                 break;
             case PingAnswered pong:
-                Answered(pong, now, output);
+                OnPong(pong, now, output);
                 break;
             case ContactFailed or SendFailed when IsAtAnotherAddress(signal):
                 break;
             case ContactFailed failed:
-                Failed(failed.Contact, failed.Refused, now, output);
+                OnFailed(failed.Contact, failed.Refused, now, output);
                 break;
             case SendFailed failed:
-                Failed(failed.Contact, refused: true, now, output);
+                OnFailed(failed.Contact, refused: true, now, output);
                 break;
             case LinkClosed closed:
                 // A lost link does not prove that the contact is dead, so ping it. An earlier ping over that link may never
@@ -142,7 +142,7 @@ public sealed class RoutingTableComponent
     {
         ArgumentNullException.ThrowIfNull(output);
         while (!_isLeaf && _probes.TryTimeOut(now, out var silent))
-            Failed(silent, refused: false, now, output);
+            OnFailed(silent, refused: false, now, output);
 
         if (!_isLeaf && _nextProbe <= now)
         {
@@ -202,14 +202,14 @@ public sealed class RoutingTableComponent
     }
 
     /// <summary>Returns the closest contacts, without suspects and without the asking peer.</summary>
-    private Contact[] AnswerTo(QueryReceived query)
+    private Contact[] ClosestFor(QueryReceived query)
     {
         var closest = new Contact[Math.Min(Math.Min(query.Count, _settings.AnswerSize), _table.Count)];
         var found = _table.Closest(query.Target, closest, skipSuspects: true, butNot: query.From);
         return found == closest.Length ? closest : closest[..found];
     }
 
-    private void Seen(Contact contact, Instant now, IPeerOutput output)
+    private void OnSeen(Contact contact, Instant now, IPeerOutput output)
     {
         if (_table.Dormant.Contains(contact.Id))
             output.Signal(new ContactReturned(contact));
@@ -236,14 +236,14 @@ public sealed class RoutingTableComponent
     /// Applies a delayed report about a contact. It may refresh the contact or put it into the replacement cache. A contact that has failed
     /// meanwhile is only pinged: it may have sent the frame before.
     /// </summary>
-    private void SeenBefore(Contact contact, Instant now, IPeerOutput output)
+    private void OnSeenEarlier(Contact contact, Instant now, IPeerOutput output)
     {
         if (_suspects.Contains(contact.Id) || _table.Dormant.Contains(contact.Id))
             _probes.Ping(contact, now, output);
         else if (_table.Contains(contact.Id))
             Refresh(contact, now, output);
         else if (!_table.HasRoomFor(contact.Id))
-            Seen(contact, now, output);
+            OnSeen(contact, now, output);
     }
 
     private SeenOutcome Refresh(Contact contact, Instant now, IPeerOutput output)
@@ -255,7 +255,7 @@ public sealed class RoutingTableComponent
         return _table.Seen(contact, now);
     }
 
-    private void Answered(PingAnswered pong, Instant now, IPeerOutput output)
+    private void OnPong(PingAnswered pong, Instant now, IPeerOutput output)
     {
         if (_probes.TryAnswer(pong.From.Id, pong.Request, now) is { } roundTrip)
             _table.Measured(pong.From.Id, roundTrip);
@@ -264,16 +264,16 @@ public sealed class RoutingTableComponent
 
         // The contact has become a leaf and its announcement was lost.
         if (pong.From.Mode == ContactMode.Leaf)
-            Failed(pong.From, refused: true, now, output);
+            OnFailed(pong.From, refused: true, now, output);
         else
-            Seen(pong.From, now, output);
+            OnSeen(pong.From, now, output);
     }
 
     /// <summary>
     /// Suspects a contact that did not answer a broadcast frame. The frame may simply have been lost, so only unanswered pings
     /// can evict the contact.
     /// </summary>
-    private void Suspected(Contact contact, Instant now, IPeerOutput output)
+    private void OnSuspected(Contact contact, Instant now, IPeerOutput output)
     {
         if (!_table.Suspect(contact.Id))
             return;
@@ -282,11 +282,11 @@ public sealed class RoutingTableComponent
         _probes.Ping(contact, now, output);
     }
 
-    private void Failed(Contact contact, bool refused, Instant now, IPeerOutput output)
+    private void OnFailed(Contact contact, bool refused, Instant now, IPeerOutput output)
     {
         _probes.Forget(contact.Id);
         var outcome = _table.Failed(contact.Id, refused, now);
-        _round?.Silent(contact, isGone: refused || outcome.Evicted is not null);
+        _round?.OnFailure(contact, isGone: refused || outcome.Evicted is not null);
         if (outcome.Evicted is null)
         {
             if (_table.Contains(contact.Id))

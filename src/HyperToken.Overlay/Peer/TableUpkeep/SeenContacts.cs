@@ -12,14 +12,14 @@ namespace HyperToken.Overlay.Peer;
 internal sealed class SeenContacts
 {
     /// <summary>The maximum number of contacts in one collected report. The others will send again.</summary>
-    public const int MaxTogether = 64;
+    public const int MaxBatched = 64;
 
     /// <summary>The maximum number of contacts reported immediately in each interval.</summary>
-    public const int MaxAtOnce = 256;
+    public const int MaxImmediate = 256;
 
     private readonly TimeSpan _interval;
-    private readonly TimeSpan _strangerInterval;
-    private ContactSample _waiting = new(MaxTogether);
+    private readonly TimeSpan _unknownContactInterval;
+    private ContactSample _waiting = new(MaxBatched);
     private ContactSet? _reported;
 
     /// <param name="interval">
@@ -28,7 +28,7 @@ internal sealed class SeenContacts
     public SeenContacts(TimeSpan interval)
     {
         _interval = interval;
-        _strangerInterval = TimeSpan.FromTicks(Math.Min(interval.Ticks, TimeSpan.TicksPerSecond));
+        _unknownContactInterval = TimeSpan.FromTicks(Math.Min(interval.Ticks, TimeSpan.TicksPerSecond));
     }
 
     /// <summary>Notified of each frame from a suspect, which indicates packet loss.</summary>
@@ -43,10 +43,10 @@ internal sealed class SeenContacts
         if (frame is GoodbyeFrame or AnnounceFrame { Role: not PeerRole.Supernode })
             Forget(from.Id);
         else if (isServer)
-            Note(from, turn);
+            Record(from, turn);
     }
 
-    public void Note(Contact contact, Turn turn)
+    public void Record(Contact contact, Turn turn)
     {
         if (contact.Mode == ContactMode.Leaf)
         {
@@ -63,7 +63,7 @@ internal sealed class SeenContacts
         var table = turn.Neighbours.Table;
         var known = table.EntryOf(contact.Id);
         if (known is { IsSuspect: true })
-            Conditions?.SuspectAnswered();
+            Conditions?.OnSuspectResponded();
 
         var canWait = known is { } entry ? !entry.IsSuspect : !table.HasRoomFor(contact.Id);
         var isNoted = canWait ? _waiting.TryAdd(contact) : TryReport(contact);
@@ -72,7 +72,7 @@ internal sealed class SeenContacts
 
         if (!canWait)
             turn.Signal(new ContactSeen(contact));
-        NextDeadline = Instant.Min(NextDeadline, turn.Now + (canWait ? _interval : _strangerInterval));
+        NextDeadline = Instant.Min(NextDeadline, turn.Now + (canWait ? _interval : _unknownContactInterval));
     }
 
     /// <summary>Forgets a contact that has left, so that its return is reported immediately.</summary>
@@ -92,7 +92,7 @@ internal sealed class SeenContacts
     private bool TryReport(Contact contact)
     {
         _reported ??= new ContactSet();
-        if (_reported.Count == MaxAtOnce)
+        if (_reported.Count == MaxImmediate)
             return false;
 
         _reported.Set(contact);
@@ -106,7 +106,7 @@ internal sealed class SeenContacts
 /// </summary>
 internal struct ContactSample
 {
-    private const int FirstSize = 8;
+    private const int InitialSize = 8;
     private readonly int _capacity;
     private Contact[]? _contacts;
 
@@ -134,7 +134,7 @@ internal struct ContactSample
         if (Count == _capacity)
             return false;
 
-        _contacts ??= new Contact[Math.Min(_capacity, FirstSize)];
+        _contacts ??= new Contact[Math.Min(_capacity, InitialSize)];
         if (Count == _contacts.Length)
             Array.Resize(ref _contacts, Math.Min(_capacity, 2 * Count));
 

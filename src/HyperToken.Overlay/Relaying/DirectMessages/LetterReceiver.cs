@@ -19,30 +19,30 @@ internal sealed class LetterReceiver(
     public Instant NextDeadline => Instant.EarliestOf(_early, relay => relay.Early.NextDeadline);
 
     /// <summary>Processes a message from a peer that is not a relay.</summary>
-    public void Hear(PeerLetter letter, PeerId from) =>
+    public void Receive(PeerLetter letter, PeerId from) =>
         Deliver(letter.Target, PeerMessage.TryCreate(letter.Type, letter.Payload.Memory, from.ToString(), letter.Target));
 
     /// <summary>Processes a batch from clients of another relay, unless it is a duplicate.</summary>
-    public void Hear(Letters letters, RemoteRelay relay, Instant now)
+    public void Receive(Letters letters, RemoteRelay relay, Instant now)
     {
-        if (letters.Sequence <= relay.LastLetters)
+        if (letters.Sequence <= relay.LastBatchSequence)
             return;
 
-        relay.LastLetters = letters.Sequence;
+        relay.LastBatchSequence = letters.Sequence;
         if (letters.WantsRoster)
             presence.PublishRosterSoon(now);
 
         relay.Early.Add(letters, now + settings.OrderPatience);
-        HandOver(relay, now);
+        DeliverReady(relay, now);
     }
 
     /// <summary>Delivers those letters of a relay that need not wait for a presence update any longer.</summary>
-    public void HandOver(RemoteRelay relay, Instant now)
+    public void DeliverReady(RemoteRelay relay, Instant now)
     {
         while (relay.Early.Next(relay.Version, now) is { } letters)
         {
             foreach (var letter in letters.Letters_)
-                Open(letter, relay);
+                Dispatch(letter, relay);
         }
 
         if (relay.Early.NextDeadline == Instant.Never)
@@ -55,7 +55,7 @@ internal sealed class LetterReceiver(
     public void Advance(Instant now)
     {
         foreach (var relay in _early.Where(relay => relay.Early.NextDeadline <= now).ToArray())
-            HandOver(relay, now);
+            DeliverReady(relay, now);
     }
 
     /// <summary>Gives a client's message to a client of this relay.</summary>
@@ -64,17 +64,17 @@ internal sealed class LetterReceiver(
     /// <param name="receiver">The receiver.</param>
     public void Deliver(Letter letter, ClientMessage message, RelayClient receiver)
     {
-        var isNeighbour = letter.Room == (receiver.Room ?? "");
+        var isSameRoom = letter.Room == (receiver.Room ?? "");
         var isEcho = letter.Client == receiver.Id;
-        var isShielded = receiver.Permit is not null || receiver.Traits.IsServer;
-        if (isShielded && !isEcho && (!isNeighbour || receiver.Permit?.MayEnter == false))
+        var isRestricted = receiver.Permit is not null || receiver.Traits.IsServer;
+        if (isRestricted && !isEcho && (!isSameRoom || receiver.Permit?.MayEnter == false))
         {
             counters.Forbidden++;
         }
-        else if (receiver is { Member: not null, Room: { } code } && letter.Author.Length > 0 && isNeighbour && !isEcho)
+        else if (receiver is { Member: not null, Room: { } code } && letter.Author.Length > 0 && isSameRoom && !isEcho)
         {
             // Pages expect a member's join notice before its first message.
-            if (rooms.Find(code)!.News is { OwesMemberChange: true } news)
+            if (rooms.Find(code)!.News is { HasPendingMemberChange: true } news)
                 news.Flush();
 
             receiver.Send(RoomNotices.Letter(letter.Author, letter.User, message.From(letter.Client)), Urgency.Certain);
@@ -85,7 +85,7 @@ internal sealed class LetterReceiver(
         }
     }
 
-    private void Open(Letter letter, RemoteRelay relay)
+    private void Dispatch(Letter letter, RemoteRelay relay)
     {
         // Relays of earlier releases do not send the room.
         if (letter.Room.Length == 0)

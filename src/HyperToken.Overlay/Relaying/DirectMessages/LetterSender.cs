@@ -10,15 +10,15 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class LetterSender(RelaySettings settings, PresencePublisher presence, RemoteRelayList relays, RelayCounters counters)
 {
     /// <summary>The maximum number of relays to look up at a time, because clients can send to invented ids.</summary>
-    private const int MaxSearches = 16;
+    private const int MaxLookups = 16;
 
     /// <summary>The queues for other relays, by the first 64 bits of the relay's id, which all ids of its clients share.</summary>
-    private readonly Dictionary<ulong, Letterbox> _letterboxes = [];
+    private readonly Dictionary<ulong, LetterQueue> _queues = [];
     private ulong _sequence;
-    private int _searches;
+    private int _lookups;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(_letterboxes.Values, letters => letters.RetryAt);
+    public Instant NextDeadline => Instant.EarliestOf(_queues.Values, letters => letters.RetryAt);
 
     /// <summary>Sends a message as soon as earlier ones for the same relay have arrived.</summary>
     /// <param name="home">The first 64 bits of the receiving relay's id.</param>
@@ -26,7 +26,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
     /// <param name="turn">The current turn.</param>
     public void Send(ulong home, Letter letter, RelayTurn turn)
     {
-        if (LettersFor(home, turn) is not { } letters)
+        if (QueueFor(home, turn) is not { } letters)
             counters.Unaddressable++;
         else if (letters.TryAdd(letter, turn.Now))
             SendNext(letters, turn);
@@ -35,37 +35,37 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
     }
 
     /// <summary>Asks a relay to publish its roster, because changes among its clients were missed.</summary>
-    public void AskForRoster(RemoteRelay relay, RelayTurn turn)
+    public void RequestRoster(RemoteRelay relay, RelayTurn turn)
     {
-        if (relay.AskAgainAt > turn.Now)
+        if (relay.NextRosterRequestAt > turn.Now)
             return;
 
-        relay.AskAgainAt = turn.Now + PresencePublisher.RosterInterval;
-        var letters = LettersFor(relay.Id.Prefix, turn)!;
-        letters.WantRoster();
+        relay.NextRosterRequestAt = turn.Now + PresencePublisher.RosterInterval;
+        var letters = QueueFor(relay.Id.Prefix, turn)!;
+        letters.RequestRoster();
         SendNext(letters, turn);
     }
 
     /// <summary>Processes the outcome of a message that <see cref="IRelayOutput.Send"/> sent.</summary>
-    public void Sent(in PeerId to, bool isDelivered, RelayTurn turn)
+    public void OnSendResult(in PeerId to, bool isDelivered, RelayTurn turn)
     {
-        if (!_letterboxes.TryGetValue(to.Prefix, out var letters))
+        if (!_queues.TryGetValue(to.Prefix, out var letters))
             return;
 
-        counters.LettersLost += letters.Sent(isDelivered, turn.Now);
+        counters.LettersLost += letters.OnSendResult(isDelivered, turn.Now);
         SendNext(letters, turn);
         if (letters.IsEmpty)
-            _letterboxes.Remove(to.Prefix);
+            _queues.Remove(to.Prefix);
     }
 
     /// <summary>Processes the result of a lookup that <see cref="IRelayOutput.Find"/> started.</summary>
-    public void Found(in PeerId target, IReadOnlyList<Contact> closest, RelayTurn turn)
+    public void OnLookupResult(in PeerId target, IReadOnlyList<Contact> closest, RelayTurn turn)
     {
-        _searches--;
+        _lookups--;
         var relay = ClientId.RelayAmong(closest, target.Prefix);
 
         // The relay may have become known during the lookup.
-        if (!_letterboxes.TryGetValue(target.Prefix, out var letters) || letters.Relay is not null)
+        if (!_queues.TryGetValue(target.Prefix, out var letters) || letters.Relay is not null)
             return;
 
         if (relay is not null)
@@ -76,30 +76,30 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
         else
         {
             counters.Unaddressable += letters.Waiting;
-            _letterboxes.Remove(target.Prefix);
+            _queues.Remove(target.Prefix);
         }
     }
 
     /// <summary>Retries the undelivered batches that are due.</summary>
     public void Advance(RelayTurn turn)
     {
-        foreach (var letters in _letterboxes.Values.Where(letters => letters.RetryAt <= turn.Now))
-            Send(letters, letters.Again(), turn);
+        foreach (var letters in _queues.Values.Where(letters => letters.RetryAt <= turn.Now))
+            Send(letters, letters.BeginRetry(), turn);
     }
 
     /// <summary>Returns the queue for a relay. Null if the relay is unknown and too many others are being looked up.</summary>
-    private Letterbox? LettersFor(ulong home, RelayTurn turn)
+    private LetterQueue? QueueFor(ulong home, RelayTurn turn)
     {
         var relay = relays.Find(home);
-        if (!_letterboxes.TryGetValue(home, out var letters))
+        if (!_queues.TryGetValue(home, out var letters))
         {
-            if (relay is null && _searches >= MaxSearches)
+            if (relay is null && _lookups >= MaxLookups)
                 return null;
 
-            _letterboxes.Add(home, letters = new Letterbox(settings.MaxWaitingBytes));
+            _queues.Add(home, letters = new LetterQueue(settings.MaxWaitingBytes));
             if (relay is null)
             {
-                _searches++;
+                _lookups++;
                 turn.Output.Find(PeerId.FromPrefix(home));
             }
         }
@@ -110,7 +110,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
         return letters;
     }
 
-    private void SendNext(Letterbox letters, RelayTurn turn)
+    private void SendNext(LetterQueue letters, RelayTurn turn)
     {
         // Sequence numbers are based on the clock. If a relay reused them after a crash, receivers would drop its batches as duplicates.
         var sequence = Math.Max(_sequence + 1, (ulong)turn.Now.Micros);
@@ -123,6 +123,6 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
         Send(letters, next, turn);
     }
 
-    private static void Send(Letterbox to, Letters letters, RelayTurn turn) =>
+    private static void Send(LetterQueue to, Letters letters, RelayTurn turn) =>
         turn.Output.Send(to.Relay!.Value, new RelayMessage { Letters = letters }.ToByteArray());
 }

@@ -21,11 +21,11 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
     /// <summary>Set by the next <see cref="ForwardingTree.Advance"/>, because the code that sends news has no clock.</summary>
     public Instant SentAt { get; set; } = Instant.Never;
 
-    public bool IsKept => _waiting.Count > 0;
+    public bool IsRetained => _waiting.Count > 0;
 
-    public void KeepFor(TreePage page)
+    public void RetainFor(TreePage page)
     {
-        context.KeptBytes += IsKept ? 0 : Length;
+        context.RetainedBytes += IsRetained ? 0 : Length;
         _waiting.Add(page);
     }
 
@@ -63,9 +63,9 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
         if (!_waiting.Remove(page))
             return false;
 
-        if (!IsKept)
+        if (!IsRetained)
         {
-            context.KeptBytes -= Length;
+            context.RetainedBytes -= Length;
             _news = null;
         }
 

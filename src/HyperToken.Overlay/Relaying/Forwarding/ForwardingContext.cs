@@ -4,8 +4,8 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class ForwardingContext(RoomSettings settings, RelayCounters counters)
 {
     private const int MaxWindow = 4 << 20;
-    private const int MaxKeptBytes = 32 << 20;
-    private const int MaxDetail = 200;
+    private const int MaxRetainedBytes = 32 << 20;
+    private const int MaxDetailLength = 200;
 
     private long _lastNumber;
 
@@ -18,18 +18,18 @@ internal sealed class ForwardingContext(RoomSettings settings, RelayCounters cou
     public int Window { get; } = Math.Min(settings.HistoryBytes / 2, MaxWindow);
 
     /// <summary>The total size of the payloads that are retained for repair.</summary>
-    public long KeptBytes { get; set; }
+    public long RetainedBytes { get; set; }
 
     /// <summary>Lets the host log a failed link, with the error text from the child's browser.</summary>
     public Action<PageLink, PageLinkFailure, string>? OnFailure { get; set; }
 
-    public bool CanKeep(int length) => length <= Window && KeptBytes + length <= settings.Memory.Of(MaxKeptBytes);
+    public bool CanRetain(int length) => length <= Window && RetainedBytes + length <= settings.Memory.Of(MaxRetainedBytes);
 
     /// <summary>Counts and logs a failure. The detail is untrusted, so it is cut to one short line.</summary>
     public void NoteFailure(PageLink link, PageLinkFailure cause, string detail)
     {
         counters.Count(cause);
-        OnFailure?.Invoke(link, cause, string.Concat(detail.Take(MaxDetail).Where(letter => char.IsBetween(letter, ' ', '~'))));
+        OnFailure?.Invoke(link, cause, string.Concat(detail.Take(MaxDetailLength).Where(character => char.IsBetween(character, ' ', '~'))));
     }
 
     /// <summary>

@@ -13,11 +13,11 @@ internal sealed class ForwardingTree
     private const int MinRoomSize = 18;
 
     // Checking and planning visit every page, so changes are batched.
-    private static readonly TimeSpan CheckPause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan PlanPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PlanDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Plan periodically too: a page's penalty decays without an event, and the page may then forward again.</summary>
-    private static readonly TimeSpan MaxPlanPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxPlanInterval = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<RelayClient, TreePage> _pages = [];
     private readonly ForwardingContext _context;
@@ -59,29 +59,29 @@ internal sealed class ForwardingTree
     /// <summary>
     /// Handles a page's report. Events for links that the page does not have are ignored, because a link may just have ended.
     /// </summary>
-    public void Take(RelayClient client, ForwardingReport report, Instant now)
+    public void Handle(RelayClient client, ForwardingReport report, Instant now)
     {
         if (Find(client) is not { } page)
             return;
 
-        page.Uplink?.Confirm(report.Got);
-        foreach (var happened in report.Events)
+        page.Uplink?.Confirm(report.LastConfirmed);
+        foreach (var linkEvent in report.Events)
         {
-            if ((page.Uplink?.Id == happened.Link ? page.Uplink : page.Downlinks.Find(each => each.Id == happened.Link)) is { } link)
-                Take(page, link, happened, now);
+            if ((page.Uplink?.Id == linkEvent.Link ? page.Uplink : page.Downlinks.Find(each => each.Id == linkEvent.Link)) is { } link)
+                Handle(page, link, linkEvent, now);
         }
 
         if (report.Statistics is not { } statistics)
             return;
 
-        page.Note(statistics);
+        page.UpdateStatistics(statistics);
         _hasChanged |= page.Tier != PageTier.Leaf && page.Bandwidth < TreePage.Minima.MinBandwidth;
     }
 
     /// <summary>Checks the links' deadlines and replans the tree, if either is due.</summary>
     public void Advance(int roomSize, Instant now)
     {
-        if (Sender.StartTimeLimits(now))
+        if (Sender.StartTimeouts(now))
             CheckSoon(now);
         if (_checkAt <= now)
             Check(now);
@@ -91,29 +91,29 @@ internal sealed class ForwardingTree
         else if (_planAt <= now)
             Plan(now);
         else if (_hasChanged)
-            _planAt = Instant.Min(_planAt, now + PlanPause);
+            _planAt = Instant.Min(_planAt, now + PlanDelay);
     }
 
-    private void Take(TreePage page, PageLink link, PageLinkEvent happened, Instant now)
+    private void Handle(TreePage page, PageLink link, PageLinkEvent linkEvent, Instant now)
     {
-        switch (happened.Kind)
+        switch (linkEvent.Kind)
         {
             case PageLinkEventKind.Signal:
-                _context.Counters.OverLimit += link.TrySignal(page, happened.Text) ? 0 : 1;
+                _context.Counters.OverLimit += link.TrySignal(page, linkEvent.Text) ? 0 : 1;
                 break;
             case PageLinkEventKind.Open:
                 link.NoteOpen(page);
                 break;
             case PageLinkEventKind.Closed when page == link.Child:
-                Fail(link, PageLinkFailure.Closed, happened.Text, now);
+                Fail(link, PageLinkFailure.Closed, linkEvent.Text, now);
                 break;
             case PageLinkEventKind.Corrupt when page == link.Child:
-                Fail(link, PageLinkFailure.Corrupt, happened.Text, now);
+                Fail(link, PageLinkFailure.Corrupt, linkEvent.Text, now);
                 break;
         }
     }
 
-    private void CheckSoon(Instant now) => _checkAt = Instant.Min(_checkAt, now + CheckPause);
+    private void CheckSoon(Instant now) => _checkAt = Instant.Min(_checkAt, now + CheckInterval);
 
     private void Check(Instant now)
     {
@@ -131,7 +131,7 @@ internal sealed class ForwardingTree
     {
         _planner.Plan(now);
         var retryAt = Instant.EarliestOf(_pages.Values, page => page.RetryAt > now ? page.RetryAt : Instant.Never);
-        (_planAt, _hasChanged) = (Instant.Max(now + PlanPause, Instant.Min(retryAt, now + MaxPlanPause)), false);
+        (_planAt, _hasChanged) = (Instant.Max(now + PlanDelay, Instant.Min(retryAt, now + MaxPlanInterval)), false);
         CheckSoon(now);
     }
 

@@ -11,27 +11,27 @@ internal sealed class PageLink
     /// <summary>The window grows by one payload for every this many payloads that are confirmed before a repair.</summary>
     private const int WindowGrowth = 8;
 
-    private static readonly TimeSpan OpenLimit = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan MinPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MinConfirmTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxSendingTime = TimeSpan.FromSeconds(3);
 
-    private readonly Queue<(ForwardedPayload Payload, TimeSpan Patience)> _owed = [];
-    private readonly Instant _openBy;
+    private readonly Queue<(ForwardedPayload Payload, TimeSpan Timeout)> _inFlight = [];
+    private readonly Instant _openDeadline;
     private readonly int _maxWindow;
     private bool _isOpenAtParent;
     private bool _isOpenAtChild;
     private int _signalBytes;
-    private int _owedBytes;
+    private int _inFlightBytes;
 
     /// <summary>The congestion window. Without it, an overloaded parent would upload only what the relay has already repaired.</summary>
     private int _window;
 
     /// <summary>The longest time-out of any payload since the link was last idle.</summary>
-    private TimeSpan _patience;
+    private TimeSpan _longestTimeout;
 
     private PageLink(ForwardingContext context, TreePage parent, TreePage child, Instant now)
     {
-        (Id, Parent, Child, _openBy) = (context.NextNumber(), parent, child, now + OpenLimit);
+        (Id, Parent, Child, _openDeadline) = (context.NextNumber(), parent, child, now + OpenTimeout);
         _window = _maxWindow = context.Window;
     }
 
@@ -44,7 +44,7 @@ internal sealed class PageLink
     public bool IsOpen => _isOpenAtParent && _isOpenAtChild;
 
     /// <summary>The time at which the link fails, unless it opens or its oldest payload is confirmed.</summary>
-    public Instant Deadline => !IsOpen ? _openBy : _owed.TryPeek(out var owed) ? owed.Payload.SentAt + owed.Patience : Instant.Never;
+    public Instant Deadline => !IsOpen ? _openDeadline : _inFlight.TryPeek(out var oldest) ? oldest.Payload.SentAt + oldest.Timeout : Instant.Never;
 
     /// <summary>Tells two pages to connect.</summary>
     public static void Begin(ForwardingContext context, TreePage parent, TreePage child, Instant now)
@@ -61,7 +61,7 @@ internal sealed class PageLink
     /// <returns>False if the link's signalling limit would be exceeded.</returns>
     public bool TrySignal(TreePage from, string text)
     {
-        var total = _signalBytes + text.Length + RoomNotices.Reserve;
+        var total = _signalBytes + text.Length + RoomNotices.OverheadBytes;
         if (total > MaxSignalBytes)
             return false;
 
@@ -70,33 +70,33 @@ internal sealed class PageLink
         return true;
     }
 
-    public bool CanCarry(int length) => IsOpen && (_owedBytes == 0 || _owedBytes + length <= _window);
+    public bool CanCarry(int length) => IsOpen && (_inFlightBytes == 0 || _inFlightBytes + length <= _window);
 
     /// <summary>Expects the parent to deliver a payload. Call it for the parent's own uplink first.</summary>
-    public void Owe(ForwardedPayload payload)
+    public void ExpectDelivery(ForwardedPayload payload)
     {
-        _owedBytes += payload.Length;
-        var seconds = Math.Min(_owedBytes * Parent.Downlinks.Count / TreePage.Minima.MinBandwidth, MaxSendingTime.TotalSeconds);
+        _inFlightBytes += payload.Length;
+        var seconds = Math.Min(_inFlightBytes * Parent.Downlinks.Count / TreePage.Minima.MinBandwidth, MaxSendingTime.TotalSeconds);
 
         // Start the time-out when the parent would have its repair, so that the parent is not penalised for a failure upstream.
-        var patience = (Parent.Uplink?._patience ?? TimeSpan.Zero) + MinPatience + TimeSpan.FromSeconds(seconds);
-        _patience = patience > _patience ? patience : _patience;
-        _owed.Enqueue((payload, patience));
-        payload.KeepFor(Child);
+        var timeout = (Parent.Uplink?._longestTimeout ?? TimeSpan.Zero) + MinConfirmTimeout + TimeSpan.FromSeconds(seconds);
+        _longestTimeout = timeout > _longestTimeout ? timeout : _longestTimeout;
+        _inFlight.Enqueue((payload, timeout));
+        payload.RetainFor(Child);
     }
 
     /// <summary>Records that the child has all payloads up to a number. A child that confirms falsely only loses its own repairs.</summary>
     public void Confirm(long number)
     {
-        while (_owed.TryPeek(out var owed) && owed.Payload.Number <= number)
+        while (_inFlight.TryPeek(out var oldest) && oldest.Payload.Number <= number)
         {
-            _owed.Dequeue();
-            _owedBytes -= owed.Payload.Length;
-            _window = owed.Payload.Confirm(Child) ? Math.Min(_window + (owed.Payload.Length / WindowGrowth), _maxWindow) : _window / 2;
+            _inFlight.Dequeue();
+            _inFlightBytes -= oldest.Payload.Length;
+            _window = oldest.Payload.Confirm(Child) ? Math.Min(_window + (oldest.Payload.Length / WindowGrowth), _maxWindow) : _window / 2;
         }
 
-        if (_owed.Count == 0)
-            _patience = TimeSpan.Zero;
+        if (_inFlight.Count == 0)
+            _longestTimeout = TimeSpan.Zero;
     }
 
     /// <summary>Tells both pages to disconnect, and sends the child its unconfirmed payloads.</summary>
@@ -107,8 +107,8 @@ internal sealed class PageLink
         var notice = ForwardingNotices.Unlink(Id);
         Child.Send(notice);
         Parent.Send(notice);
-        while (_owed.TryDequeue(out var owed))
-            owed.Payload.Repair(Child);
+        while (_inFlight.TryDequeue(out var oldest))
+            oldest.Payload.Repair(Child);
     }
 }
 

@@ -11,7 +11,7 @@ internal sealed class PayloadSender(ForwardingContext context)
     /// <summary>For a shorter message, a hash and a confirmation cost the relay more work than sending it.</summary>
     private const int MinBytes = 16 << 10;
 
-    private readonly Queue<ForwardedPayload> _kept = [];
+    private readonly Queue<ForwardedPayload> _retained = [];
     private readonly List<ForwardedPayload> _untimed = [];
     private long _start;
     private long _end;
@@ -22,11 +22,11 @@ internal sealed class PayloadSender(ForwardingContext context)
     {
         var length = news.In(MessageFormat.Json).Length;
         (_start, _end) = (_end, _end + length + (items * RoomPost.Overhead));
-        while (_kept.TryPeek(out var oldest) && (!oldest.IsKept || _end - oldest.Offset > context.Window))
-            _kept.Dequeue().RepairAll();
+        while (_retained.TryPeek(out var oldest) && (!oldest.IsRetained || _end - oldest.Offset > context.Window))
+            _retained.Dequeue().RepairAll();
 
         // Droppable messages are not forwarded, because a slow page must not be made to wait for them.
-        return urgency == Urgency.Certain && length >= MinBytes && context.CanKeep(length);
+        return urgency == Urgency.Certain && length >= MinBytes && context.CanRetain(length);
     }
 
     /// <summary>Sends the message that was admitted last.</summary>
@@ -41,7 +41,7 @@ internal sealed class PayloadSender(ForwardingContext context)
             var onward = page.Downlinks.Where(links.Contains).Select(link => link.Id).ToArray();
             if (page.Uplink is { } uplink && links.Contains(uplink))
             {
-                uplink.Owe(payload);
+                uplink.ExpectDelivery(payload);
                 page.Send(onward.Length > 0 ? ForwardingNotices.Expect(payload.Number, payload.Length, hash, onward) : forLeaves);
                 continue;
             }
@@ -52,16 +52,16 @@ internal sealed class PayloadSender(ForwardingContext context)
             page.Send(news);
         }
 
-        if (!payload.IsKept)
+        if (!payload.IsRetained)
             return;
 
-        _kept.Enqueue(payload);
+        _retained.Enqueue(payload);
         _untimed.Add(payload);
     }
 
     /// <summary>Starts the time-outs of the payloads sent since the last call.</summary>
     /// <returns>False if there are no such payloads.</returns>
-    public bool StartTimeLimits(Instant now)
+    public bool StartTimeouts(Instant now)
     {
         var hasSent = _untimed.Count > 0;
         foreach (var payload in _untimed)

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Supernode;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>A page in a <see cref="ForwardingTree"/>: its position, and how reliable it has been.</summary>
-internal sealed class TreePage(RelayClient client, Instant since)
+internal sealed class TreePage(RelayClient client, Instant joinedAt)
 {
     /// <summary>Lower than for peers, because page visits are short and a leaf has only one link.</summary>
     public static readonly SupernodeMinima Minima = new() { MinUptime = TimeSpan.FromMinutes(5), MinConnections = 1 };
@@ -12,14 +12,14 @@ internal sealed class TreePage(RelayClient client, Instant since)
     /// <summary>
     /// One failure stays below this threshold, so a single lying child cannot demote a forwarder that serves other children.
     /// </summary>
-    private const double MaxBlame = 1.4;
+    private const double MaxPenalty = 1.4;
 
     private static readonly TimeSpan HalfLife = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan MaxRetryPause = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(10);
 
     private readonly List<(string Child, Instant At)> _failedChildren = [];
-    private FadingCount _blame;
-    private FadingCount _lostParents;
+    private DecayingCount _penalty;
+    private DecayingCount _lostParents;
     private double _loss;
 
     public RelayClient Client => client;
@@ -40,17 +40,17 @@ internal sealed class TreePage(RelayClient client, Instant since)
     /// <summary>In bytes per second. A page that has not forwarded yet has no measurement, and is assumed to have the minimum.</summary>
     public double Bandwidth { get; private set; } = Minima.MinBandwidth;
 
-    public bool MayForward(Instant now) => client.Forwarding == ForwardingOffer.Forward && _blame.At(now) < MaxBlame;
+    public bool MayForward(Instant now) => client.Forwarding == ForwardingOffer.Forward && _penalty.At(now) < MaxPenalty;
 
     /// <summary>The relay observes uptime, links and failures itself. It trusts the page only for bandwidth and loss.</summary>
     public double Score(Instant now)
     {
-        var failureRate = _loss + _blame.At(now) + (_lostParents.At(now) / 4);
+        var failureRate = _loss + _penalty.At(now) + (_lostParents.At(now) / 4);
         var links = Downlinks.Count(link => link.IsOpen) + (Uplink?.IsOpen == true ? 1 : 0);
-        return SupernodeScore.Of(new NodeStats(now - since, Bandwidth, failureRate, links), Minima);
+        return SupernodeScore.Of(new NodeStats(now - joinedAt, Bandwidth, failureRate, links), Minima);
     }
 
-    public void Note(PageStatistics statistics) => (Bandwidth, _loss) = (statistics.Bandwidth ?? Bandwidth, statistics.Loss);
+    public void UpdateStatistics(PageStatistics statistics) => (Bandwidth, _loss) = (statistics.Bandwidth ?? Bandwidth, statistics.Loss);
 
     /// <summary>
     /// Records that this page's uplink has failed. The relay cannot see which end is at fault, so it penalises the parent. The more often a
@@ -65,11 +65,11 @@ internal sealed class TreePage(RelayClient client, Instant since)
         // Many pairs of pages cannot connect although each reaches others.
         var served = parent.Downlinks.Count(other => other != link && other.IsOpen);
         if (served == 0 || (link.IsOpen && FailedParent != parent.Client.Id))
-            parent._blame = parent._blame.Plus(1 / failures, now);
+            parent._penalty = parent._penalty.Plus(1 / failures, now);
 
         parent.NoteFailedChild(client.Id, served, now);
         FailedParent = parent.Client.Id;
-        RetryAt = now + TimeSpan.FromSeconds(Math.Min(Math.Pow(4, failures - 1), MaxRetryPause.TotalSeconds));
+        RetryAt = now + TimeSpan.FromSeconds(Math.Min(Math.Pow(4, failures - 1), MaxBackoff.TotalSeconds));
     }
 
     public void Send(ServerMessage message)
@@ -87,15 +87,15 @@ internal sealed class TreePage(RelayClient client, Instant since)
         if (_failedChildren.Count <= Math.Max(1, served))
             return;
 
-        _blame = new FadingCount(Math.Max(_blame.At(now), _failedChildren.Count), now);
+        _penalty = new DecayingCount(Math.Max(_penalty.At(now), _failedChildren.Count), now);
         _failedChildren.Clear();
     }
 
-    private readonly record struct FadingCount(double Value, Instant Since)
+    private readonly record struct DecayingCount(double Value, Instant Since)
     {
         public double At(Instant now) => Value * Math.Pow(0.5, (now - Since) / HalfLife);
 
-        public FadingCount Plus(double amount, Instant now) => new(At(now) + amount, now);
+        public DecayingCount Plus(double amount, Instant now) => new(At(now) + amount, now);
     }
 }
 

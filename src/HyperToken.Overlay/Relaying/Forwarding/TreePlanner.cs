@@ -15,14 +15,14 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
     public void Plan(Instant now)
     {
         foreach (var page in pages.Where(page => page.Tier != PageTier.Leaf && !page.MayForward(now)))
-            Dismiss(page);
+            Demote(page);
 
         // Where few pages may forward, a root without branches would save nothing.
         var willing = pages.Where(page => page.MayForward(now)).ToArray();
         var roots = Math.Min(DivideUp(pages.Count, PagesPerRoot), DivideUp(willing.Length - 1, PagesPerBranch));
         var candidates = new Queue<TreePage>(willing.Where(page => page.Tier == PageTier.Leaf).OrderByDescending(page => page.Score(now)));
-        Staff(PageTier.Root, roots, candidates);
-        Staff(PageTier.Branch, DivideUp(pages.Count - roots, PagesPerBranch), candidates);
+        FillTier(PageTier.Root, roots, candidates);
+        FillTier(PageTier.Branch, DivideUp(pages.Count - roots, PagesPerBranch), candidates);
         Connect(PageTier.Root, PageTier.Branch, now);
         Connect(PageTier.Branch, PageTier.Leaf, now);
     }
@@ -43,13 +43,13 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
         page.Tier = tier;
     }
 
-    private void Dismiss(TreePage page)
+    private void Demote(TreePage page)
     {
         context.Counters.ForwardersReplaced++;
         Move(page, PageTier.Leaf);
     }
 
-    private void Staff(PageTier tier, int wanted, Queue<TreePage> candidates)
+    private void FillTier(PageTier tier, int wanted, Queue<TreePage> candidates)
     {
         // Tolerate up to twice the forwarders needed, so that the tree is not rebuilt whenever the room's size fluctuates.
         var present = pages.Where(page => page.Tier == tier).OrderByDescending(page => page.Downlinks.Count).ToArray();
@@ -63,7 +63,7 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
             if (!candidates.TryPeek(out var best) || best.Bandwidth <= 2 * slow.Bandwidth)
                 continue;
 
-            Dismiss(slow);
+            Demote(slow);
             Move(candidates.Dequeue(), tier);
         }
     }

@@ -9,14 +9,14 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     private const int RelaysInWelcome = 5;
 
     /// <summary>Earlier versions of <c>hypertoken.js</c> would pass <c>relay:relays</c> on to the application.</summary>
-    private const int FirstVersionWithNews = 2;
+    private const int FirstVersionWithRelayUpdates = 2;
 
-    private static readonly TimeSpan NewsInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RelayUpdateInterval = TimeSpan.FromSeconds(1);
 
-    private (long Version, Instant NotBefore) _news;
+    private (long Version, Instant NotBefore) _relayUpdate;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _news.Version == relays.AddressesVersion ? Instant.Never : _news.NotBefore;
+    public Instant NextDeadline => _relayUpdate.Version == relays.AddressesVersion ? Instant.Never : _relayUpdate.NotBefore;
 
     /// <summary>
     /// Notifies clients when the list of relays changes. A rolling update may replace every relay that their welcome named.
@@ -26,12 +26,12 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
         if (now < NextDeadline)
             return;
 
-        _news = (relays.AddressesVersion, now + NewsInterval);
+        _relayUpdate = (relays.AddressesVersion, now + RelayUpdateInterval);
         if (OtherRelays() is not [_, ..] addresses)
             return;
 
         var notice = ServerNotices.Relays(addresses);
-        foreach (var client in own.All.Where(each => each.ModuleVersion >= FirstVersionWithNews))
+        foreach (var client in own.All.Where(each => each.ModuleVersion >= FirstVersionWithRelayUpdates))
             client.Send(notice, Urgency.Certain);
     }
 
@@ -40,14 +40,14 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     {
         var count = own.Count + remote.Announced.Count;
         foreach (var client in newcomers)
-            client.Send(module.Complete(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now), Urgency.Certain);
+            client.Send(module.ExtendWelcome(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now), Urgency.Certain);
     }
 
     /// <summary>Welcomes a client that has resumed its session, and sends it the other clients and its room.</summary>
     public void WelcomeBack(RelayClient client, Instant now)
     {
         var count = own.Count + remote.Announced.Count;
-        client.Send(module.Complete(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
+        client.Send(module.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
         Introduce([client]);
 
         // A member requests its room again, because it has to send its stream positions.
@@ -61,7 +61,7 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
         MessageBatch? remotes = null;
         foreach (var client in newcomers.Where(client => client.Traits.StartsInLobby))
         {
-            remotes ??= new MessageBatch(remote.Announced.Select(other => other.Joined));
+            remotes ??= new MessageBatch(remote.Announced.Select(other => other.JoinedNotice));
             own.Introduce(client);
             if (remotes.Count > 0)
                 client.Send(remotes);

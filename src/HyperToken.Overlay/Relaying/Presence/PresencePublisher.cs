@@ -14,7 +14,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     private const int MaxMessageBytes = 256 << 10;
 
     /// <summary>The maximum delay before changes are published. They are also published before any other message.</summary>
-    private static readonly TimeSpan ChangesWait = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxChangeDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly List<ClientState> _changes = [];
     private Instant _changesAt = Instant.Never;
@@ -35,10 +35,10 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     public Instant NextDeadline => Instant.Min(Instant.Min(_changesAt, _heartbeatAt), _rosterAt);
 
     /// <summary>Records that a client has connected, disconnected or changed rooms. The change is published soon.</summary>
-    public void Note(RelayClient client, Instant now, bool hasLeft = false)
+    public void NoteChange(RelayClient client, Instant now, bool hasLeft = false)
     {
         if (_changes.Count == 0)
-            _changesAt = now + ChangesWait;
+            _changesAt = now + MaxChangeDelay;
 
         _changes.Add(StateOf(client, hasLeft));
     }
@@ -48,7 +48,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     /// </summary>
     public void NoteMoved(RelayClient client, Instant now)
     {
-        Note(client, now);
+        NoteChange(client, now);
         (_changes[^1].IsLost, _changes[^1].MayReturn) = (true, true);
     }
 
@@ -98,7 +98,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     }
 
     private IEnumerable<List<ClientState>> PagesOf(IEnumerable<ClientState> states) =>
-        Pages.Of(states, Math.Min(MaxMessageBytes, settings.MaxPayloadBytes / 2));
+        Pagination.Split(states, Math.Min(MaxMessageBytes, settings.MaxPayloadBytes / 2));
 
     private static ClientState StateOf(RelayClient client, bool hasLeft = false) => new()
     {

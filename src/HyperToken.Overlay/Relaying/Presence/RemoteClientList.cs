@@ -23,7 +23,7 @@ internal sealed class RemoteClientList(
     public void Apply(ClientState state, RemoteRelay relay, Instant now)
     {
         var room = state.Room.Length == 0 ? null : state.Room;
-        var departure = state.MayReturn ? Departure.Cut : state.IsLost ? Departure.Overdue : Departure.Goodbye;
+        var departure = state.MayReturn ? Departure.ConnectionLost : state.IsLost ? Departure.SessionExpired : Departure.Graceful;
         if (relay.Clients.TryGetValue(state.Id, out var client))
         {
             if (state.HasLeft)
@@ -46,7 +46,7 @@ internal sealed class RemoteClientList(
         // A room can become empty at one relay while a client joins it at another. Then only one of the two has the state, so synchronize.
         var member = room is null ? null : state.Member;
         if (member is not null && member.Entry != client.Member?.Entry && member.FoundState != rooms.HasState(room!))
-            sync.Want(relay);
+            sync.Schedule(relay);
 
         moves.Move(client, room, member, departure, now);
     }
@@ -70,7 +70,7 @@ internal sealed class RemoteClientList(
         }
 
         _announced.Add(client);
-        rooms.Lobby.Send(client.Joined, Urgency.Certain);
+        rooms.Lobby.Send(client.JoinedNotice, Urgency.Certain);
     }
 
     private void Remove(RemoteClient client, Departure departure, Instant now)

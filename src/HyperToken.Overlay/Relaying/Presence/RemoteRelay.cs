@@ -19,7 +19,7 @@ internal sealed class RemoteRelay
     public ulong Incarnation { get; }
 
     /// <summary>The local heartbeat count when the last message from the remote relay arrived.</summary>
-    public long LastHeard { get; set; }
+    public long LastSeenHeartbeat { get; set; }
 
     /// <summary>The version of <see cref="Clients"/>: that of the last <c>Presence</c> with changes or of the last roster.</summary>
     public ulong Version { get; set; }
@@ -30,7 +30,7 @@ internal sealed class RemoteRelay
     public string? Address { get; set; }
 
     /// <summary>The time from which the relay may be asked for its roster again.</summary>
-    public Instant AskAgainAt { get; set; }
+    public Instant NextRosterRequestAt { get; set; }
 
     /// <summary>The pages received so far of an incomplete roster, or null.</summary>
     public RosterDraft? Draft { get; set; }
@@ -39,19 +39,19 @@ internal sealed class RemoteRelay
     public EarlyLetters Early { get; } = new();
 
     /// <summary>The sequence number of the last batch from the remote relay, to detect duplicates.</summary>
-    public ulong LastLetters { get; set; }
+    public ulong LastBatchSequence { get; set; }
 
     /// <summary>The highest version of its client list that the remote relay has announced, or null before the first.</summary>
-    public ulong? NamedVersion { get; set; }
+    public ulong? AnnouncedVersion { get; set; }
 
     /// <summary>Whether <see cref="Clients"/> is up to date.</summary>
-    public bool IsKnown => NamedVersion <= Version;
+    public bool IsUpToDate => AnnouncedVersion <= Version;
 
     /// <summary>The last known position in the remote relay's stream. Null if there is none, as with relays that keep no rooms.</summary>
     public Place? Place { get; set; }
 
     /// <summary>The id and the remaining pages of the snapshot that the remote relay is fetching from this relay.</summary>
-    public (ulong Number, IEnumerator<SyncPage> Pages)? Copy { get; set; }
+    public (ulong Number, IEnumerator<SyncPage> Pages)? OutgoingSync { get; set; }
 }
 
 /// <summary>A client of another relay.</summary>
@@ -67,7 +67,7 @@ internal sealed class RemoteClient
     public int ModuleVersion { get; }
 
     /// <summary>The notice that this client has joined. All receivers share it.</summary>
-    public ServerMessage Joined => _joined ??= ServerNotices.Joined(Id, ModuleVersion);
+    public ServerMessage JoinedNotice => _joined ??= ServerNotices.Joined(Id, ModuleVersion);
 
     /// <summary>The client's room, or null.</summary>
     public string? Room { get; set; }
@@ -100,7 +100,7 @@ internal sealed class RosterDraft
 
     /// <summary>Starts the next page.</summary>
     /// <returns>False if an earlier page is missing or the page belongs to another roster.</returns>
-    public bool TryTurnTo(Roster page)
+    public bool TryBeginPage(Roster page)
     {
         if (page.Version != _version || page.Page != _nextPage)
             return false;

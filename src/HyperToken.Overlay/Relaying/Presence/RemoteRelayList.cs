@@ -46,7 +46,7 @@ internal sealed class RemoteRelayList(
 
             if (message.Incarnation > relay.Incarnation)
             {
-                Forget(relay, Departure.Cut, now);
+                Remove(relay, Departure.ConnectionLost, now);
                 relay = null;
             }
         }
@@ -61,39 +61,39 @@ internal sealed class RemoteRelayList(
         }
 
         HasKnownAny = true;
-        relay.LastHeard = publisher.Heartbeats;
+        relay.LastSeenHeartbeat = publisher.Heartbeats;
         return relay;
     }
 
     /// <summary>Removes a relay that is gone, together with its clients.</summary>
-    public void Forget(RemoteRelay relay, Departure departure, Instant now)
+    public void Remove(RemoteRelay relay, Departure departure, Instant now)
     {
-        letters.HandOver(relay, Instant.Never);
+        letters.DeliverReady(relay, Instant.Never);
         clients.RemoveAll(relay, departure, now);
         SetAddress(relay, address: null);
         _relays.Remove(relay.Id.Prefix);
 
         // The relay's last writes may have reached only some of the remaining relays.
-        sync.Forget(relay);
+        sync.Remove(relay);
         if (relay.Place?.Position > 0 && _relays.Count > 0)
-            sync.Want(_relays.Values.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);
+            sync.Schedule(_relays.Values.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);
     }
 
     /// <summary>Removes the relays that have been silent for too long.</summary>
-    public void ForgetSilent(Instant now)
+    public void RemoveSilent(Instant now)
     {
         foreach (var silent in _relays.Values.Where(relay => SilenceOf(relay) >= settings.SilenceLimit).ToArray())
-            Forget(silent, Departure.Silence, now);
+            Remove(silent, Departure.RelayTimedOut, now);
     }
 
     /// <summary>
     /// Processes changes among a relay's clients, unless earlier ones are missing. Without changes, the message is a heartbeat.
     /// </summary>
-    public void Hear(Presence presence, RemoteRelay relay, Instant now)
+    public void Receive(Presence presence, RemoteRelay relay, Instant now)
     {
-        relay.NamedVersion = Math.Max(relay.NamedVersion ?? 0, presence.Version);
+        relay.AnnouncedVersion = Math.Max(relay.AnnouncedVersion ?? 0, presence.Version);
         if (presence.Place is { } end)
-            sync.Note(relay, end, isNext: false);
+            sync.TrackPosition(relay, end, isNext: false);
 
         if (presence.Changes.Count == 0)
             SetAddress(relay, IsForClients(presence.Address) ? presence.Address : null);
@@ -102,7 +102,7 @@ internal sealed class RemoteRelayList(
     }
 
     /// <summary>Processes a page of a relay's roster. The last one replaces what was known of the relay's clients.</summary>
-    public void Hear(Roster page, RemoteRelay relay, Instant now)
+    public void Receive(Roster page, RemoteRelay relay, Instant now)
     {
         // Newer changes may have overtaken the roster; see OriginOrder.
         if (page.Version < relay.Version)
@@ -111,7 +111,7 @@ internal sealed class RemoteRelayList(
         if (page.Page == 0)
             relay.Draft = new RosterDraft(page.Version, relay.Clients, settings.MaxRemoteClients);
 
-        if (relay.Draft?.TryTurnTo(page) != true)
+        if (relay.Draft?.TryBeginPage(page) != true)
         {
             relay.Draft = null;
             return;
@@ -127,7 +127,7 @@ internal sealed class RemoteRelayList(
         var gone = relay.Clients.Keys.Where(id => !present.ContainsKey(id))
             .Select(id => new ClientState { Id = id, HasLeft = true, IsLost = true });
         Update(relay, page.Version, [.. gone, .. present.Values], now);
-        sync.Want(relay);
+        sync.Schedule(relay);
     }
 
     private static bool IsForClients(string address) =>
@@ -145,14 +145,14 @@ internal sealed class RemoteRelayList(
         foreach (var change in changes)
             clients.Apply(change, relay, now);
 
-        letters.HandOver(relay, now);
+        letters.DeliverReady(relay, now);
     }
 
     /// <summary>
     /// Returns the minimum time for which a relay has been silent. It counts this relay's own heartbeats instead of reading the
     /// clock: after this process was suspended, messages from others are still waiting to be read.
     /// </summary>
-    private TimeSpan SilenceOf(RemoteRelay relay) => (publisher.Heartbeats - relay.LastHeard - 1) * settings.HeartbeatInterval;
+    private TimeSpan SilenceOf(RemoteRelay relay) => (publisher.Heartbeats - relay.LastSeenHeartbeat - 1) * settings.HeartbeatInterval;
 
     /// <summary>Validates a client's state. A relay may report only on its own clients.</summary>
     private bool IsClientOf(RemoteRelay relay, ClientState state)

@@ -16,7 +16,7 @@ internal sealed class Audience
 
     public void Add(RelayClient client)
     {
-        (client.Audience, client.Seat) = (this, _members.Count);
+        (client.Audience, client.AudienceIndex) = (this, _members.Count);
         _members.Add(client);
     }
 
@@ -26,8 +26,8 @@ internal sealed class Audience
 
         // Move the last member to the free index.
         var last = _members[^1];
-        _members[client.Seat] = last;
-        last.Seat = client.Seat;
+        _members[client.AudienceIndex] = last;
+        last.AudienceIndex = client.AudienceIndex;
         _members.RemoveAt(_members.Count - 1);
         client.Audience = null;
     }
@@ -50,19 +50,19 @@ internal sealed class Audience
     /// <returns>The number of members that have received it from the sender itself.</returns>
     public int Send(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null)
     {
-        var spared = 0;
+        var skipped = 0;
         foreach (var member in _members)
         {
             if (member == except)
                 continue;
 
             if (direct is not null && member.HasModule && direct.Contains(member.Id))
-                spared++;
+                skipped++;
             else
                 member.Send(message, urgency);
         }
 
-        return spared;
+        return skipped;
     }
 }
 

@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class RoomMember(MemberState state, string address, int moduleVersion)
 {
     /// <summary>The maximum length of a user's id.</summary>
-    public const int MaxUser = 256;
+    public const int MaxUserLength = 256;
 
     public MemberState State => state;
 
@@ -36,8 +36,8 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     public static long BytesOf(string me) => 3L * me.Length;
 
     /// <summary>Whether a member record from another relay is safe to pass on to pages.</summary>
-    public static bool IsValid(MemberState member) => ClientId.TryReadHome(member.Id, out _) && member.User.Length <= MaxUser
-        && double.IsFinite(member.Rank) && member.Me.Length <= MemberMessage.MaxMe
+    public static bool IsValid(MemberState member) => ClientId.TryReadHome(member.Id, out _) && member.User.Length <= MaxUserLength
+        && double.IsFinite(member.Rank) && member.Me.Length <= MemberMessage.MaxProfileLength
         && (member.Me.Length == 0 || MemberMessage.IsJson(member.Me));
 }
 
@@ -148,7 +148,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     private void Account(RoomMember member, int sign)
     {
         ProfileLength += sign * member.State.Me.Length;
-        budget.Add(sign * member.Bytes, isLasting: false);
+        budget.Add(sign * member.Bytes, isRetained: false);
     }
 }
 
@@ -157,14 +157,14 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 /// <param name="Grace">How long the client stays a member, so that it can move to another relay unnoticed.</param>
 internal readonly record struct Departure(bool IsLost, TimeSpan Grace)
 {
-    public static readonly Departure Goodbye = new(IsLost: false, TimeSpan.Zero);
+    public static readonly Departure Graceful = new(IsLost: false, TimeSpan.Zero);
 
     /// <summary>The client's connection has just been lost.</summary>
-    public static readonly Departure Cut = new(IsLost: true, TimeSpan.FromSeconds(10));
+    public static readonly Departure ConnectionLost = new(IsLost: true, TimeSpan.FromSeconds(10));
 
     /// <summary>The client's relay has timed out. The grace period is shorter, because seconds have already passed.</summary>
-    public static readonly Departure Silence = new(IsLost: true, TimeSpan.FromSeconds(4));
+    public static readonly Departure RelayTimedOut = new(IsLost: true, TimeSpan.FromSeconds(4));
 
     /// <summary>The client did not resume its session in time.</summary>
-    public static readonly Departure Overdue = new(IsLost: true, TimeSpan.Zero);
+    public static readonly Departure SessionExpired = new(IsLost: true, TimeSpan.Zero);
 }

@@ -22,21 +22,21 @@ internal sealed class MemberRequests(
     {
         var (entry, permit, known) = (request.Entry!, request.Permit, rooms.Find(request.Code));
         var keepState = permit?.KeepState ?? (permit?.MayWrite == false ? TimeSpan.Zero : entry.KeepState);
-        if (CheckIdentity(client, entry, known) is { } wrong)
+        if (CheckIdentity(client, entry, known) is { } identityError)
         {
             counters.Forged++;
-            return wrong;
+            return identityError;
         }
 
-        if (CheckLimits(client, request, known, keepState) is { } full)
+        if (CheckLimits(client, request, known, keepState) is { } limitError)
         {
             counters.OverLimit++;
-            return full;
+            return limitError;
         }
 
         var isKnown = known?.Members.Find(entry.Id) is not null;
         var hasLeft = known?.Members.HasLeft(entry.Id) == true;
-        var heard = known?.History.LastOf(entry.Id, entry.Stay) ?? (isKnown ? 0 : null);
+        var lastReceived = known?.History.LastOf(entry.Id, entry.Stay) ?? (isKnown ? 0 : null);
         var member = new MemberState
         {
             Id = entry.Id,
@@ -52,11 +52,11 @@ internal sealed class MemberRequests(
         room.TryKeepState(member.KeepMs, isOwn: true);
         (client.Permit, client.IsListening) = (permit, true);
         room.News.NoteNewcomer(client.Audience!);
-        Welcome(client, room, request, hasLeft, heard);
+        Welcome(client, room, request, hasLeft, lastReceived);
         if (client.Forwarding != ForwardingOffer.None)
             (client.Audience!.Tree ??= new ForwardingTree(rooms.Forwarding)).Add(client, now);
 
-        rooms.Settle(room, now);
+        rooms.AdvanceRoom(room, now);
         return null;
     }
 
@@ -65,15 +65,15 @@ internal sealed class MemberRequests(
     public bool TryHandle(RelayClient client, ClientMessage message, RelayTurn turn)
     {
         if (message.Type == ForwardingReport.Type && client.Forwarding != ForwardingOffer.None)
-            return TryTakeReport(client, message, turn.Now);
+            return TryHandleReport(client, message, turn.Now);
         if (client.Key is null || message.Type is not ("room:me" or "room:write"))
             return false;
 
         var room = client.Member is null ? null : rooms.Find(client.Room!);
         if (room is not null && message.Type == "room:me"
-            && MemberMessage.ReadProfile(message) is { Me.Length: <= MemberMessage.MaxMe } profile)
+            && MemberMessage.ReadProfile(message) is { Me.Length: <= MemberMessage.MaxProfileLength } profile)
         {
-            Change(client, room, profile, turn.Now);
+            ChangeProfile(client, room, profile, turn.Now);
         }
         else if (room is not null && message.Type == "room:write" && MemberMessage.ReadWrites(message) is { } entries)
         {
@@ -102,11 +102,11 @@ internal sealed class MemberRequests(
         }
         else
         {
-            room.Tell(member.Id, member.User, forwarded, message.DirectPeerIds);
+            room.Deliver(member.Id, member.User, forwarded, message.DirectPeerIds);
         }
 
         overlay.Publish(client, message, place, turn);
-        rooms.Settle(room, turn.Now);
+        rooms.AdvanceRoom(room, turn.Now);
     }
 
     private static string? CheckIdentity(RelayClient client, RoomEntry entry, Room? room) =>
@@ -115,33 +115,33 @@ internal sealed class MemberRequests(
         : room?.Members.IsOutdated(entry.Id, entry.Number) == true ? "This client has entered again since"
         : null;
 
-    private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? heard)
+    private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastReceived)
     {
         var entry = request.Entry!;
-        foreach (var joined in room.Plain.Members.Select(other => other.Joined).Concat(room.RemotePlain.Select(other => other.Joined)))
+        foreach (var joined in room.Plain.Members.Select(other => other.JoinedNotice).Concat(room.RemotePlain.Select(other => other.JoinedNotice)))
             client.Send(joined, Urgency.Certain);
         if (!room.State.IsEmpty)
             client.Send(room.State.Snapshot, Urgency.Certain);
 
         var others = entry.WantsList ? room.Members.All.Where(other => other.Id != entry.Id).ToArray() : [];
-        var answer = new JsonWriter(others.Sum(other => other.Json.Length + 1) + (2 * RoomNotices.Reserve));
-        answer.Raw(request.Answer.In(MessageFormat.Json).Span[..^1]);
-        answer.Field(",\"member\":{\"rank\":"u8, client.Member!.Rank);
-        answer.Field(",\"user\":"u8, client.Member.User);
-        answer.Field(",\"mayPublish\":"u8, client.Member.MayPublish);
-        answer.Field(",\"mayWrite\":"u8, request.Permit?.MayWrite != false);
-        answer.Field(",\"hasLeft\":"u8, hasLeft);
-        if (heard is { } last)
-            answer.Field(",\"heard\":"u8, last);
+        var response = new JsonWriter(others.Sum(other => other.Json.Length + 1) + (2 * RoomNotices.OverheadBytes));
+        response.Raw(request.Response.In(MessageFormat.Json).Span[..^1]);
+        response.Field(",\"member\":{\"rank\":"u8, client.Member!.Rank);
+        response.Field(",\"user\":"u8, client.Member.User);
+        response.Field(",\"mayPublish\":"u8, client.Member.MayPublish);
+        response.Field(",\"mayWrite\":"u8, request.Permit?.MayWrite != false);
+        response.Field(",\"hasLeft\":"u8, hasLeft);
+        if (lastReceived is { } last)
+            response.Field(",\"heard\":"u8, last);
 
-        answer.Raw("}"u8);
-        answer.List(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
-        answer.Census(room.Size, room.Members.Host);
-        if (entry.Places is null)
-            answer.Places(room.History.Places);
+        response.Raw("}"u8);
+        response.List(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
+        response.SizeAndHost(room.Size, room.Members.Host);
+        if (entry.Positions is null)
+            response.Positions(room.History.Positions);
 
-        client.Send(answer.ToMessage(), Urgency.Certain);
-        if (entry.Places is { } places)
+        client.Send(response.ToMessage(), Urgency.Certain);
+        if (entry.Positions is { } places)
             Replay(client, room, places);
     }
 
@@ -152,17 +152,17 @@ internal sealed class MemberRequests(
             client.Send(post.Replay, Urgency.Certain);
 
         var end = RoomNotices.News([]);
-        end.Places(room.History.Places);
+        end.Positions(room.History.Positions);
         client.Send(end.ToMessage(), Urgency.Certain);
     }
 
     private string? CheckLimits(RelayClient client, RoomRequest request, Room? room, TimeSpan keepState)
     {
         var entry = request.Entry!;
-        var isPagesWish = !client.Traits.IsServer && request.Permit?.KeepState is null;
-        if (entry.Profile.Me.Length > MemberMessage.MaxMe)
-            return $"'me' can have {MemberMessage.MaxMe} characters of JSON";
-        if (isPagesWish && keepState > settings.Rooms.MaxKeepState)
+        var isRequestedByPage = !client.Traits.IsServer && request.Permit?.KeepState is null;
+        if (entry.Profile.Me.Length > MemberMessage.MaxProfileLength)
+            return $"'me' can have {MemberMessage.MaxProfileLength} characters of JSON";
+        if (isRequestedByPage && keepState > settings.Rooms.MaxKeepState)
             return $"The relay keeps a room's state for at most {(long)settings.Rooms.MaxKeepState.TotalMilliseconds} ms";
         if (room?.Size >= settings.Rooms.MaxMembers && room.Members.Find(entry.Id) is null)
             return "The room is full";
@@ -183,21 +183,21 @@ internal sealed class MemberRequests(
     }
 
     /// <summary>A report from outside a room is not an error: the page may have left while the report was in flight.</summary>
-    private bool TryTakeReport(RelayClient client, ClientMessage message, Instant now)
+    private bool TryHandleReport(RelayClient client, ClientMessage message, Instant now)
     {
         if (ForwardingReport.Read(message) is not { } report)
             return false;
 
         if (client.Audience?.Tree is { } tree)
         {
-            tree.Take(client, report, now);
-            rooms.Settle(rooms.Find(client.Room!)!, now);
+            tree.Handle(client, report, now);
+            rooms.AdvanceRoom(rooms.Find(client.Room!)!, now);
         }
 
         return true;
     }
 
-    private void Change(RelayClient client, Room room, Profile profile, Instant now)
+    private void ChangeProfile(RelayClient client, Room room, Profile profile, Instant now)
     {
         var member = client.Member!;
         if (rooms.Budget.CheckProfile(room, member.Id, profile.Me, isOwn: true) is { } reason)
@@ -208,8 +208,8 @@ internal sealed class MemberRequests(
         }
 
         // A page may move behind older pages that exchange their ranks without a relay. It can never move ahead.
-        var givesWay = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
-        client.Member = new MemberState(member) { Me = profile.Me, Rank = givesWay ? profile.Rank : member.Rank };
+        var movesBack = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
+        client.Member = new MemberState(member) { Me = profile.Me, Rank = movesBack ? profile.Rank : member.Rank };
         moves.Update(client, room, now);
     }
 
@@ -230,17 +230,17 @@ internal sealed class MemberRequests(
         }
 
         var member = client.Member!;
-        var (taken, refused) = room.Write(entries, member.Id, member.User, isOwn: true);
+        var (accepted, refused) = room.Write(entries, member.Id, member.User, isOwn: true);
         if (refused.Count > 0)
             Refuse(client, room, refused, "The state is too large for the room, or for the relay's memory.");
-        if (taken.Count > 0)
+        if (accepted.Count > 0)
         {
             var writes =
-                new RoomWrites { Room = room.Code, Author = member.Id, User = member.User, Place = stream.Next(), Entries = { taken } };
+                new RoomWrites { Room = room.Code, Author = member.Id, User = member.User, Place = stream.Next(), Entries = { accepted } };
             overlay.Publish(client, message, writes, turn);
         }
 
-        rooms.Settle(room, turn.Now);
+        rooms.AdvanceRoom(room, turn.Now);
     }
 
     private static void Refuse(RelayClient client, Room room, IReadOnlyCollection<StateEntry> refused, string reason)

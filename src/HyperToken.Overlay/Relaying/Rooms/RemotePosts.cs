@@ -8,7 +8,7 @@ internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
     private List<(Room Room, RoomPost Post)>? _deferred;
     private long _deferredBytes;
 
-    /// <summary>Adds a post. Call <see cref="RoomList.Settle"/> afterwards.</summary>
+    /// <summary>Adds a post. Call <see cref="RoomList.AdvanceRoom"/> afterwards.</summary>
     public void Add(Room room, RoomPost post, Instant now)
     {
         if (_deferred is { Count: < MaxDeferred } && (_deferredBytes += post.Cost) <= settings.MaxHistoryBytes)
@@ -25,7 +25,7 @@ internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
         foreach (var (room, post) in (_deferred ?? []).Where(each => rooms.Find(each.Room.Code) == each.Room))
         {
             room.History.Add(post, mayWait: true, now);
-            rooms.Settle(room, now);
+            rooms.AdvanceRoom(room, now);
         }
 
         _deferred = null;

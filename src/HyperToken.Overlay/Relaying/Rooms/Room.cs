@@ -47,35 +47,35 @@ internal sealed class Room
     /// <summary>The plain clients of other relays.</summary>
     public HashSet<RemoteClient> RemotePlain { get; } = [];
 
-    public IEnumerable<RelayClient> OwnClients => Plain.Members.Concat(News.Listing.Members).Concat(News.Counting.Members);
+    public IEnumerable<RelayClient> OwnClients => Plain.Members.Concat(News.ListAudience.Members).Concat(News.CountAudience.Members);
 
     /// <summary>The number of members and plain clients at all relays.</summary>
     public int Size => Members.Count + Plain.Count + RemotePlain.Count;
 
-    public bool IsDeserted => Size + Remote.Count + News.Listeners == 0;
+    public bool IsEmpty => Size + Remote.Count + News.Listeners == 0;
 
     /// <summary>For how long the state outlives the last member.</summary>
     public TimeSpan KeepState { get; private set; }
 
     /// <summary>Whether the room has state that outlives its last member.</summary>
-    public bool IsLasting => KeepState > TimeSpan.Zero && !State.IsEmpty;
+    public bool IsRetained => KeepState > TimeSpan.Zero && !State.IsEmpty;
 
     /// <summary>The time at which the state of an empty room expires.</summary>
-    public Instant EndsAt { get; set; } = Instant.Never;
+    public Instant ExpiresAt { get; set; } = Instant.Never;
 
     /// <summary>The deadline at which the <see cref="RoomList"/> has scheduled the room.</summary>
-    public Instant FiledAt { get; set; } = Instant.Never;
+    public Instant ScheduledAt { get; set; } = Instant.Never;
 
     /// <summary>Equal at relays that have the same state for the room.</summary>
     public ulong Fingerprint => RoomState.HashOf(Code, State.Digest + (ulong)KeepState.Ticks);
 
     public Instant NextDeadline => Instant.EarliestOf(
         News.NextDeadline,
-        News.Listing.Tree?.NextDeadline ?? Instant.Never,
-        News.Counting.Tree?.NextDeadline ?? Instant.Never,
+        News.ListAudience.Tree?.NextDeadline ?? Instant.Never,
+        News.CountAudience.Tree?.NextDeadline ?? Instant.Never,
         Members.NextDeadline,
         History.NextDeadline,
-        EndsAt);
+        ExpiresAt);
 
     public static TimeSpan TimeOf(ulong milliseconds) => TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
 
@@ -89,7 +89,7 @@ internal sealed class Room
         var time = TimeOf(milliseconds);
         if (time <= KeepState)
             return true;
-        if (KeepState == TimeSpan.Zero && !_budget.HasRoomFor(_stateBytes, isLasting: true, isOwn))
+        if (KeepState == TimeSpan.Zero && !_budget.HasCapacityFor(_stateBytes, isRetained: true, isOwn))
             return false;
 
         ReleaseState();
@@ -104,13 +104,13 @@ internal sealed class Room
     public (List<StateEntry> Taken, List<StateEntry> Refused) Write(IEnumerable<StateEntry> entries, string author, string user, bool isOwn)
     {
         // Members that write at the same time can exceed their limit together.
-        var maxCharacters = 2 * RoomState.MaxCharacters * RoomBudget.SlackOf(isOwn);
+        var maxCharacters = 2 * RoomState.MaxCharacters * RoomBudget.LimitFactor(isOwn);
         var (taken, refused) = (new List<StateEntry>(), new List<StateEntry>());
-        foreach (var entry in entries.Where(State.IsNews))
+        foreach (var entry in entries.Where(State.IsNewer))
         {
             var growth = State.GrowthBy(entry);
             var fits = (growth <= 0 || State.Characters + growth <= maxCharacters)
-                && _budget.HasRoomFor(State.CostOf(entry), KeepState > TimeSpan.Zero, isOwn);
+                && _budget.HasCapacityFor(State.CostOf(entry), KeepState > TimeSpan.Zero, isOwn);
             (fits ? taken : refused).Add(entry);
             if (!fits)
                 continue;
@@ -137,7 +137,7 @@ internal sealed class Room
     }
 
     /// <summary>Delivers a post that is next in its author's order.</summary>
-    public void Tell(RoomPost post)
+    public void Deliver(RoomPost post)
     {
         if (Plain.Count > 0 && !post.Message.IsEmpty)
             _counters.Direct += Plain.Send(new ServerMessage(MessageFormat.Json, post.Message), Urgency.Broadcast, direct: post.Direct);
@@ -147,7 +147,7 @@ internal sealed class Room
     }
 
     /// <summary>Delivers a member's best-effort broadcast, such as a pointer position or a part of a file.</summary>
-    public void Tell(string author, string user, ServerMessage message, IReadOnlySet<string>? direct)
+    public void Deliver(string author, string user, ServerMessage message, IReadOnlySet<string>? direct)
     {
         _counters.Direct += Plain.Send(message, Urgency.Broadcast, direct: direct);
         if (News.Listeners == 0)
@@ -159,9 +159,9 @@ internal sealed class Room
 
     /// <summary>Delivers a plain client's broadcast to the room's local clients.</summary>
     /// <returns>The number of clients that received it directly from the sender.</returns>
-    public int TellAll(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null) =>
-        Plain.Send(message, urgency, except, direct) + News.Listing.Send(message, urgency, except, direct)
-        + News.Counting.Send(message, urgency, except, direct);
+    public int DeliverToAll(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null) =>
+        Plain.Send(message, urgency, except, direct) + News.ListAudience.Send(message, urgency, except, direct)
+        + News.CountAudience.Send(message, urgency, except, direct);
 
     /// <summary>
     /// Sends join or leave notices. Notices about members go to plain clients only, because members get these changes in their news.
@@ -172,8 +172,8 @@ internal sealed class Room
         if (areMembers)
             return;
 
-        News.Listing.Send(notices);
-        News.Counting.Send(notices);
+        News.ListAudience.Send(notices);
+        News.CountAudience.Send(notices);
     }
 
     private void AccountState()

@@ -12,7 +12,7 @@ internal sealed class RoomBudget(RoomSettings settings)
     public long Bytes { get; private set; }
 
     /// <summary>The bytes of state that is retained after the last member has left.</summary>
-    public long LastingBytes { get; private set; }
+    public long RetainedBytes { get; private set; }
 
     /// <summary>The posts of all histories, oldest first.</summary>
     public LinkedList<RoomPost> Posts { get; } = [];
@@ -23,14 +23,14 @@ internal sealed class RoomBudget(RoomSettings settings)
     public long HeldBytes { get; set; }
 
     /// <summary>Returns the factor for a limit: 1 for this relay's clients, and 2 for data that another relay has accepted.</summary>
-    public static long SlackOf(bool isOwn) => isOwn ? 1 : 2;
+    public static long LimitFactor(bool isOwn) => isOwn ? 1 : 2;
 
     public bool MayHold(long bytes) => HeldBytes + bytes <= settings.Memory.Of(MaxHeldBytes);
 
-    public bool HasRoomFor(long bytes, bool isLasting, bool isOwn)
+    public bool HasCapacityFor(long bytes, bool isRetained, bool isOwn)
     {
-        var limit = settings.MaxBytes * SlackOf(isOwn);
-        return bytes <= 0 || (Bytes + bytes <= limit && (!isLasting || LastingBytes + bytes <= limit / 2));
+        var limit = settings.MaxBytes * LimitFactor(isOwn);
+        return bytes <= 0 || (Bytes + bytes <= limit && (!isRetained || RetainedBytes + bytes <= limit / 2));
     }
 
     /// <summary>Returns the reason to reject a member's profile, or null if it fits.</summary>
@@ -38,17 +38,17 @@ internal sealed class RoomBudget(RoomSettings settings)
     {
         var known = room?.Members.Find(id)?.State.Me ?? "";
         var total = (room?.Members.ProfileLength ?? 0) + me.Length - known.Length;
-        return me.Length > known.Length && total > settings.MaxProfileBytes * SlackOf(isOwn)
+        return me.Length > known.Length && total > settings.MaxProfileBytes * LimitFactor(isOwn)
             ? "The room has no space left for this 'me'"
-            : HasRoomFor(RoomMember.BytesOf(me) - RoomMember.BytesOf(known), isLasting: false, isOwn)
+            : HasCapacityFor(RoomMember.BytesOf(me) - RoomMember.BytesOf(known), isRetained: false, isOwn)
                 ? null
                 : "The relay has no memory left for rooms";
     }
 
     /// <summary>Reserves memory, or releases it if the number is negative.</summary>
-    public void Add(long bytes, bool isLasting)
+    public void Add(long bytes, bool isRetained)
     {
         Bytes += bytes;
-        LastingBytes += isLasting ? bytes : 0;
+        RetainedBytes += isRetained ? bytes : 0;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class RoomClient
 {
     private const int MaxKeptBytes = 2 << 20;
 
-    private readonly RoomWish _wish;
+    private readonly RoomJoinOptions _joinOptions;
     private readonly IRoomClientOutput _output;
     private readonly Func<ulong> _secrets;
     private readonly RoomView _view;
@@ -23,11 +23,11 @@ internal sealed class RoomClient
     private ulong _lastPost;
     private long _keptBytes;
     private double _rank;
-    private Instant _heardAt;
+    private Instant _lastReceivedAt;
 
-    public RoomClient(RoomWish wish, IRoomClientOutput output, Func<ulong> secrets)
+    public RoomClient(RoomJoinOptions joinOptions, IRoomClientOutput output, Func<ulong> secrets)
     {
-        (_wish, _output, _secrets) = (wish, output, secrets);
+        (_joinOptions, _output, _secrets) = (joinOptions, output, secrets);
         _view = new RoomView(output);
     }
 
@@ -35,7 +35,7 @@ internal sealed class RoomClient
     public string Id => _view.OwnId;
 
     /// <summary>Whether the client is connected, and the relay has admitted it to the room.</summary>
-    public bool IsInside { get; private set; }
+    public bool IsInRoom { get; private set; }
 
     public RoomView View => _view;
 
@@ -44,14 +44,14 @@ internal sealed class RoomClient
         type is "welcome" or "p2p" || type.Split(':', 2) is ["peer" or "room" or "relay" or "hypertoken", _];
 
     /// <summary>Notes that the connection has ended. The next one begins with a welcome.</summary>
-    public void Disconnect() => IsInside = false;
+    public void Disconnect() => IsInRoom = false;
 
     /// <summary>Processes a message of the relay.</summary>
     public void Receive(ReadOnlyMemory<byte> json, Instant now)
     {
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 2 * MemberMessage.MaxValueDepth });
         var message = document.RootElement;
-        _heardAt = IsInside ? now : _heardAt;
+        _lastReceivedAt = IsInRoom ? now : _lastReceivedAt;
         switch (TextOf(message, "fromPeerId") is not null ? null : TextOf(message, "type") ?? "error")
         {
             case "welcome":
@@ -67,7 +67,7 @@ internal sealed class RoomClient
                 _output.Failed(TextOf(message, "message")!);
                 break;
             default:
-                _view.Take(message, IsInside);
+                _view.Handle(message, IsInRoom);
                 break;
         }
     }
@@ -84,14 +84,14 @@ internal sealed class RoomClient
         for (_keptBytes += message.Length; _keptBytes > MaxKeptBytes && _posts.Count > 1;)
             _keptBytes -= _posts.Dequeue().Message.Length;
 
-        if (IsInside)
+        if (IsInRoom)
             _output.Send(message);
     }
 
     /// <summary>Sends a message to one client, without an acknowledgement.</summary>
     public void SendTo(string id, string type, ReadOnlySpan<byte> payload)
     {
-        var writer = new JsonWriter(payload.Length + RoomNotices.Reserve);
+        var writer = new JsonWriter(payload.Length + RoomNotices.OverheadBytes);
         writer.Field("{\"type\":\"p2p\",\"targetPeerId\":"u8, id);
         writer.Raw(",\"payload\":"u8);
         writer.Raw(MessageOf(type, payload).End().Span);
@@ -111,7 +111,7 @@ internal sealed class RoomClient
             return false;
 
         _view.Set(entry, Id, _view.OwnUser);
-        if (IsInside)
+        if (IsInRoom)
             SendWrites([entry]);
 
         return true;
@@ -119,7 +119,7 @@ internal sealed class RoomClient
 
     private static JsonWriter MessageOf(string type, ReadOnlySpan<byte> payload)
     {
-        var writer = new JsonWriter(payload.Length + type.Length + (RoomNotices.Reserve / 4));
+        var writer = new JsonWriter(payload.Length + type.Length + (RoomNotices.OverheadBytes / 4));
         writer.Raw("{\"type\":"u8);
         writer.String(type);
         writer.Raw(",\"payload\":"u8);
@@ -133,34 +133,34 @@ internal sealed class RoomClient
             (_view.OwnId, _key) = (TextOf(welcome, "peerId")!, TextOf(welcome, "key")!);
 
         _view.BeginEntry();
-        var writer = new JsonWriter(_wish.Me.Length + RoomNotices.Reserve);
-        writer.Field("{\"type\":\"room:join\",\"create\":true,\"roomCode\":"u8, _wish.Code);
+        var writer = new JsonWriter(_joinOptions.Me.Length + RoomNotices.OverheadBytes);
+        writer.Field("{\"type\":\"room:join\",\"create\":true,\"roomCode\":"u8, _joinOptions.Code);
         writer.Field(",\"member\":{\"id\":"u8, Id);
         writer.Field(",\"key\":"u8, _key);
         writer.Field(",\"stay\":1,\"entry\":"u8, ++_entries);
         writer.Field(",\"rank\":"u8, _rank);
-        writer.Field(",\"memberList\":"u8, _wish.WantsList);
-        writer.Field(",\"keepState\":"u8, _wish.KeepState.TotalMilliseconds);
+        writer.Field(",\"memberList\":"u8, _joinOptions.WantsList);
+        writer.Field(",\"keepState\":"u8, _joinOptions.KeepState.TotalMilliseconds);
         writer.Raw(",\"me\":"u8);
-        writer.Raw(_wish.Me);
-        if (_view.Places is { } places)
-            writer.Places(places);
+        writer.Raw(_joinOptions.Me);
+        if (_view.Positions is { } places)
+            writer.Positions(places);
 
         writer.Raw("}"u8);
         _output.Send(writer.End());
     }
 
-    private void Entered(JsonElement answer, JsonElement member, Instant now)
+    private void Entered(JsonElement response, JsonElement member, Instant now)
     {
-        (IsInside, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), TextOf(member, "user"));
+        (IsInRoom, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), TextOf(member, "user"));
 
         // A relay that does not know this member cannot report what is missing. Then resend only the posts from around the disconnection.
-        var heard = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
-        foreach (var post in _posts.Where(post => heard is null ? post.At + Departure.Cut.Grace >= _heardAt : post.Number > heard))
+        var lastReceived = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
+        foreach (var post in _posts.Where(post => lastReceived is null ? post.At + Departure.ConnectionLost.Grace >= _lastReceivedAt : post.Number > lastReceived))
             _output.Send(post.Message);
 
-        _heardAt = now;
-        if (_view.EndEntry(answer) is [_, ..] unknown)
+        _lastReceivedAt = now;
+        if (_view.EndEntry(response) is [_, ..] unknown)
             SendWrites(unknown);
 
         _output.Entered();
@@ -168,7 +168,7 @@ internal sealed class RoomClient
 
     private void SendWrites(IEnumerable<StateEntry> entries)
     {
-        var writer = new JsonWriter(RoomNotices.Reserve);
+        var writer = new JsonWriter(RoomNotices.OverheadBytes);
         writer.Entries("{\"type\":\"room:write\",\"entries\":"u8, entries);
         _output.Send(writer.End());
     }
@@ -176,7 +176,7 @@ internal sealed class RoomClient
 
 /// <summary>The options with which a <see cref="RoomClient"/> enters a room.</summary>
 /// <param name="Code">The room.</param>
-internal sealed record RoomWish(string Code)
+internal sealed record RoomJoinOptions(string Code)
 {
     /// <summary>The member's profile, in JSON.</summary>
     public string Me { get; init; } = "null";
@@ -206,7 +206,7 @@ internal interface IRoomClientOutput
     /// <summary>The relay has not carried out a request.</summary>
     void Failed(string reason);
 
-    void Heard(string from, string? user, string type, JsonElement payload, bool isBroadcast);
+    void Received(string from, string? user, string type, JsonElement payload, bool isBroadcast);
 
     /// <summary>At least <paramref name="count"/> broadcasts of an author are lost.</summary>
     void Missed(string from, ulong count);

@@ -24,11 +24,11 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     public Instant NextDeadline => _held.Count > 0 ? _held[0].Until : Instant.Never;
 
     /// <summary>The position in each stream up to which posts have been delivered.</summary>
-    public IEnumerable<KeyValuePair<ulong, ulong>> Places => _positions.Keys.Select(each => KeyValuePair.Create(each, PositionIn(each)));
+    public IEnumerable<KeyValuePair<ulong, ulong>> Positions => _positions.Keys.Select(each => KeyValuePair.Create(each, PositionIn(each)));
 
     /// <summary>The retained posts, preceded by an empty marker post for each author whose earlier posts were evicted.</summary>
     public IEnumerable<RoomPost> Posts =>
-        _authors.Values.Select(author => author.Dropped).OfType<RoomPost>().Concat(_posts.Select(node => node.Value));
+        _authors.Values.Select(author => author.LastEvicted).OfType<RoomPost>().Concat(_posts.Select(node => node.Value));
 
     public ulong PositionIn(ulong stream)
     {
@@ -56,7 +56,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         }
         else
         {
-            PassOnUpTo(post);
+            DeliverUpTo(post);
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         while (NextDeadline <= now)
         {
             counters.GapsGivenUp++;
-            PassOnUpTo(Release(0));
+            DeliverUpTo(Release(0));
         }
     }
 
@@ -91,14 +91,14 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         : post.Numbers.Previous > 0;
 
     /// <summary>Delivers the author's earlier held posts, then this post, and then the held posts that it unblocks.</summary>
-    private void PassOnUpTo(RoomPost post)
+    private void DeliverUpTo(RoomPost post)
     {
         while (FirstHeldOf(post.Author) is >= 0 and var first && IsBefore(_held[first].Post, post))
-            PassOn(Release(first));
+            Deliver(Release(first));
 
-        PassOn(post);
+        Deliver(post);
         while (FirstHeldOf(post.Author) is >= 0 and var next && !IsEarly(_held[next].Post))
-            PassOn(Release(next));
+            Deliver(Release(next));
     }
 
     private int FirstHeldOf(string author)
@@ -121,14 +121,14 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         return post;
     }
 
-    private void PassOn(RoomPost post)
+    private void Deliver(RoomPost post)
     {
         var author = AuthorOf(post.Author);
         if (Order(post).CompareTo((author.Stay, author.Last)) > 0)
         {
             (author.Stay, author.Last) = Order(post);
-            room.Tell(post);
-            Keep(post, author);
+            room.Deliver(post);
+            Retain(post, author);
         }
         else
         {
@@ -149,23 +149,23 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         // Each scan evicts at least half of the authors, so scans are rare.
         if (_authors.Count >= MinAuthors + (2 * (room.Members.Count + _posts.Count)))
         {
-            foreach (var (gone, _) in _authors.Where(each => each.Value.Kept == 0 && room.Members.Find(each.Key) is null).ToArray())
+            foreach (var (gone, _) in _authors.Where(each => each.Value.RetainedCount == 0 && room.Members.Find(each.Key) is null).ToArray())
                 _authors.Remove(gone);
         }
 
         return _authors[id] = new PostAuthor();
     }
 
-    private void Keep(RoomPost post, PostAuthor author)
+    private void Retain(RoomPost post, PostAuthor author)
     {
         if (post.Message.IsEmpty)
         {
-            author.Dropped = post;
+            author.LastEvicted = post;
             return;
         }
 
         post.History = this;
-        author.Kept++;
+        author.RetainedCount++;
         _posts.Enqueue(budget.Posts.AddLast(post));
         _bytes += post.Cost;
         budget.HistoryBytes += post.Cost;
@@ -183,8 +183,8 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         _bytes -= post.Cost;
         budget.HistoryBytes -= post.Cost;
         var author = _authors[post.Author];
-        author.Kept--;
-        author.Dropped = new RoomPost(post.Author, post.User, post.Place, post.Numbers, message: default);
+        author.RetainedCount--;
+        author.LastEvicted = new RoomPost(post.Author, post.User, post.Place, post.Numbers, message: default);
     }
 
     private sealed class PostAuthor
@@ -194,9 +194,9 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         public ulong Last { get; set; }
 
         /// <summary>The number of the author's posts in the history.</summary>
-        public int Kept { get; set; }
+        public int RetainedCount { get; set; }
 
         /// <summary>The author's last evicted post, without its message.</summary>
-        public RoomPost? Dropped { get; set; }
+        public RoomPost? LastEvicted { get; set; }
     }
 }

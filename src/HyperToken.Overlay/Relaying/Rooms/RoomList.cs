@@ -7,7 +7,7 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
 {
     private readonly Dictionary<string, Room> _rooms = [];
     private readonly SortedSet<Room> _byDeadline = new(Comparer<Room>.Create((one, other) =>
-        one.FiledAt != other.FiledAt ? one.FiledAt.CompareTo(other.FiledAt) : string.CompareOrdinal(one.Code, other.Code)));
+        one.ScheduledAt != other.ScheduledAt ? one.ScheduledAt.CompareTo(other.ScheduledAt) : string.CompareOrdinal(one.Code, other.Code)));
 
     /// <summary>The clients of this relay that are in no room.</summary>
     public Audience Lobby { get; } = new();
@@ -24,14 +24,14 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
     public HashSet<string>? Unsaved { get; set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _byDeadline.Min?.FiledAt ?? Instant.Never;
+    public Instant NextDeadline => _byDeadline.Min?.ScheduledAt ?? Instant.Never;
 
     public Room? Find(string code) => _rooms.GetValueOrDefault(code);
 
     public bool HasState(string code) => Find(code)?.State.IsEmpty == false;
 
-    /// <summary>Finds or creates a room. Call <see cref="Settle"/> afterwards.</summary>
-    public Room Open(string code)
+    /// <summary>Finds or creates a room. Call <see cref="AdvanceRoom"/> afterwards.</summary>
+    public Room GetOrCreate(string code)
     {
         if (!_rooms.TryGetValue(code, out var room))
             _rooms.Add(code, room = new Room(code, settings, Budget, counters, NoteChange));
@@ -43,35 +43,35 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
     public void Advance(Instant now)
     {
         while (NextDeadline <= now)
-            Settle(_byDeadline.Min!, now);
+            AdvanceRoom(_byDeadline.Min!, now);
     }
 
     /// <summary>
     /// Runs a room's due work, and then reschedules the room or removes it if it has expired. Call it after every change.
     /// </summary>
-    public void Settle(Room room, Instant now)
+    public void AdvanceRoom(Room room, Instant now)
     {
         room.Members.Advance(now);
         room.History.Advance(now);
         room.News.Advance(now);
-        room.News.Listing.Tree?.Advance(room.Size, now);
-        room.News.Counting.Tree?.Advance(room.Size, now);
-        var isOver = false;
-        if (room.IsDeserted)
+        room.News.ListAudience.Tree?.Advance(room.Size, now);
+        room.News.CountAudience.Tree?.Advance(room.Size, now);
+        var isExpired = false;
+        if (room.IsEmpty)
         {
             room.History.Clear();
             room.State.DropSnapshot();
             room.News.Flush();
-            room.EndsAt = Instant.Min(room.EndsAt, now + room.KeepState);
-            isOver = room.EndsAt <= now || !room.IsLasting;
+            room.ExpiresAt = Instant.Min(room.ExpiresAt, now + room.KeepState);
+            isExpired = room.ExpiresAt <= now || !room.IsRetained;
         }
         else
         {
-            room.EndsAt = Instant.Never;
+            room.ExpiresAt = Instant.Never;
         }
 
-        File(room, isOver ? Instant.Never : room.NextDeadline);
-        if (!isOver || Find(room.Code) != room)
+        Schedule(room, isExpired ? Instant.Never : room.NextDeadline);
+        if (!isExpired || Find(room.Code) != room)
             return;
 
         _rooms.Remove(room.Code);
@@ -81,18 +81,18 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
 
     private void NoteChange(Room room)
     {
-        if (room.IsLasting)
+        if (room.IsRetained)
             Unsaved?.Add(room.Code);
     }
 
-    private void File(Room room, Instant deadline)
+    private void Schedule(Room room, Instant deadline)
     {
-        if (deadline == room.FiledAt)
+        if (deadline == room.ScheduledAt)
             return;
-        if (room.FiledAt != Instant.Never)
+        if (room.ScheduledAt != Instant.Never)
             _byDeadline.Remove(room);
 
-        room.FiledAt = deadline;
+        room.ScheduledAt = deadline;
         if (deadline != Instant.Never)
             _byDeadline.Add(room);
     }

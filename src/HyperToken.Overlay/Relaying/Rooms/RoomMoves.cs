@@ -13,9 +13,9 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
     {
         if (client.Room is not null)
         {
-            Leave([client], _ => Departure.Goodbye, now);
+            Leave([client], _ => Departure.Graceful, now);
             (client.Room, client.Member) = (null, null);
-            presence.Note(client, now);
+            presence.NoteChange(client, now);
         }
 
         client.Permit = client.Traits.Lobby;
@@ -39,14 +39,14 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         if (stays)
             client.Audience!.Remove(client);
         else
-            Leave([client], _ => Departure.Goodbye, now);
+            Leave([client], _ => Departure.Graceful, now);
 
-        var room = rooms.Open(code);
+        var room = rooms.GetOrCreate(code);
         if (!stays)
-            room.Announce(new MessageBatch([client.Joined]), areMembers: member is not null);
+            room.Announce(new MessageBatch([client.JoinedNotice]), areMembers: member is not null);
 
         (client.Room, client.Member, client.IsListening) = (code, member, false);
-        (member is null ? room.Plain : wantsList ? room.News.Listing : room.News.Counting).Add(client);
+        (member is null ? room.Plain : wantsList ? room.News.ListAudience : room.News.CountAudience).Add(client);
         Update(client, room, now);
         return room;
     }
@@ -54,11 +54,11 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
     /// <summary>Publishes a local client's current record to its room and to the other relays.</summary>
     public void Update(RelayClient client, Room room, Instant now)
     {
-        presence.Note(client, now);
+        presence.NoteChange(client, now);
         if (client.Member is { } member)
             Put(room, new RoomMember(member, client.Id, client.ModuleVersion), now);
 
-        rooms.Settle(room, now);
+        rooms.AdvanceRoom(room, now);
     }
 
     /// <summary>A page's links to other pages end with its connection, even if it stays a member.</summary>
@@ -68,7 +68,7 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
             return;
 
         tree.Remove(client);
-        rooms.Settle(rooms.Find(client.Room!)!, now);
+        rooms.AdvanceRoom(rooms.Find(client.Room!)!, now);
     }
 
     /// <summary>Removes disconnected clients of this relay, and notifies their rooms or the lobby.</summary>
@@ -93,22 +93,22 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
             if (client.Member is { } former)
                 left.Members.Leave(former.Id, client.Id, departure, now);
 
-            rooms.Settle(left, now);
+            rooms.AdvanceRoom(left, now);
         }
 
         (client.Room, client.Member) = (code, null);
         if (code is null)
             return;
 
-        var room = rooms.Open(code);
+        var room = rooms.GetOrCreate(code);
         if (room.Remote.Add(client))
-            room.Announce(new MessageBatch([client.Joined]), areMembers: member is not null);
+            room.Announce(new MessageBatch([client.JoinedNotice]), areMembers: member is not null);
         if (member is null)
             room.RemotePlain.Add(client);
         else
             PutRemote(room, client, member, now);
 
-        rooms.Settle(room, now);
+        rooms.AdvanceRoom(room, now);
     }
 
     /// <summary>Takes clients of this relay out of their audiences, and notifies their rooms.</summary>
@@ -125,7 +125,7 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
             foreach (var client in left.Where(client => client.Member is not null))
                 room.Members.Leave(client.Member!.Id, client.Id, departureOf(client), now);
 
-            rooms.Settle(room, now);
+            rooms.AdvanceRoom(room, now);
         }
     }
 
@@ -154,7 +154,7 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } left
             && left.Room == room.Code)
         {
-            Leave([left], _ => Departure.Goodbye, now);
+            Leave([left], _ => Departure.Graceful, now);
             (left.Room, left.Member) = (null, null);
             left.Permit = left.Traits.Lobby;
             presence.NoteMoved(left, now);

@@ -14,16 +14,16 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     private const int MaxBatchBytes = 64 << 10;
 
     /// <summary>Rooms with more members at this relay get batches.</summary>
-    private const int SmallRoom = 32;
+    private const int BatchThreshold = 32;
 
     /// <summary>The interval between batches, per member at this relay. A socket write takes a tenth of this time.</summary>
-    private static readonly TimeSpan PausePerMember = TimeSpan.FromMicroseconds(200);
+    private static readonly TimeSpan IntervalPerMember = TimeSpan.FromMicroseconds(200);
 
     /// <summary>Reached at 5,000 members. Below that, a room's socket writes take at most a tenth of a core at any message rate.</summary>
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The interval per member between messages that only update the member count.</summary>
-    private static readonly TimeSpan CountPausePerMember = TimeSpan.FromMicroseconds(500);
+    private static readonly TimeSpan CountIntervalPerMember = TimeSpan.FromMicroseconds(500);
 
     private readonly List<NewsItem> _items = [];
     private readonly HashSet<ulong> _streams = [];
@@ -32,19 +32,19 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     private IReadOnlySet<string>? _direct;
     private Instant _nextAt;
     private Instant _nextCountAt;
-    private Census _listed;
-    private Census _counted;
+    private RoomSummary _listSummary;
+    private RoomSummary _countSummary;
 
     /// <summary>The members at this relay that get the member list.</summary>
-    public Audience Listing { get; } = new();
+    public Audience ListAudience { get; } = new();
 
     /// <summary>The members at this relay that get the number of members instead.</summary>
-    public Audience Counting { get; } = new();
+    public Audience CountAudience { get; } = new();
 
-    public int Listeners => Listing.Count + Counting.Count;
+    public int Listeners => ListAudience.Count + CountAudience.Count;
 
     /// <summary>Whether a member change is waiting to be sent.</summary>
-    public bool OwesMemberChange { get; private set; }
+    public bool HasPendingMemberChange { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline
@@ -54,16 +54,16 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
             if (_isFull)
                 return Instant.Zero;
 
-            var census = Census.Of(room);
-            return _items.Count > 0 || (Listing.Count > 0 && _listed != census) || (Counting.Count > 0 && _counted.Host != census.Host)
+            var summary = RoomSummary.Of(room);
+            return _items.Count > 0 || (ListAudience.Count > 0 && _listSummary != summary) || (CountAudience.Count > 0 && _countSummary.Host != summary.Host)
                 ? _nextAt
-                : Counting.Count > 0 && _counted != census ? _nextCountAt : Instant.Never;
+                : CountAudience.Count > 0 && _countSummary != summary ? _nextCountAt : Instant.Never;
         }
     }
 
     public void AddMemberChange(ReadOnlyMemory<byte> item)
     {
-        if (Listing.Count > 0)
+        if (ListAudience.Count > 0)
             Add(new NewsItem(item, Author: null, Urgency.Certain, IsMemberChange: true));
     }
 
@@ -78,12 +78,12 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         if (Listeners == 0)
             return;
 
-        var travelsAlone = item.Length > LongBytes || direct?.Count > 0;
-        if (travelsAlone)
+        var isUnbatched = item.Length > LongBytes || direct?.Count > 0;
+        if (isUnbatched)
             Flush();
 
         Add(new NewsItem(item, author, urgency, IsMemberChange: false));
-        (_isFull, _direct) = (_isFull || travelsAlone, direct);
+        (_isFull, _direct) = (_isFull || isUnbatched, direct);
         if (stream is not null)
             _streams.Add(stream.Value);
     }
@@ -93,11 +93,11 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// </summary>
     public void NoteNewcomer(Audience audience)
     {
-        ref var told = ref audience == Listing ? ref _listed : ref _counted;
-        var census = Census.Of(room);
-        told = audience.Count == 1
-            ? census
-            : new Census(told.Size == census.Size ? told.Size : -1, told.Host == census.Host ? told.Host : ("", 0));
+        ref var lastSent = ref audience == ListAudience ? ref _listSummary : ref _countSummary;
+        var summary = RoomSummary.Of(room);
+        lastSent = audience.Count == 1
+            ? summary
+            : new RoomSummary(lastSent.Size == summary.Size ? lastSent.Size : -1, lastSent.Host == summary.Host ? lastSent.Host : ("", 0));
     }
 
     /// <summary>Sends what is due.</summary>
@@ -106,27 +106,27 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         if (now < NextDeadline)
             return;
 
-        var isSmall = Listeners <= SmallRoom;
-        var tellsCount = now >= _nextCountAt;
-        Flush(tellsCount);
-        _nextAt = isSmall ? now : now + Min(Listeners * PausePerMember, MaxPause);
-        if (tellsCount)
-            _nextCountAt = isSmall ? now : now + (Listeners * CountPausePerMember);
+        var isSmall = Listeners <= BatchThreshold;
+        var sendsCount = now >= _nextCountAt;
+        Flush(sendsCount);
+        _nextAt = isSmall ? now : now + Min(Listeners * IntervalPerMember, MaxInterval);
+        if (sendsCount)
+            _nextCountAt = isSmall ? now : now + (Listeners * CountIntervalPerMember);
     }
 
     /// <summary>Sends the pending items at once.</summary>
-    public void Flush(bool tellsCount = false)
+    public void Flush(bool sendsCount = false)
     {
-        var census = Census.Of(room);
-        var said = _items.FindAll(item => !item.IsMemberChange);
-        if (_items.Count > 0 || _listed != census)
-            Send(Listing, _items, ref _listed, census);
-        if (said.Count > 0 || _counted.Host != census.Host || (tellsCount && _counted != census))
-            Send(Counting, said, ref _counted, census);
+        var summary = RoomSummary.Of(room);
+        var messages = _items.FindAll(item => !item.IsMemberChange);
+        if (_items.Count > 0 || _listSummary != summary)
+            Send(ListAudience, _items, ref _listSummary, summary);
+        if (messages.Count > 0 || _countSummary.Host != summary.Host || (sendsCount && _countSummary != summary))
+            Send(CountAudience, messages, ref _countSummary, summary);
 
         _items.Clear();
         _streams.Clear();
-        (_bytes, _isFull, _direct, OwesMemberChange) = (0, false, null, false);
+        (_bytes, _isFull, _direct, HasPendingMemberChange) = (0, false, null, false);
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
@@ -139,21 +139,21 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         _items.Add(item);
         _bytes += item.Json.Length;
         _isFull = _bytes > MaxBatchBytes;
-        OwesMemberChange |= item.IsMemberChange;
+        HasPendingMemberChange |= item.IsMemberChange;
     }
 
-    private void Send(Audience audience, List<NewsItem> items, ref Census told, Census census)
+    private void Send(Audience audience, List<NewsItem> items, ref RoomSummary lastSent, RoomSummary summary)
     {
-        var isForAll = told != census;
-        told = census;
+        var isForAll = lastSent != summary;
+        lastSent = summary;
         if (audience.Count == 0)
             return;
 
         var writer = RoomNotices.News(items.ConvertAll(item => item.Json));
         if (_streams.Count > 0)
-            writer.Places(_streams.Select(stream => KeyValuePair.Create(stream, room.History.PositionIn(stream))));
+            writer.Positions(_streams.Select(stream => KeyValuePair.Create(stream, room.History.PositionIn(stream))));
         if (isForAll)
-            writer.Census(census.Size, room.Members.Host);
+            writer.SizeAndHost(summary.Size, room.Members.Host);
 
         var news = writer.ToMessage();
         var urgency = isForAll || items.Exists(item => item.Urgency == Urgency.Certain) ? Urgency.Certain : Urgency.Broadcast;
@@ -177,8 +177,8 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
     private readonly record struct NewsItem(ReadOnlyMemory<byte> Json, string? Author, Urgency Urgency, bool IsMemberChange);
 
-    private readonly record struct Census(int Size, (string Id, double Rank)? Host)
+    private readonly record struct RoomSummary(int Size, (string Id, double Rank)? Host)
     {
-        public static Census Of(Room room) => new(room.Size, room.Members.Host is { } host ? (host.Id, host.Rank) : null);
+        public static RoomSummary Of(Room room) => new(room.Size, room.Members.Host is { } host ? (host.Id, host.Rank) : null);
     }
 }

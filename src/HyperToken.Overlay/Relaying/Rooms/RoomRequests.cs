@@ -12,7 +12,7 @@ internal sealed class RoomRequests(
     RoomList rooms,
     RoomMoves moves,
     MemberRequests members,
-    RelayStart start,
+    RelayStartup start,
     RemoteRelayList relays,
     RelayCounters counters)
 {
@@ -21,7 +21,7 @@ internal sealed class RoomRequests(
     private readonly HashSet<RelayClient> _waiting = [];
 
     /// <summary>The time at which <see cref="Decide"/> has to be called next. There is none during start-up.</summary>
-    public Instant NextDeadline => start.IsLearning ? Instant.Never : Instant.EarliestOf(_waiting, client => client.Wait!.Until);
+    public Instant NextDeadline => start.IsSynchronizing ? Instant.Never : Instant.EarliestOf(_waiting, client => client.PendingRoom!.Deadline);
 
     /// <summary>Handles a room request, or makes it pending.</summary>
     /// <returns>False if the message is not about rooms.</returns>
@@ -30,10 +30,10 @@ internal sealed class RoomRequests(
         switch (message.Type)
         {
             case "room:create":
-                Ask(client, message, message.Permit?.Room ?? RoomCode.Create(secrets()), now);
+                OnRequest(client, message, message.Permit?.Room ?? RoomCode.Create(secrets()), now);
                 return true;
             case "room:join":
-                Ask(client, message, message.RoomCode, now);
+                OnRequest(client, message, message.RoomCode, now);
                 return true;
             case "room:leave":
                 moves.MoveToLobby(client, now);
@@ -55,33 +55,33 @@ internal sealed class RoomRequests(
     /// <param name="handle">Handles the messages that a client has sent since its request. One of them may be another request.</param>
     public void Decide(Instant now, Action<RelayClient, ClientMessage> handle)
     {
-        if (_waiting.Count == 0 || start.IsLearning)
+        if (_waiting.Count == 0 || start.IsSynchronizing)
             return;
 
-        foreach (var client in _waiting.Where(client => IsDecided(client.Wait!, now)).ToArray())
+        foreach (var client in _waiting.Where(client => IsDecided(client.PendingRoom!, now)).ToArray())
         {
-            var wait = client.Wait!;
-            client.Wait = null;
+            var wait = client.PendingRoom!;
+            client.PendingRoom = null;
             _waiting.Remove(client);
-            Answer(client, wait.Request, now);
-            while (wait.Meanwhile.TryDequeue(out var message))
+            Respond(client, wait.Request, now);
+            while (wait.QueuedMessages.TryDequeue(out var message))
                 handle(client, message);
         }
     }
 
-    private bool IsDecided(RoomWait wait, Instant now) => wait.Until <= now || CanEnter(wait.Request);
+    private bool IsDecided(PendingRoomRequest wait, Instant now) => wait.Deadline <= now || CanEnter(wait.Request);
 
     // A room that is created here may already exist at another relay. The two merge when that relay's presence update arrives.
-    private bool CanEnter(RoomRequest request) => request.MayMake || rooms.Find(request.Code) is not null;
+    private bool CanEnter(RoomRequest request) => request.MayCreate || rooms.Find(request.Code) is not null;
 
-    private void Ask(RelayClient client, ClientMessage message, string? code, Instant now)
+    private void OnRequest(RelayClient client, ClientMessage message, string? code, Instant now)
     {
         RoomEntry? entry = null;
         if (code is null)
         {
             Refuse(client, NoSuchRoom, now);
         }
-        else if (client.Traits.IsChecked && message.Permit?.MayEnter != true)
+        else if (client.Traits.RequiresAuthorization && message.Permit?.MayEnter != true)
         {
             counters.Forbidden++;
             Refuse(client, ServerNotices.RoomError("This client may not enter the room"), now);
@@ -94,27 +94,27 @@ internal sealed class RoomRequests(
         else
         {
             var isNew = message.Type == "room:create";
-            var mayMake = isNew || ((client.HasModule || client.Traits.IsServer) && ModuleMessage.WantsRoomMade(message));
-            AnswerOrWait(client, new RoomRequest(code, isNew, mayMake, entry, message.Permit), now);
+            var mayCreate = isNew || ((client.HasModule || client.Traits.IsServer) && ModuleMessage.WantsRoomCreated(message));
+            RespondOrWait(client, new RoomRequest(code, isNew, mayCreate, entry, message.Permit), now);
         }
     }
 
-    private void AnswerOrWait(RelayClient client, RoomRequest request, Instant now)
+    private void RespondOrWait(RelayClient client, RoomRequest request, Instant now)
     {
-        var until = relays.Count > 0 ? now + settings.RoomPatience : client.HasModule ? now : start.ExpectsUntil(request.Code, now);
-        var wait = new RoomWait(request, until);
-        if (start.IsLearning ? request.IsNew : IsDecided(wait, now))
+        var until = relays.Count > 0 ? now + settings.RoomPatience : client.HasModule ? now : start.DeadlineFor(request.Code, now);
+        var wait = new PendingRoomRequest(request, until);
+        if (start.IsSynchronizing ? request.IsNew : IsDecided(wait, now))
         {
-            Answer(client, request, now);
+            Respond(client, request, now);
         }
         else
         {
-            client.Wait = wait;
+            client.PendingRoom = wait;
             _waiting.Add(client);
         }
     }
 
-    private void Answer(RelayClient client, RoomRequest request, Instant now)
+    private void Respond(RelayClient client, RoomRequest request, Instant now)
     {
         if (request.IsNew)
             start.NoteCreated(request.Code, now);
@@ -131,11 +131,11 @@ internal sealed class RoomRequests(
     {
         var room = moves.Move(client, request.Code, member: null, wantsList: false, now);
         client.Permit = request.Permit;
-        var others = room.OwnClients.Where(other => other != client).Select(other => other.Joined);
-        foreach (var joined in others.Concat(room.Remote.Select(other => other.Joined)))
+        var others = room.OwnClients.Where(other => other != client).Select(other => other.JoinedNotice);
+        foreach (var joined in others.Concat(room.Remote.Select(other => other.JoinedNotice)))
             client.Send(joined, Urgency.Certain);
 
-        client.Send(request.Answer, Urgency.Certain);
+        client.Send(request.Response, Urgency.Certain);
     }
 
     /// <summary>
@@ -153,20 +153,20 @@ internal sealed class RoomRequests(
 /// <summary>A client's request for a room.</summary>
 /// <param name="Code">The room.</param>
 /// <param name="IsNew">Whether the relay has chosen the code.</param>
-/// <param name="MayMake">Whether to create the room if it does not exist.</param>
+/// <param name="MayCreate">Whether to create the room if it does not exist.</param>
 /// <param name="Entry">The client's identity as a member, or null for a plain client.</param>
 /// <param name="Permit">The client's permissions in the room, or null if there is no authorization.</param>
-internal sealed record RoomRequest(string Code, bool IsNew, bool MayMake, RoomEntry? Entry, RoomPermit? Permit)
+internal sealed record RoomRequest(string Code, bool IsNew, bool MayCreate, RoomEntry? Entry, RoomPermit? Permit)
 {
     /// <summary>The response to a successful request.</summary>
-    public ServerMessage Answer => IsNew ? ServerNotices.RoomCreated(Code) : ServerNotices.RoomJoined(Code);
+    public ServerMessage Response => IsNew ? ServerNotices.RoomCreated(Code) : ServerNotices.RoomJoined(Code);
 }
 
 /// <summary>
 /// A client's request to enter a room that this relay does not know yet. The room may have just been created at another relay.
 /// The client's further messages are meant for that room, so they wait too.
 /// </summary>
-internal sealed class RoomWait
+internal sealed class PendingRoomRequest
 {
     private const int MaxMessages = 1000;
 
@@ -175,32 +175,32 @@ internal sealed class RoomWait
 
     private long _bytes;
 
-    public RoomWait(RoomRequest request, Instant until)
+    public PendingRoomRequest(RoomRequest request, Instant until)
     {
         Request = request;
-        Until = until;
+        Deadline = until;
     }
 
     public RoomRequest Request { get; }
 
     /// <summary>The time at which the room counts as nonexistent.</summary>
-    public Instant Until { get; }
+    public Instant Deadline { get; }
 
     /// <summary>The client's messages since the request, oldest first.</summary>
-    public Queue<ClientMessage> Meanwhile { get; } = [];
+    public Queue<ClientMessage> QueuedMessages { get; } = [];
 
     /// <summary>Queues a message until the request is decided. A single message may exceed the total limit.</summary>
     /// <returns>False if the queue is full. All further messages are rejected too.</returns>
     public bool TryAdd(ClientMessage message)
     {
-        if (_bytes > MaxBytes || Meanwhile.Count == MaxMessages)
+        if (_bytes > MaxBytes || QueuedMessages.Count == MaxMessages)
             return false;
 
         _bytes += message.Length;
-        if (_bytes > MaxBytes && Meanwhile.Count > 0)
+        if (_bytes > MaxBytes && QueuedMessages.Count > 0)
             return false;
 
-        Meanwhile.Enqueue(message);
+        QueuedMessages.Enqueue(message);
         return true;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class RoomState
     public const int MaxCharacters = 256 << 10;
 
     /// <summary>A deleted key leaves a tombstone, so that an older write cannot bring it back.</summary>
-    private const int MaxDeleted = 1000;
+    private const int MaxTombstones = 1000;
 
     /// <summary>The approximate memory of an entry, apart from its strings.</summary>
     private const int EntryCost = 160;
@@ -25,8 +25,8 @@ internal sealed class RoomState
         one.Stamp != other.Stamp ? one.Stamp.CompareTo(other.Stamp) : string.CompareOrdinal(one.Key, other.Key));
 
     private readonly Dictionary<string, StateEntry> _entries = [];
-    private readonly SortedSet<StateEntry> _deleted = new(ByAge);
-    private long _deletedCharacters;
+    private readonly SortedSet<StateEntry> _tombstones = new(ByAge);
+    private long _tombstoneCharacters;
     private ServerMessage? _snapshot;
 
     public IReadOnlyCollection<StateEntry> Entries => _entries.Values;
@@ -37,7 +37,7 @@ internal sealed class RoomState
     public long Characters { get; private set; }
 
     /// <summary>About how much memory the entries take.</summary>
-    public long Bytes => (sizeof(char) * (Characters + _deletedCharacters)) + ((long)EntryCost * _entries.Count);
+    public long Bytes => (sizeof(char) * (Characters + _tombstoneCharacters)) + ((long)EntryCost * _entries.Count);
 
     /// <summary>A hash of all entries, to compare replicas.</summary>
     public ulong Digest { get; private set; }
@@ -71,7 +71,7 @@ internal sealed class RoomState
     public StateEntry? Find(string key) => _entries.GetValueOrDefault(key);
 
     /// <summary>Whether an entry would replace the one for its key.</summary>
-    public bool IsNews(StateEntry entry) => Find(entry.Key) is not { } known
+    public bool IsNewer(StateEntry entry) => Find(entry.Key) is not { } known
         || entry.Stamp > known.Stamp || (entry.Stamp == known.Stamp && string.CompareOrdinal(entry.Value, known.Value) > 0);
 
     /// <summary>Returns by how many characters an entry would make the state grow.</summary>
@@ -90,10 +90,10 @@ internal sealed class RoomState
         Account(entry, 1);
         LastStamp = Math.Max(LastStamp, entry.Stamp);
         if (entry.Value.Length == 0)
-            _deleted.Add(entry);
+            _tombstones.Add(entry);
 
-        while (_deleted.Count > MaxDeleted || _deletedCharacters > MaxCharacters)
-            Remove(_deleted.Min!.Key);
+        while (_tombstones.Count > MaxTombstones || _tombstoneCharacters > MaxCharacters)
+            Remove(_tombstones.Min!.Key);
 
         // A dictionary keeps the memory of removed entries, which no budget counts.
         if (_entries.Capacity > 64 + (4 * _entries.Count))
@@ -110,7 +110,7 @@ internal sealed class RoomState
             return;
 
         Account(entry, -1);
-        _deleted.Remove(entry);
+        _tombstones.Remove(entry);
     }
 
     private static long LengthOf(StateEntry? entry) => entry is { Value.Length: > 0 } ? entry.Key.Length + entry.Value.Length : 0;
@@ -118,7 +118,7 @@ internal sealed class RoomState
     private void Account(StateEntry entry, int sign)
     {
         Characters += sign * LengthOf(entry);
-        _deletedCharacters += entry.Value.Length == 0 ? sign * entry.Key.Length : 0;
+        _tombstoneCharacters += entry.Value.Length == 0 ? sign * entry.Key.Length : 0;
         Digest ^= HashOf(entry.Key, HashOf(entry.Value, BitConverter.DoubleToUInt64Bits(entry.Stamp)));
         _snapshot = null;
     }

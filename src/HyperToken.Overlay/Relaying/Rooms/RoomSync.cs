@@ -11,21 +11,21 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class RoomSync(
     RelaySettings settings,
     RoomList rooms,
-    RoomCopies copies,
+    RoomSnapshots snapshots,
     SyncQueue queue,
-    RelayStart start,
+    RelayStartup start,
     LetterSender letters,
     RelayCounters counters)
 {
     private const int MaxPageBytes = 256 << 10;
 
     /// <summary>The overhead of sending a page to another relay.</summary>
-    private const int Wrapping = 200;
+    private const int EnvelopeBytes = 200;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Replicas of busy rooms always differ a little, so without a pause relays would synchronize continuously.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(100);
 
     private ulong _number;
     private bool _hasHistory;
@@ -40,12 +40,12 @@ internal sealed class RoomSync(
     public void Advance(RelayTurn turn)
     {
         while (queue.Inbox.TryDequeue(out var letter))
-            Open(letter.From, letter.Message, turn);
+            OnMessage(letter.From, letter.Message, turn);
 
         if (turn.Now < _nextAt || !start.MayCopy)
             return;
         if (queue.Source is { } silent)
-            queue.Want(silent);
+            queue.Schedule(silent);
 
         queue.Source = null;
         if (queue.Next() is not var (relay, offers))
@@ -54,20 +54,20 @@ internal sealed class RoomSync(
         // Base the number on the clock, so that a restarted relay does not reuse numbers.
         (queue.Source, _number) = (relay, Math.Max(_number + 1, (ulong)turn.Now.Micros));
         var known = rooms.All.Where(room => !room.State.IsEmpty).Select(room => room.Fingerprint).Take(PageBytes / sizeof(ulong));
-        var wish = new SyncStart { Known = { known }, WantsHistory = start.IsLearning && !_hasHistory, Offers = offers };
-        Ask(new SyncMessage { Start = wish }, turn);
+        var request = new SyncStart { Known = { known }, WantsHistory = start.IsSynchronizing && !_hasHistory, Offers = offers };
+        SendRequest(new SyncMessage { Start = request }, turn);
     }
 
-    private void Ask(SyncMessage message, RelayTurn turn)
+    private void SendRequest(SyncMessage message, RelayTurn turn)
     {
-        (message.Number, _nextAt) = (_number, turn.Now + Patience);
+        (message.Number, _nextAt) = (_number, turn.Now + ResponseTimeout);
         Send(queue.Source!, message, turn);
     }
 
     private void Send(RemoteRelay to, SyncMessage message, RelayTurn turn) =>
         letters.Send(to.Id.Prefix, new Letter { IsSync = true, Message = message.ToByteString() }, turn);
 
-    private void Open(RemoteRelay from, ByteString bytes, RelayTurn turn)
+    private void OnMessage(RemoteRelay from, ByteString bytes, RelayTurn turn)
     {
         SyncMessage message;
         try
@@ -80,72 +80,72 @@ internal sealed class RoomSync(
             return;
         }
 
-        if (message.Start is { } wish)
-            Begin(from, message.Number, wish, turn.Now);
+        if (message.Start is { } request)
+            Begin(from, message.Number, request, turn.Now);
 
         if (message.Page is { } page && from == queue.Source && message.Number == _number)
-            Take(page, turn);
-        else if (message.Page is null && from.Copy is var (number, pages) && number == message.Number)
+            Apply(page, turn);
+        else if (message.Page is null && from.OutgoingSync is var (number, pages) && number == message.Number)
             SendNext(from, number, pages, turn);
     }
 
-    private void Begin(RemoteRelay asker, ulong number, SyncStart wish, Instant now)
+    private void Begin(RemoteRelay requester, ulong number, SyncStart request, Instant now)
     {
         var all = rooms.All.ToArray();
-        var known = wish.Known.ToHashSet();
-        if (wish.Offers && !known.IsSubsetOf(all.Select(room => room.Fingerprint)))
-            queue.Want(asker, offers: false);
+        var known = request.Known.ToHashSet();
+        if (request.Offers && !known.IsSubsetOf(all.Select(room => room.Fingerprint)))
+            queue.Schedule(requester, offers: false);
 
-        var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => RoomCopies.Of(room, PageBytes, now));
-        var wanted = wish.WantsHistory ? all : [];
-        var posts = wanted.SelectMany(room => room.History.Posts.Select(post => Fit(post.ToCopy(room.Code))).ToArray());
+        var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => RoomSnapshots.Of(room, PageBytes, now));
+        var wanted = request.WantsHistory ? all : [];
+        var posts = wanted.SelectMany(room => room.History.Posts.Select(post => StripIfTooLong(post.ToCopy(room.Code))).ToArray());
         var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToCopy(room.Code)).ToArray());
-        var pages = Pages.Of(members.Where(Fits), PageBytes).Select(page => new SyncPage { Members = { page } })
-            .Concat(Pages.Of(states.Where(Fits), PageBytes).Select(page => new SyncPage { States = { page } }))
-            .Concat(Pages.Of(posts, PageBytes).Select(page => new SyncPage { Posts = { page } }));
-        asker.Copy = (number, pages.GetEnumerator());
+        var pages = Pagination.Split(members.Where(Fits), PageBytes).Select(page => new SyncPage { Members = { page } })
+            .Concat(Pagination.Split(states.Where(Fits), PageBytes).Select(page => new SyncPage { States = { page } }))
+            .Concat(Pagination.Split(posts, PageBytes).Select(page => new SyncPage { Posts = { page } }));
+        requester.OutgoingSync = (number, pages.GetEnumerator());
     }
 
     private bool Fits(IMessage part)
     {
-        var fits = part.CalculateSize() <= settings.MaxPayloadBytes - Wrapping;
+        var fits = part.CalculateSize() <= settings.MaxPayloadBytes - EnvelopeBytes;
         counters.TooLong += fits ? 0 : 1;
         return fits;
     }
 
-    private RoomBroadcast Fit(RoomBroadcast post) => Fits(post) ? post : new RoomBroadcast(post) { Message = ByteString.Empty };
+    private RoomBroadcast StripIfTooLong(RoomBroadcast post) => Fits(post) ? post : new RoomBroadcast(post) { Message = ByteString.Empty };
 
-    private void SendNext(RemoteRelay asker, ulong number, IEnumerator<SyncPage> pages, RelayTurn turn)
+    private void SendNext(RemoteRelay requester, ulong number, IEnumerator<SyncPage> pages, RelayTurn turn)
     {
         var page = pages.MoveNext() ? pages.Current : new SyncPage { IsLast = true };
-        asker.Copy = page.IsLast ? null : asker.Copy;
-        Send(asker, new SyncMessage { Number = number, Page = page }, turn);
+        requester.OutgoingSync = page.IsLast ? null : requester.OutgoingSync;
+        Send(requester, new SyncMessage { Number = number, Page = page }, turn);
     }
 
-    private void Take(SyncPage page, RelayTurn turn)
+    private void Apply(SyncPage page, RelayTurn turn)
     {
         foreach (var client in page.Members.Where(IsValid))
-            copies.Expect(client, turn.Now);
+            snapshots.AddReconnectingMember(client, turn.Now);
         foreach (var state in page.States)
-            copies.Merge(state, turn.Now);
+            snapshots.Merge(state, turn.Now);
         foreach (var post in page.Posts)
-            Take(post, turn.Now);
+            Apply(post, turn.Now);
 
         if (page.IsLast)
-            (queue.Source, _hasHistory, _nextAt) = (null, true, start.IsLearning ? turn.Now : turn.Now + Pause);
+            (queue.Source, _hasHistory, _nextAt) = (null, true, start.IsSynchronizing ? turn.Now : turn.Now + SyncInterval);
         else
-            Ask(new SyncMessage { WantsMore = true }, turn);
+            SendRequest(new SyncMessage { WantsMore = true }, turn);
     }
 
     private bool IsValid(ClientState client)
     {
         var isValid = client.Member is { } member && RoomMember.IsValid(member) && ClientId.TryReadHome(client.Id, out _)
-            && EnvelopeFields.NormalRoomCode(client.Room) == client.Room;
+            && EnvelopeFields.NormalizeRoomCode(client.Room) == client.Room;
         counters.Refused += isValid ? 0 : 1;
         return isValid;
     }
 
-    private void Take(RoomBroadcast post, Instant now)
+    private void Apply(RoomBroadcast post, Instant now)
     {
         if (rooms.Find(post.Room) is not { } room)
             return;
@@ -156,7 +156,7 @@ internal sealed class RoomSync(
         {
             var address = room.Members.Find(post.Author)?.Address ?? post.Author;
             room.History.Add(RoomPost.Of(post, message?.From(address), direct: null), mayWait: false, now);
-            rooms.Settle(room, now);
+            rooms.AdvanceRoom(room, now);
         }
         else
         {

@@ -13,8 +13,8 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     private readonly Dictionary<string, KnownPeer> _peers = [];
     private readonly HashSet<string> _plain = [];
-    private Dictionary<string, (ulong Stay, ulong Last)> _heard = [];
-    private Dictionary<string, (ulong Stay, ulong Last)> _heardEarlier = [];
+    private Dictionary<string, (ulong Stay, ulong Last)> _lastByAuthor = [];
+    private Dictionary<string, (ulong Stay, ulong Last)> _olderLastByAuthor = [];
     private StateEntry[] _snapshot = [];
 
     public string OwnId { get; set; } = "";
@@ -32,7 +32,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     public string? Host { get; private set; }
 
     /// <summary>The position in each stream, or null before the first entry.</summary>
-    public Dictionary<ulong, ulong>? Places { get; private set; }
+    public Dictionary<ulong, ulong>? Positions { get; private set; }
 
     public void BeginEntry()
     {
@@ -42,31 +42,31 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     /// <summary>Applies the relay's snapshot of the room.</summary>
     /// <returns>The entries of the state that the relay lacks.</returns>
-    public StateEntry[] EndEntry(JsonElement answer)
+    public StateEntry[] EndEntry(JsonElement response)
     {
-        var listed = answer.GetProperty("members").EnumerateArray().Select(PeerOf).Concat(_plain.Select(PlainPeer)).ToArray();
+        var listed = response.GetProperty("members").EnumerateArray().Select(PeerOf).Concat(_plain.Select(PlainPeer)).ToArray();
         foreach (var id in _peers.Keys.Except(listed.Select(peer => peer.Id)).ToArray())
             Remove(id);
         foreach (var peer in listed)
             Put(peer);
 
-        Places ??= [];
-        TakeHead(answer);
+        Positions ??= [];
+        ApplyHeader(response);
         var theirs = new RoomState();
         foreach (var entry in _snapshot)
             theirs.Set(entry);
 
         Merge(_snapshot, from: null, user: null);
         _snapshot = [];
-        return [.. State.Entries.Where(theirs.IsNews)];
+        return [.. State.Entries.Where(theirs.IsNewer)];
     }
 
     /// <summary>Processes a message of the relay about the room.</summary>
-    public void Take(JsonElement message, bool isInside)
+    public void Handle(JsonElement message, bool isInRoom)
     {
         if (TextOf(message, "fromPeerId") is { } sender)
         {
-            Hear(sender, user: null, message, post: null);
+            OnMessage(sender, user: null, message, post: null);
             return;
         }
 
@@ -74,7 +74,7 @@ internal sealed class RoomView(IRoomClientOutput output)
         {
             case "peer:joined":
                 _plain.Add(TextOf(message, "peerId")!);
-                if (isInside)
+                if (isInRoom)
                     Put(PlainPeer(TextOf(message, "peerId")!));
 
                 break;
@@ -85,16 +85,16 @@ internal sealed class RoomView(IRoomClientOutput output)
                 _snapshot = MemberMessage.EntriesOf(message.GetProperty("entries"));
                 break;
             case "room:letter":
-                TakeItem(message);
+                ApplyItem(message);
                 break;
             case "room:news":
                 foreach (var item in message.GetProperty("items").EnumerateArray())
-                    TakeItem(item);
+                    ApplyItem(item);
 
-                TakeHead(message);
+                ApplyHeader(message);
                 break;
             case "room:refused":
-                TakeBack(message);
+                RollBack(message);
                 break;
         }
     }
@@ -120,18 +120,18 @@ internal sealed class RoomView(IRoomClientOutput output)
             ? (stay, number)
             : null;
 
-    private void TakeHead(JsonElement message)
+    private void ApplyHeader(JsonElement message)
     {
         if (message.TryGetProperty("size", out var size))
             (Size, Host) = (size.GetInt32(), TextOf(FieldOf(message, "host"), "id"));
-        if (Places is null || !message.TryGetProperty("at", out var at))
+        if (Positions is null || !message.TryGetProperty("at", out var at))
             return;
 
-        foreach (var (stream, position) in MemberMessage.PlacesOf(at))
-            Places[stream] = Math.Max(position, Places.GetValueOrDefault(stream));
+        foreach (var (stream, position) in MemberMessage.PositionsOf(at))
+            Positions[stream] = Math.Max(position, Positions.GetValueOrDefault(stream));
     }
 
-    private void TakeItem(JsonElement item)
+    private void ApplyItem(JsonElement item)
     {
         var (from, user, post) = (TextOf(item, "from"), TextOf(item, "user"), NumbersOf(FieldOf(item, "post")));
         if (item.TryGetProperty("id", out _))
@@ -143,67 +143,67 @@ internal sealed class RoomView(IRoomClientOutput output)
         else if (from == OwnId)
             return;
         else if (item.TryGetProperty("message", out var message))
-            Hear(from!, user, message, post);
+            OnMessage(from!, user, message, post);
         else if (post is { } lost)
-            IsNext(from!, lost, isLost: true);
+            TryAdvance(from!, lost, isLost: true);
     }
 
-    private void Hear(string from, string? user, JsonElement message, (ulong Stay, ulong Number)? post)
+    private void OnMessage(string from, string? user, JsonElement message, (ulong Stay, ulong Number)? post)
     {
         var (type, payload) = (TextOf(message, "type"), FieldOf(message, "payload"));
         var isBroadcast = string.IsNullOrEmpty(TextOf(message, "targetPeerId"));
         if (!isBroadcast && type == "p2p")
         {
-            Tell(payload);
+            Deliver(payload);
         }
         else if (isBroadcast && type == "hypertoken:broadcasts" && payload.ValueKind == JsonValueKind.Array)
         {
             foreach (var broadcast in payload.EnumerateArray())
-                TellInTurn(broadcast);
+                DeliverIfNew(broadcast);
         }
         else
         {
-            TellInTurn(message);
+            DeliverIfNew(message);
         }
 
-        void TellInTurn(JsonElement item)
+        void DeliverIfNew(JsonElement item)
         {
-            if (post is null || IsNext(from, NumbersOf(FieldOf(item, "broadcast")) ?? post.Value, isLost: false))
-                Tell(item);
+            if (post is null || TryAdvance(from, NumbersOf(FieldOf(item, "broadcast")) ?? post.Value, isLost: false))
+                Deliver(item);
         }
 
         // Skip the internal messages that pages exchange for links, files and signalling.
-        void Tell(JsonElement item)
+        void Deliver(JsonElement item)
         {
             if (TextOf(item, "type") is { } kind && !kind.StartsWith("hypertoken:", StringComparison.Ordinal))
-                output.Heard(from, user, kind, FieldOf(item, "payload"), isBroadcast);
+                output.Received(from, user, kind, FieldOf(item, "payload"), isBroadcast);
         }
     }
 
     /// <summary>Records a broadcast's sequence number and reports any gap. Returns false for a duplicate.</summary>
-    private bool IsNext(string author, (ulong Stay, ulong Number) numbers, bool isLost)
+    private bool TryAdvance(string author, (ulong Stay, ulong Number) numbers, bool isLost)
     {
-        var isKnown = _heard.TryGetValue(author, out var last) || _heardEarlier.TryGetValue(author, out last);
+        var isKnown = _lastByAuthor.TryGetValue(author, out var last) || _olderLastByAuthor.TryGetValue(author, out last);
         if (isKnown && numbers.CompareTo(last) <= 0)
             return false;
 
         var missed = (isKnown && last.Stay == numbers.Stay ? numbers.Number - last.Last - 1 : 0) + (isLost ? 1UL : 0);
         if (missed > 0)
             output.Missed(author, missed);
-        if (_heard.Count >= MaxAuthors)
-            (_heardEarlier, _heard) = (_heard, []);
+        if (_lastByAuthor.Count >= MaxAuthors)
+            (_olderLastByAuthor, _lastByAuthor) = (_lastByAuthor, []);
 
-        _heard[author] = numbers;
+        _lastByAuthor[author] = numbers;
         return true;
     }
 
     private void Merge(StateEntry[] entries, string? from, string? user)
     {
-        foreach (var entry in entries.Where(State.IsNews))
+        foreach (var entry in entries.Where(State.IsNewer))
             Set(entry, from, user);
     }
 
-    private void TakeBack(JsonElement refusal)
+    private void RollBack(JsonElement refusal)
     {
         var valid = MemberMessage.EntriesOf(refusal.GetProperty("entries")).ToDictionary(entry => entry.Key);
         foreach (var refused in MemberMessage.EntriesOf(refusal.GetProperty("refused")))

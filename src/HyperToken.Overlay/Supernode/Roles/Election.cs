@@ -21,7 +21,7 @@ internal sealed class Election
     public IEnumerable<Contact> Rivals => _rivals.Values.Select(rival => rival.Rival.Contact);
 
     /// <summary>Records whether this peer knows a supernode.</summary>
-    public void IsOrphan(bool isOrphan, Instant now)
+    public void SetOrphaned(bool isOrphan, Instant now)
     {
         if (!isOrphan)
         {
@@ -35,7 +35,7 @@ internal sealed class Election
     }
 
     /// <summary>Records a peer that knows no supernode.</summary>
-    public void Heard(Rival rival, Instant now)
+    public void AddRival(Rival rival, Instant now)
     {
         _rivals[rival.Contact.Id] = (rival, now);
         if (_rivals.Count > MaxRivals)
@@ -77,7 +77,7 @@ internal sealed class Candidacy
     public bool IsConfirmed => _for > _against;
 
     /// <summary>Records a response. Repeated and unsolicited responses are ignored.</summary>
-    public void Answered(in PeerId from, bool isConfirmed)
+    public void RecordVote(in PeerId from, bool isConfirmed)
     {
         if (!_asked.Remove(from))
             return;

@@ -22,10 +22,10 @@ internal sealed class OwnRole(Contact self)
     public bool IsEligible { get; set; }
 
     /// <summary>Whether the peer's uplink was saturated below the minimum bandwidth of a supernode.</summary>
-    public bool HasSlowLine { get; set; }
+    public bool HasSlowUplink { get; set; }
 
     /// <summary>Whether the role or the attachments have changed since they were last published.</summary>
-    public bool HasNews { get; set; }
+    public bool HasChanged { get; set; }
 
     /// <summary>This peer as a candidate in an election.</summary>
     public Rival Rival => new(Self, Score);
@@ -43,13 +43,13 @@ internal sealed class OwnRole(Contact self)
         if (Role == before)
             return;
 
-        HasNews = true;
+        HasChanged = true;
         output.Signal(new RoleChanged(Role));
     }
 
     public void SetMode(ContactMode mode, IPeerOutput output)
     {
-        Self = Self.In(mode);
+        Self = Self.With(mode);
         output.Signal(new SelfChanged(Self));
     }
 }

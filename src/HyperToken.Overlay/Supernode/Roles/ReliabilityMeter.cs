@@ -12,7 +12,7 @@ namespace HyperToken.Overlay.Supernode;
 internal sealed class ReliabilityMeter
 {
     private const double DecayMicros = 600e6;
-    private const double SupposedSuccesses = 10;
+    private const double AssumedSuccesses = 10;
     private double _successes;
     private double _failures;
     private Instant _at;
@@ -35,7 +35,7 @@ internal sealed class ReliabilityMeter
     public double FailureRate(Instant now)
     {
         Decay(now);
-        return _failures / (_failures + _successes + SupposedSuccesses);
+        return _failures / (_failures + _successes + AssumedSuccesses);
     }
 
     private void Decay(Instant now)

@@ -18,7 +18,7 @@ internal sealed class ScoreMeter(SupernodeSettings settings)
     {
         var capacity = _bandwidth?.CapacityAt(now) ?? double.PositiveInfinity;
         var bandwidth = Math.Min(capacity, settings.Bandwidth);
-        own.HasSlowLine = capacity < settings.Minima.MinBandwidth;
+        own.HasSlowUplink = capacity < settings.Minima.MinBandwidth;
         var stats = new NodeStats(now - StartedAt, bandwidth, Reliability.FailureRate(now), openLinks);
         own.Score = (float)SupernodeScore.Of(stats, settings.Minima);
         own.IsEligible = own.Self.IsDialable && own.Score >= settings.MinScore && SupernodeScore.MeetsMinima(stats, settings.Minima);

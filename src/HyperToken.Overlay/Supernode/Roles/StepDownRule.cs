@@ -11,13 +11,13 @@ internal sealed class StepDownRule
     /// The factor above the target at which there are too many supernodes. Below it none step down, so that their number does
     /// not oscillate.
     /// </summary>
-    private const double TooMany = 1.4;
+    private const double SurplusFactor = 1.4;
 
     /// <summary>
     /// The largest share of supernodes that step down in one evaluation. When a network of servers introduces roles, nearly all
     /// are surplus, but enough must remain to serve the leaves.
     /// </summary>
-    private const double FastestShrinking = 0.5;
+    private const double MaxShrinkShare = 0.5;
 
     /// <summary>The lead in score that another supernode needs to count as better. A third of the full bandwidth is worth this.</summary>
     private const float ClearLead = 0.1f;
@@ -40,7 +40,7 @@ internal sealed class StepDownRule
     /// <param name="now">The current time.</param>
     public bool IsTooSlow(OwnRole own, IEnumerable<float> others, Instant now)
     {
-        _slowSince = own.HasSlowLine ? _slowSince ?? now : null;
+        _slowSince = own.HasSlowUplink ? _slowSince ?? now : null;
         return now - _slowSince >= _settings.GracePeriod
             && 2 * others.Count(score => score > own.Score + ClearLead) > others.Count(score => score > 0);
     }
@@ -50,10 +50,10 @@ internal sealed class StepDownRule
     /// <param name="score">The peer's own score.</param>
     /// <param name="now">The current time.</param>
     /// <param name="random">The peer's source of randomness.</param>
-    public bool IsToStepDown(SupernodeCensus census, double surplus, float score, Instant now, RandomSource random)
+    public bool ShouldStepDown(SupernodeCensus census, double surplus, float score, Instant now, RandomSource random)
     {
         var target = census.Supernodes - surplus;
-        var isTooMany = census.Supernodes > (TooMany * target) + 1;
+        var isTooMany = census.Supernodes > (SurplusFactor * target) + 1;
         var isWeak = score < _settings.MinScore && surplus >= 1;
         if (!isTooMany && !isWeak)
         {
@@ -62,7 +62,7 @@ internal sealed class StepDownRule
         }
 
         _since ??= now;
-        var share = Math.Min(FastestShrinking, surplus / census.Supernodes);
+        var share = Math.Min(MaxShrinkShare, surplus / census.Supernodes);
         return now - _since >= _settings.GracePeriod && random.Next(1 << 20) < share * (1 << 20);
     }
 }

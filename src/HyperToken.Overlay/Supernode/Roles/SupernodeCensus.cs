@@ -18,13 +18,13 @@ internal readonly record struct SupernodeCensus(double Supernodes, double Leaves
 
     /// <param name="table">The peer's routing table, which contains only supernodes.</param>
     /// <param name="primaryLeaves">The number of its primary leaves.</param>
-    /// <param name="heard">The supernodes with a recent load report.</param>
-    public static SupernodeCensus Of(NeighbourSnapshot table, int primaryLeaves, IEnumerable<SupernodeDirectory.Known> heard)
+    /// <param name="reports">The supernodes with a recent load report.</param>
+    public static SupernodeCensus Of(NeighbourSnapshot table, int primaryLeaves, IEnumerable<SupernodeDirectory.Entry> reports)
     {
         double supernodes = NetworkSize.Estimate(table);
         double leaves = primaryLeaves;
         var (estimates, loads) = (1, 1);
-        foreach (var known in heard)
+        foreach (var known in reports)
         {
             leaves += known.PrimaryLeaves;
             loads++;

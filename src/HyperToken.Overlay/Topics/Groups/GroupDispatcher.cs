@@ -27,7 +27,7 @@ internal sealed class GroupDispatcher(
 
     /// <summary>The member whose key function the running subscription uses, or none.</summary>
     private HostRef _orderedBy;
-    private TimeSpan _ago;
+    private TimeSpan _lookback;
     private Phase _phase;
     private ulong _claimSync;
     private Instant _retryAt;
@@ -48,34 +48,34 @@ internal sealed class GroupDispatcher(
     public GroupJobs? Jobs { get; private set; }
 
     /// <summary>Whether this node has to dispatch, and has not saved the group's cursor yet.</summary>
-    public bool IsAboutToBegin => IsOldest && (_phase != Phase.Running || HasOtherOrder);
+    public bool IsAboutToBegin => IsOldest && (_phase != Phase.Running || HasOrderingChanged);
 
     private bool IsStopping => _phase == Phase.Stopping;
 
     /// <summary>Whether the dispatcher is in transition, so that any input may allow its next step.</summary>
     public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
 
-    public IEnumerable<Listener> Members => registry.Like(RegistrationKind.Member, key.Topic, key.Name);
+    public IEnumerable<Listener> Members => registry.FindAll(RegistrationKind.Member, key.Topic, key.Name);
 
     /// <summary>
     /// The time until which no other node can have taken over the group. After a process pause or in a partition this time may have passed,
     /// and the dispatcher then marks its messages as possible duplicates. Outside a cluster, only the end of a session lets another node
     /// take over.
     /// </summary>
-    public Instant SoleUntil =>
+    public Instant ExclusiveUntil =>
         Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
         + (context.Self.Member.Length > 0 ? TakeOverAfter : context.Repair.Window);
 
-    private bool HasOtherOrder => Jobs?.IsOrdered == (_ordering.Count == 0);
+    private bool HasOrderingChanged => Jobs?.IsOrdered == (_ordering.Count == 0);
 
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
     /// <summary>Members of a cluster come first, because they keep each other's cursors.</summary>
-    private bool IsOldest => Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Life, node.Id.Prefix)) == context.Self;
+    private bool IsOldest => Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Incarnation, node.Id.Prefix)) == context.Self;
 
     public void OnOwnMember(Registration member, AddSubscriber request)
     {
-        _ago = request.Ago;
+        _lookback = request.Lookback;
         if (request.IsOrdered)
             _ordering[member] = request.Subscriber;
     }
@@ -91,8 +91,8 @@ internal sealed class GroupDispatcher(
             case DeliveryWithdrawn withdrawn:
                 Jobs?.Withdraw(withdrawn.Delivery);
                 break;
-            case DeliveryHurried hurried:
-                Jobs?.Hurry(hurried.Delivery);
+            case RetryRequested retry:
+                Jobs?.RetryNow(retry.Delivery);
                 break;
             case SubscriptionBegun:
                 _phase = _phase == Phase.Starting ? Phase.Running : _phase;
@@ -115,7 +115,7 @@ internal sealed class GroupDispatcher(
 
         switch (_phase)
         {
-            case Phase.Following when IsOldest && context.HasCome(_retryAt):
+            case Phase.Following when IsOldest && context.IsDueElseWake(_retryAt):
                 exchange.Register(Claim, 1);
                 (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.Sync(), Instant.Zero);
                 break;
@@ -128,11 +128,11 @@ internal sealed class GroupDispatcher(
                 (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, tasks, this) { IsOrdered = _ordering.Count > 0 });
                 _orderedBy = _ordering.Values.FirstOrDefault();
                 context.Signal(
-                    new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, _ago) { Window = DeliveryWindow.MaxOpen }));
+                    new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, _lookback) { Window = DeliveryWindow.MaxOpen }));
                 break;
 
             // Keys are assigned when messages are queued, so switching ordering on or off needs a restart of the subscription.
-            case Phase.Starting or Phase.Running when !IsOldest || HasOtherOrder:
+            case Phase.Starting or Phase.Running when !IsOldest || HasOrderingChanged:
                 _phase = Phase.Stopping;
                 Jobs!.Stop();
                 context.Signal(new LogRequest(new StopSubscriptions(Key)));
@@ -149,7 +149,7 @@ internal sealed class GroupDispatcher(
     private bool IsUncontested() =>
         exchange.IsSynced(_claimSync)
         && !exchange.AwaitsMember
-        && context.HasCome(registry.LostDispatcherHeardAt + TakeOverAfter ?? Instant.Zero)
+        && context.IsDueElseWake(registry.LostDispatcherLastSeenAt + TakeOverAfter ?? Instant.Zero)
         && Members.All(member => member.Node == context.Self || member.Node.Synced >= _claimSync)
-        && registry.Like(RegistrationKind.Dispatcher, key.Topic, key.Name).All(claim => claim.Node == context.Self);
+        && registry.FindAll(RegistrationKind.Dispatcher, key.Topic, key.Name).All(claim => claim.Node == context.Self);
 }

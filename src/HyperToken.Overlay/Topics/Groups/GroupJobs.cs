@@ -35,9 +35,9 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         var job = new GroupJob(this, delivered, context.Now)
         {
             Key = key,
-            IsMarked = delivered.MayBeRepeated,
+            IsPossibleDuplicate = delivered.MayBeRepeated,
             Failures = delivered.Failures,
-            NotBefore = delivered.Pause > TimeSpan.Zero ? context.Now + delivered.Pause : Instant.Zero,
+            NotBefore = delivered.RetryDelay > TimeSpan.Zero ? context.Now + delivered.RetryDelay : Instant.Zero,
         };
 
         // If the delivery is known, a parked message is being retried.
@@ -53,34 +53,34 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
             End(job);
     }
 
-    public void Hurry(long delivery)
+    public void RetryNow(long delivery)
     {
         if (_byDelivery.TryGetValue(delivery, out var job))
-            _queue.Hurry(job);
+            _queue.RetryNow(job);
     }
 
     /// <summary>Hands back all unassigned messages, so that the subscription can end soon.</summary>
     public void Stop()
     {
         _isStopping = true;
-        foreach (var job in _byDelivery.Values.Where(each => each.Place != JobPlace.Finished && !each.IsWithMember).ToArray())
-            Settle(job, job.IsMarked ? Outcome.Abandoned : Outcome.Returned);
+        foreach (var job in _byDelivery.Values.Where(each => each.State != JobState.Finished && !each.IsAssigned).ToArray())
+            Settle(job, job.IsPossibleDuplicate ? Outcome.Abandoned : Outcome.Returned);
     }
 
     /// <summary>Revokes all messages, because the subscription has ended.</summary>
     public void Close()
     {
-        foreach (var job in _byDelivery.Values.Where(each => !each.IsOver).ToArray())
+        foreach (var job in _byDelivery.Values.Where(each => !each.IsFinished).ToArray())
             End(job);
     }
 
     /// <summary>Records the outcome of a job that a member has stopped working on.</summary>
     public void OnOutcome(GroupJob job, Listener member, Outcome outcome)
     {
-        if (job.IsOver)
+        if (job.IsFinished)
             return;
 
-        job.IsMarked |= outcome.Kind is not (OutcomeKind.Returned or OutcomeKind.Unreadable);
+        job.IsPossibleDuplicate |= outcome.Kind is not (OutcomeKind.Returned or OutcomeKind.Unreadable);
         if (outcome.Kind is OutcomeKind.Confirmed or OutcomeKind.Parked or OutcomeKind.Failed)
             Settle(job, outcome);
         if (outcome.Kind == OutcomeKind.Failed)
@@ -88,20 +88,20 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         if (outcome.Kind == OutcomeKind.Unreadable)
             (job.UnreadableOn ??= []).Add(member.Node);
 
-        if (_isStopping && job.Place != JobPlace.Finished)
-            Settle(job, job.IsMarked ? Outcome.Abandoned : Outcome.Returned);
+        if (_isStopping && job.State != JobState.Finished)
+            Settle(job, job.IsPossibleDuplicate ? Outcome.Abandoned : Outcome.Returned);
         else
-            _queue.PutBack(job, outcome.Kind == OutcomeKind.Failed ? context.Now + outcome.Pause : Instant.Zero);
+            _queue.PutBack(job, outcome.Kind == OutcomeKind.Failed ? context.Now + outcome.RetryDelay : Instant.Zero);
     }
 
     /// <summary>Removes a finished job once no member holds it.</summary>
     public void Release(GroupJob job)
     {
-        if (job is { IsOver: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.Delivery) == job)
+        if (job is { IsFinished: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.Delivery) == job)
             _byDelivery.Remove(job.Delivered.Delivery);
     }
 
-    public void HandOut()
+    public void Dispatch()
     {
         _queue.Advance(context.Now);
         context.WakeAt(_queue.NextDeadline);
@@ -109,23 +109,23 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
             return;
 
         Listener[] members = [.. group.Members.Where(member => !member.Node.IsSilent)];
-        _unreadable.RemoveAll(job => job.Place == JobPlace.Finished || TryHandOut(job, members));
-        while (Array.Exists(members, HasRoom) && _queue.Take() is { } job)
+        _unreadable.RemoveAll(job => job.State == JobState.Finished || TryDispatch(job, members));
+        while (Array.Exists(members, HasCapacity) && _queue.Take() is { } job)
         {
-            if (!TryHandOut(job, members))
+            if (!TryDispatch(job, members))
                 _unreadable.Add(job);
         }
     }
 
-    private bool HasRoom(Listener member) =>
-        LoadOf(member) is var load && load.Open < (member.Node.HasWorkers ? load.Room ?? 1 : context.Log.SubscriberWindow);
+    private bool HasCapacity(Listener member) =>
+        LoadOf(member) is var load && load.Open < (member.Node.HasWorkers ? load.Capacity ?? 1 : context.Log.SubscriberWindow);
 
     /// <summary>Returns false if the job has to wait. During a rolling update, a member that can read it may yet join.</summary>
-    private bool TryHandOut(GroupJob job, Listener[] members)
+    private bool TryDispatch(GroupJob job, Listener[] members)
     {
         if (Choose(job, members) is { } member)
             tasks.Assign(job, member);
-        else if (context.HasCome(job.AddedAt + context.Log.GapTimeout)
+        else if (context.IsDueElseWake(job.AddedAt + context.Log.GapTimeout)
             && group.Members.All(each => job.UnreadableOn?.Contains(each.Node) == true))
             Settle(job, Outcome.Unreadable);
         else
@@ -141,7 +141,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         foreach (var member in members)
         {
             var rank = (member == job.FailedOn, LoadOf(member).Open, member.LastTurn);
-            if (HasRoom(member) && job.UnreadableOn?.Contains(member.Node) != true
+            if (HasCapacity(member) && job.UnreadableOn?.Contains(member.Node) != true
                 && (best.Member is null || rank.CompareTo(best.Rank) < 0))
                 best = (member, rank);
         }
@@ -161,9 +161,9 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
 
     private void End(GroupJob job)
     {
-        job.IsOver = true;
+        job.IsFinished = true;
         _queue.Finish(job);
-        tasks.TakeBack(job);
+        tasks.RevokeAll(job);
         Release(job);
     }
 }
@@ -177,7 +177,7 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
 
     public Instant AddedAt => addedAt;
 
-    public bool IsMarked { get; set; }
+    public bool IsPossibleDuplicate { get; set; }
 
     public int Failures { get; set; }
 
@@ -189,10 +189,10 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
     /// <summary>The assignments to members that hold the job or may still confirm it.</summary>
     public List<Assignment> Assignments { get; } = [];
 
-    public bool IsWithMember => Assignments.Exists(each => each.State != AssignmentState.TakenBack);
+    public bool IsAssigned => Assignments.Exists(each => each.State != AssignmentState.Revoked);
 
     /// <summary>Whether the group's subscription needs no outcome any more.</summary>
-    public bool IsOver { get; set; }
+    public bool IsFinished { get; set; }
 }
 
 /// <summary>A dispatcher's view of one member.</summary>
@@ -202,7 +202,7 @@ internal sealed class MemberLoad
     public int Open { get; set; }
 
     /// <summary>The number of tasks that the member can hold, or null until it has reported one.</summary>
-    public int? Room { get; set; }
+    public int? Capacity { get; set; }
 
     public (ulong Number, Instant At)? LastConfirmed { get; set; }
 }

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
     private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _open = [];
-    private readonly Dictionary<Registration, (int Room, TopicNode? Dispatcher)> _rooms = [];
+    private readonly Dictionary<Registration, (int Room, TopicNode? Dispatcher)> _capacities = [];
 
     /// <summary>The results that are delayed, because their dispatcher would redeliver the message immediately.</summary>
     private readonly PriorityQueue<(OpenTask Task, Outcome Outcome), Instant> _delayed = new();
@@ -40,23 +40,23 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         }
 
         _open[(dispatcher, task.Number)] = open;
-        var (room, told) = _rooms.GetValueOrDefault(open.Member, (1, null));
-        _rooms[open.Member] = (room, dispatcher);
-        if (task.AsksRoom || told != dispatcher)
-            OnRoom(open.Member, room);
+        var (capacity, notified) = _capacities.GetValueOrDefault(open.Member, (1, null));
+        _capacities[open.Member] = (capacity, dispatcher);
+        if (task.AsksRoom || notified != dispatcher)
+            OnCapacityChanged(open.Member, capacity);
 
         output.Deliver(task.Id == 0 ? message : message with { Stamp = new ObjectStamp(task.Id, new Instant(task.PublishedAt)) }, open);
     }
 
     /// <summary>Reports a member's capacity to the dispatcher that sent the member's last task.</summary>
-    public void OnRoom(Registration member, int room)
+    public void OnCapacityChanged(Registration member, int capacity)
     {
-        if (!_rooms.TryGetValue(member, out var known))
+        if (!_capacities.TryGetValue(member, out var known))
             return;
 
-        _rooms[member] = known with { Room = room };
+        _capacities[member] = known with { Room = capacity };
         if (known.Dispatcher is { HasWorkers: true, IsGone: false } dispatcher)
-            sessions.Send(dispatcher, new SessionItem { Room = new MemberRoom { Member = member.ToMessage(), Room = room } });
+            sessions.Send(dispatcher, new SessionItem { Room = new MemberRoom { Member = member.ToMessage(), Room = capacity } });
     }
 
     public void Settle(OpenTask task, Outcome outcome)
@@ -64,14 +64,14 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         if (outcome is { Kind: OutcomeKind.Returned, Cause.Length: > 0 })
         {
             context.Warn($"waits {task.Group}", $"A member of {task.Group} waits for {task.Dispatcher.Name}: {outcome.Cause}.");
-            _delayed.Enqueue((task, Outcome.Returned), context.Now + outcome.Pause);
+            _delayed.Enqueue((task, Outcome.Returned), context.Now + outcome.RetryDelay);
         }
         else if (!task.Dispatcher.HasWorkers && outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked or OutcomeKind.Unreadable)
         {
             context.Warn($"failed {task.Group}",
                 $"A message of {task.Group} has failed or is unreadable here, and will be redelivered. Its dispatcher " +
                 $"{task.Dispatcher.Name} runs an earlier version, which neither counts attempts nor parks. {outcome.Cause}");
-            var pause = outcome.Kind == OutcomeKind.Parked ? context.Log.ConfirmTimeout : outcome.Pause;
+            var pause = outcome.Kind == OutcomeKind.Parked ? context.Log.ConfirmTimeout : outcome.RetryDelay;
             _delayed.Enqueue((task, outcome.Kind == OutcomeKind.Unreadable ? Outcome.Returned : Outcome.Abandoned),
                 context.Now + Worker.MaxWait + pause);
         }
@@ -83,7 +83,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void Advance()
     {
-        while (_delayed.TryPeek(out var result, out var at) && context.HasCome(at))
+        while (_delayed.TryPeek(out var result, out var at) && context.IsDueElseWake(at))
         {
             _delayed.Dequeue();
             Report(result.Task, result.Outcome);
@@ -125,7 +125,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// <summary>Hands back the messages of a member that has stopped or left.</summary>
     public void OnStopped(Registration member)
     {
-        _rooms.Remove(member);
+        _capacities.Remove(member);
         foreach (var task in _open.Values.Where(each => each.Member == member))
             GiveBack(task);
     }
@@ -211,10 +211,10 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
 
     public Job ToJob(HostRef content) => new(new HostRef(this), content)
     {
-        IsShared = true,
+        IsGroupJob = true,
 
         // An earlier version would hand a returned message to the same member again.
-        MayMove = dispatcher.HasWorkers,
+        MayBeReassigned = dispatcher.HasWorkers,
         IsOrdered = IsOrdered,
         Failures = Failures,
     };

@@ -23,23 +23,23 @@ internal sealed class GroupTable(
 
     public void OnResult(TopicNode from, GroupTaskResult result) => _tasks.OnResult(from, result);
 
-    public void OnRoom(TopicNode from, MemberRoom news)
+    public void OnCapacityChanged(TopicNode from, MemberRoom update)
     {
-        if (registry.Find(from, Registration.Of(news.Member)) is { Registration: var (_, topic, name, _) } member)
-            Find(topic, name)?.Jobs?.LoadOf(member).Room = news.Room;
+        if (registry.Find(from, Registration.Of(update.Member)) is { Registration: var (_, topic, name, _) } member)
+            Find(topic, name)?.Jobs?.LoadOf(member).Capacity = update.Room;
     }
 
     public void Advance()
     {
         var hasChanged = registry.GroupsVersion != _version;
         _version = registry.GroupsVersion;
-        _tasks.TakeBackLate(hasChanged);
+        _tasks.CheckAssignments(hasChanged);
         foreach (var (key, group) in _groups)
         {
             if ((hasChanged || group.IsChanging) && !group.Advance())
                 _groups.Remove(key);
 
-            group.Jobs?.HandOut();
+            group.Jobs?.Dispatch();
         }
 
         // A step that has changed a claim may allow the next one.

@@ -30,29 +30,29 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
     public void Assign(GroupJob job, Listener member)
     {
         var (until, load) = (LeaseEndOf(job.Owner.Group), job.Owner.LoadOf(member));
-        job.IsMarked |= until <= context.Now;
+        job.IsPossibleDuplicate |= until <= context.Now;
         if (job.Assignments.Count == MaxAssignments)
             Remove(job.Assignments[0]);
 
         var assignment =
-            new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsMarked ? Instant.Zero : until };
+            new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsPossibleDuplicate ? Instant.Zero : until };
         _assignments.Add(assignment.Number, assignment);
         job.Assignments.Add(assignment);
-        CheckBy(DueAt(assignment));
+        ScheduleCheck(DueAt(assignment));
         (load.Open, member.LastTurn) = (load.Open + 1, (long)assignment.Number);
-        context.Counters.Repeated += job.IsMarked ? 1 : 0;
+        context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
         var message = job.Delivered.Message;
-        var stamp = ObjectStamp.In(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.Delivered.At) : default;
+        var stamp = ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.Delivered.At) : default;
         var task = new GroupTask
         {
             Number = assignment.Number,
             To = member.Registration.ToMessage(),
-            MayBeRepeated = job.IsMarked,
-            UnmarkedUntil = job.IsMarked ? 0 : member.Node.TimeOf(until),
+            MayBeRepeated = job.IsPossibleDuplicate,
+            UnmarkedUntil = job.IsPossibleDuplicate ? 0 : member.Node.TimeOf(until),
             Message = UnsafeByteOperations.UnsafeWrap(message.Payload),
             Failures = job.Failures,
             IsOrdered = job.Owner.IsOrdered,
-            AsksRoom = load.Room is null,
+            AsksRoom = load.Capacity is null,
             Id = stamp.Id,
             PublishedAt = stamp.At.Micros,
         };
@@ -60,7 +60,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
     }
 
     /// <summary>Revokes all assignments of a finished job.</summary>
-    public void TakeBack(GroupJob job)
+    public void RevokeAll(GroupJob job)
     {
         for (var i = job.Assignments.Count - 1; i >= 0; i--)
             Check(job.Assignments[i]);
@@ -78,20 +78,20 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
             return;
         }
 
-        var (outcome, wasItsTurn) = (TaskResults.OutcomeOf(result), assignment.State != AssignmentState.TakenBack);
-        if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked && !job.IsOver)
-            SetTakenBack(assignment);
+        var (outcome, wasAssigned) = (TaskResults.OutcomeOf(result), assignment.State != AssignmentState.Revoked);
+        if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked && !job.IsFinished)
+            SetRevoked(assignment);
         else
             Remove(assignment);
 
         if (result.IsConfirmed)
             job.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
-        if (result.IsConfirmed || wasItsTurn)
+        if (result.IsConfirmed || wasAssigned)
             job.Owner.OnOutcome(job, assignment.Member, outcome);
     }
 
     /// <param name="hasChanged">Whether a member has joined or left since the last call.</param>
-    public void TakeBackLate(bool hasChanged)
+    public void CheckAssignments(bool hasChanged)
     {
         if (!hasChanged && context.Now < _checkAt)
             return;
@@ -124,7 +124,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
     private void Check(Assignment assignment)
     {
         var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, DueAt(assignment));
-        if (assignment.State == AssignmentState.Open && (job.IsOver || node.IsGone || node.IsSilent || context.Now >= dueAt))
+        if (assignment.State == AssignmentState.Open && (job.IsFinished || node.IsGone || node.IsSilent || context.Now >= dueAt))
         {
             assignment.State = AssignmentState.Revoking;
             if (!node.IsGone)
@@ -133,16 +133,16 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
 
         if (assignment.State == AssignmentState.Revoking && context.Now >= assignment.LeaseUntil)
         {
-            SetTakenBack(assignment);
+            SetRevoked(assignment);
             var late = new Outcome(OutcomeKind.Failed) { Cause = $"A member on {node.Name} has not confirmed it in time." };
-            if (!job.IsOver)
+            if (!job.IsFinished)
                 job.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
         }
 
-        if (assignment.State == AssignmentState.TakenBack && (job.IsOver || node.IsGone))
+        if (assignment.State == AssignmentState.Revoked && (job.IsFinished || node.IsGone))
             Remove(assignment);
-        else if (assignment.State != AssignmentState.TakenBack)
-            CheckBy(assignment.State == AssignmentState.Open ? dueAt : assignment.LeaseUntil);
+        else if (assignment.State != AssignmentState.Revoked)
+            ScheduleCheck(assignment.State == AssignmentState.Open ? dueAt : assignment.LeaseUntil);
     }
 
     /// <summary>The leases of an unresponsive node are not renewed, so that other members can soon take over its messages.</summary>
@@ -150,7 +150,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
     {
         var until = LeaseEndOf(group);
         if (assignments.All(each => each.LeaseUntil + (RenewInterval / 2) > until)
-            || node.Session?.HeardAt + (2 * RenewInterval) < context.Now)
+            || node.Session?.LastReceivedAt + (2 * RenewInterval) < context.Now)
             return;
 
         foreach (var assignment in assignments)
@@ -160,19 +160,19 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
         sessions.Send(node, new SessionItem { Renewal = renewal });
     }
 
-    private Instant LeaseEndOf(GroupDispatcher group) => Instant.Min(context.Now + LeaseTime, group.SoleUntil);
+    private Instant LeaseEndOf(GroupDispatcher group) => Instant.Min(context.Now + LeaseTime, group.ExclusiveUntil);
 
-    private void CheckBy(Instant time) => _checkAt = Instant.EarliestOf(_checkAt, time, context.Now + RenewInterval);
+    private void ScheduleCheck(Instant time) => _checkAt = Instant.EarliestOf(_checkAt, time, context.Now + RenewInterval);
 
-    private static void SetTakenBack(Assignment assignment)
+    private static void SetRevoked(Assignment assignment)
     {
-        assignment.Job.Owner.LoadOf(assignment.Member).Open -= assignment.State == AssignmentState.TakenBack ? 0 : 1;
-        assignment.State = AssignmentState.TakenBack;
+        assignment.Job.Owner.LoadOf(assignment.Member).Open -= assignment.State == AssignmentState.Revoked ? 0 : 1;
+        assignment.State = AssignmentState.Revoked;
     }
 
     private void Remove(Assignment assignment)
     {
-        SetTakenBack(assignment);
+        SetRevoked(assignment);
         _assignments.Remove(assignment.Number);
         assignment.Job.Assignments.Remove(assignment);
         assignment.Job.Owner.Release(assignment.Job);
@@ -204,5 +204,5 @@ internal enum AssignmentState
     Revoking,
 
     /// <summary>The message may go to another member. The assignment stays, because a late confirmation counts too.</summary>
-    TakenBack,
+    Revoked,
 }

@@ -15,7 +15,7 @@ internal static class TaskResults
         IsParked = outcome.Kind == OutcomeKind.Parked,
         IsUnreadable = outcome.Kind == OutcomeKind.Unreadable,
         Cause = outcome.Cause,
-        PauseMillis = (uint)outcome.Pause.TotalMilliseconds,
+        PauseMillis = (uint)outcome.RetryDelay.TotalMilliseconds,
     };
 
     public static Outcome OutcomeOf(GroupTaskResult result) => result switch
@@ -23,7 +23,7 @@ internal static class TaskResults
         { IsConfirmed: true } => Outcome.Confirmed,
         { IsParked: true } => new Outcome(OutcomeKind.Parked) { Cause = result.Cause },
         { HasFailed: true } =>
-            new Outcome(OutcomeKind.Failed) { Cause = result.Cause, Pause = TimeSpan.FromMilliseconds((long)result.PauseMillis) },
+            new Outcome(OutcomeKind.Failed) { Cause = result.Cause, RetryDelay = TimeSpan.FromMilliseconds((long)result.PauseMillis) },
         { IsUnreadable: true } => Outcome.Unreadable,
         _ => result.WasDelivered ? Outcome.Abandoned : Outcome.Returned,
     };

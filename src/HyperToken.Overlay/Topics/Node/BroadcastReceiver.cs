@@ -12,7 +12,7 @@ internal sealed class BroadcastReceiver
     private static readonly TimeSpan OrderTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Longer than a node needs to join, and to fetch what it has missed meanwhile.</summary>
-    private static readonly TimeSpan NewFor = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartupPeriod = TimeSpan.FromSeconds(30);
 
     private readonly TopicContext _context;
     private readonly LocalSubscribers _subscribers;
@@ -25,7 +25,7 @@ internal sealed class BroadcastReceiver
         (_context, _subscribers, _output) = (context, subscribers, output);
 
         // A peer that catches up fetches messages from before its start. Subscribers receive them even if later messages arrived first.
-        _inbox = new TopicInbox(OrderTimeout, newUntil: context.Peer.Broadcast.CatchUp ? Instant.Zero : context.Now + NewFor)
+        _inbox = new TopicInbox(OrderTimeout, newUntil: context.Peer.Broadcast.CatchUp ? Instant.Zero : context.Now + StartupPeriod)
         {
             StartedAt = context.Now,
             Memory = context.Peer.Memory,
@@ -36,10 +36,10 @@ internal sealed class BroadcastReceiver
     public Instant NextDeadline => _inbox.NextDeadline;
 
     /// <summary>Handles a broadcast. The message is null if the broadcast has no object for subscribers.</summary>
-    public void Hear(EnvelopeBody broadcast, TopicMessage? message)
+    public void Receive(EnvelopeBody broadcast, TopicMessage? message)
     {
         // Serializers may hand out the content itself, so the subscribers that get it in order need a copy.
-        if (_subscribers.IsWantedAtOnce && message is not null)
+        if (_subscribers.HasUnorderedSubscribers && message is not null)
             Deliver(message with { Content = message.Content.ToArray() }, isAtOnce: true);
 
         _inbox.Hear(broadcast, message, _context.Now, _deliverInOrder);

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class LocalSubscribers(TopicRouter router)
 {
-    private readonly Dictionary<Registration, Audience> _audiences = [];
+    private readonly Dictionary<Registration, SubscriberSet> _byRegistration = [];
     private readonly Dictionary<HostRef, HashSet<Registration>> _bySubscriber = [];
     private readonly PatternIndex<Registration> _patterns = new();
     private readonly List<HostRef> _found = [];
@@ -19,14 +19,14 @@ internal sealed class LocalSubscribers(TopicRouter router)
     private (string Topic, bool? IsAtOnce)? _lastSearch;
 
     private ulong _lastMember;
-    private int _atOnce;
+    private int _unorderedCount;
 
     /// <summary>Whether any subscriber wants objects without waiting for earlier ones.</summary>
-    public bool IsWantedAtOnce => _atOnce > 0;
+    public bool HasUnorderedSubscribers => _unorderedCount > 0;
 
     /// <summary>Every member of a group.</summary>
     public IEnumerable<(Registration Member, HostRef Subscriber)> Members =>
-        _audiences.Where(each => each.Key.Kind == RegistrationKind.Member).Select(each => (each.Key, each.Value.Subscribers.GetAt(0).Key));
+        _byRegistration.Where(each => each.Key.Kind == RegistrationKind.Member).Select(each => (each.Key, each.Value.Subscribers.GetAt(0).Key));
 
     /// <summary>Returns one of this node's members of a group, or none.</summary>
     public HostRef MemberOf(SubscriptionKey group) =>
@@ -37,17 +37,17 @@ internal sealed class LocalSubscribers(TopicRouter router)
     {
         var registration =
             Find(wanted, subscriber) ?? (wanted.Kind == RegistrationKind.Member ? wanted with { Member = ++_lastMember } : wanted);
-        if (!_audiences.TryGetValue(registration, out var audience))
+        if (!_byRegistration.TryGetValue(registration, out var subscriberSet))
         {
-            _audiences.Add(registration, audience = new Audience());
+            _byRegistration.Add(registration, subscriberSet = new SubscriberSet());
             if (registration.Kind == RegistrationKind.Pattern)
                 _patterns.Add(registration.Name, registration);
         }
 
-        _atOnce += (isAtOnce ? 1 : 0) - (audience.Subscribers.GetValueOrDefault(subscriber) ? 1 : 0);
-        audience.Subscribers[subscriber] = isAtOnce;
+        _unorderedCount += (isAtOnce ? 1 : 0) - (subscriberSet.Subscribers.GetValueOrDefault(subscriber) ? 1 : 0);
+        subscriberSet.Subscribers[subscriber] = isAtOnce;
         (_bySubscriber.GetValueOrDefault(subscriber) ?? (_bySubscriber[subscriber] = [])).Add(registration);
-        Register(registration, audience);
+        Register(registration, subscriberSet);
         return registration;
     }
 
@@ -57,15 +57,15 @@ internal sealed class LocalSubscribers(TopicRouter router)
         if (Find(wanted, subscriber) is not { } registration)
             return null;
 
-        var audience = _audiences[registration];
-        audience.Subscribers.Remove(subscriber, out var wasAtOnce);
-        _atOnce -= wasAtOnce ? 1 : 0;
+        var subscriberSet = _byRegistration[registration];
+        subscriberSet.Subscribers.Remove(subscriber, out var wasAtOnce);
+        _unorderedCount -= wasAtOnce ? 1 : 0;
         if (_bySubscriber[subscriber].Remove(registration) && _bySubscriber[subscriber].Count == 0)
             _bySubscriber.Remove(subscriber);
-        if (audience.Subscribers.Count == 0 && _audiences.Remove(registration) && registration.Kind == RegistrationKind.Pattern)
+        if (subscriberSet.Subscribers.Count == 0 && _byRegistration.Remove(registration) && registration.Kind == RegistrationKind.Pattern)
             _patterns.Remove(registration.Name, registration);
 
-        Register(registration, audience);
+        Register(registration, subscriberSet);
         return registration;
     }
 
@@ -95,7 +95,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
         _lastSearch = (topic, isAtOnce);
         _found.Clear();
         _foundByPattern.Clear();
-        var direct = _audiences.GetValueOrDefault(new Registration(RegistrationKind.Topic, topic))?.Subscribers;
+        var direct = _byRegistration.GetValueOrDefault(new Registration(RegistrationKind.Topic, topic))?.Subscribers;
         for (var i = 0; i < direct?.Count; i++)
         {
             if (direct.GetAt(i) is var (subscriber, wanted) && wanted == (isAtOnce ?? wanted))
@@ -105,7 +105,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
         foreach (var pattern in _patterns.Matching(topic))
         {
             // A subscription to the topic itself decides how the subscriber gets it.
-            foreach (var (subscriber, wanted) in _audiences[pattern].Subscribers)
+            foreach (var (subscriber, wanted) in _byRegistration[pattern].Subscribers)
             {
                 if (wanted == (isAtOnce ?? wanted) && direct?.ContainsKey(subscriber) != true && _foundByPattern.Add(subscriber))
                     _found.Add(subscriber);
@@ -118,24 +118,24 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <summary>
     /// Returns all subscribers under a registration, or one of them by round robin. The next search overwrites the result.
     /// </summary>
-    public ReadOnlySpan<HostRef> Under(Registration registration, bool isForAll)
+    public ReadOnlySpan<HostRef> OfRegistration(Registration registration, bool isForAll)
     {
         _lastSearch = null;
         _found.Clear();
-        if (_audiences.TryGetValue(registration, out var audience))
+        if (_byRegistration.TryGetValue(registration, out var subscriberSet))
         {
-            for (var left = isForAll ? audience.Subscribers.Count : 1; left > 0; left--)
-                _found.Add(audience.Next());
+            for (var left = isForAll ? subscriberSet.Subscribers.Count : 1; left > 0; left--)
+                _found.Add(subscriberSet.Next());
         }
 
         return CollectionsMarshal.AsSpan(_found);
     }
 
     /// <summary>A named subscription counts once, even while its old and new subscribers overlap.</summary>
-    private void Register(Registration registration, Audience audience)
+    private void Register(Registration registration, SubscriberSet subscriberSet)
     {
         _lastSearch = null;
-        router.Register(registration, Math.Min(audience.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
+        router.Register(registration, Math.Min(subscriberSet.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
     }
 
     /// <summary>Callers do not know a group member's number, so the search ignores it.</summary>
@@ -147,7 +147,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
         _ => null,
     };
 
-    private sealed class Audience
+    private sealed class SubscriberSet
     {
         private int _turn;
 

@@ -32,7 +32,7 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router, ITo
     }
 
     public void OnMemberRemoved(RemoveSubscriber request, Registration member) =>
-        Begin(new Request(request, member) { Step = Step.Drain, Deadline = context.Now + NamedSubscription.DrainLimit });
+        Begin(new Request(request, member) { Step = Step.Drain, Deadline = context.Now + NamedSubscription.DrainTimeout });
 
     public void OnListing(ListListeners listing) => Begin(new Request(listing, Registration: default) { Step = Step.AwaitListeners });
 
@@ -60,7 +60,7 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router, ITo
             case Step.AwaitSync when router.IsSynced(request.Sync ??= router.Sync()):
                 context.Answer(request.Original.Caller, request.Original is ListListeners listing ? Listeners(listing.Topic) : null);
                 return true;
-            case Step.Drain when !router.Members.Open.Any(task => task.Member == to) || context.HasCome(request.Deadline):
+            case Step.Drain when !router.Members.Open.Any(task => task.Member == to) || context.IsDueElseWake(request.Deadline):
                 router.Members.OnStopped(to);
                 output.CloseMember(((RemoveSubscriber)request.Original).Subscriber);
                 context.Answer(request.Original.Caller);

@@ -29,7 +29,7 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
     public bool HasLeft => _phase == Phase.Left;
 
     /// <summary>Call it after the members of this node have been removed.</summary>
-    public void Begin(LeaveGroups request) => _leavingGroups.Add((request.Caller, context.Now + NamedSubscription.StopLimit));
+    public void Begin(LeaveGroups request) => _leavingGroups.Add((request.Caller, context.Now + NamedSubscription.StopTimeout));
 
     public void Begin(LeaveTopics request)
     {
@@ -37,21 +37,21 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
         (_phase, _deadline) = (_phase == Phase.Staying ? Phase.SendingObjects : _phase, Instant.Min(_deadline, request.Deadline));
     }
 
-    /// <param name="objectsWait">Whether the host has accepted objects that it has not passed on yet.</param>
-    public void Advance(bool objectsWait)
+    /// <param name="hasPendingObjects">Whether the host has accepted objects that it has not passed on yet.</param>
+    public void Advance(bool hasPendingObjects)
     {
         if (_leavingGroups.Count > 0)
-            AnswerThoseLeavingGroups();
+            CompleteLeaveGroupsRequests();
         if (_callers.Count == 0)
             return;
 
-        var isOverdue = context.HasCome(_deadline);
-        if (_phase == Phase.SendingObjects && (!objectsWait || isOverdue))
+        var isOverdue = context.IsDueElseWake(_deadline);
+        if (_phase == Phase.SendingObjects && (!hasPendingObjects || isOverdue))
             (_phase, _sync) = (Phase.Syncing, router.Sync());
 
         if (_phase == Phase.Syncing && (router.IsSynced(_sync) || isOverdue))
         {
-            router.Hurry();
+            router.RequestAcknowledgements();
             _phase = Phase.AwaitingAcknowledgements;
         }
 
@@ -68,10 +68,10 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
         _callers.Clear();
     }
 
-    private void AnswerThoseLeavingGroups()
+    private void CompleteLeaveGroupsRequests()
     {
         var isDone = !router.IsReady || (router.Groups.Count == 0 && !router.Members.Open.Any());
-        foreach (var leaving in _leavingGroups.FindAll(each => isDone || context.HasCome(each.Deadline)))
+        foreach (var leaving in _leavingGroups.FindAll(each => isDone || context.IsDueElseWake(each.Deadline)))
         {
             _leavingGroups.Remove(leaving);
             context.Answer(leaving.Caller);

@@ -74,21 +74,21 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
         // A session may end while its link stays open, and the neighbour may be back later.
         if (_sessionsEnded != router.SessionsEnded)
             (_sessionsEnded, _greetAt) = (router.SessionsEnded, Instant.Min(_greetAt, context.Now + RetryInterval));
-        if (!context.HasCome(_greetAt))
+        if (!context.IsDueElseWake(_greetAt))
             return;
 
         foreach (var linked in _links.Values)
             Introduce(linked, isNewLink: false);
 
-        var lacksSession = _links.Values.Any(linked => KnowsSessions(linked) && !router.HasSessionWith(linked.Contact.Id));
+        var lacksSession = _links.Values.Any(linked => SupportsSessions(linked) && !router.HasSessionWith(linked.Contact.Id));
         context.WakeAt(_greetAt = lacksSession ? context.Now + RetryInterval : Instant.Never);
     }
 
-    private static bool KnowsSessions(NeighbourLinked linked) => linked.Abilities.HasFlag(LinkAbilities.Sessions);
+    private static bool SupportsSessions(NeighbourLinked linked) => linked.Abilities.HasFlag(LinkAbilities.Sessions);
 
     private void Introduce(NeighbourLinked linked, bool isNewLink)
     {
-        if (KnowsSessions(linked))
+        if (SupportsSessions(linked))
             router.OnNeighbour(linked.Contact.Id, isNewLink);
         else if (router.IsStarted)
             router.OnOlderNeighbour(linked.Contact.Id);

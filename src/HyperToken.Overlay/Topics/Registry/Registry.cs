@@ -25,7 +25,7 @@ internal sealed class Registry(TopicContext context)
     public long LogsVersion { get; private set; }
 
     /// <summary>The time of the last packet from a dispatcher that disappeared without releasing its group.</summary>
-    public Instant? LostDispatcherHeardAt { get; private set; }
+    public Instant? LostDispatcherLastSeenAt { get; private set; }
 
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
@@ -37,7 +37,7 @@ internal sealed class Registry(TopicContext context)
     public Listener? Find(TopicNode node, Registration registration) => _byNode.GetValueOrDefault(node)?.GetValueOrDefault(registration);
 
     /// <summary>Returns the listeners of one kind with a name and a label.</summary>
-    public IEnumerable<Listener> Like(RegistrationKind kind, string name, string label) =>
+    public IEnumerable<Listener> FindAll(RegistrationKind kind, string name, string label) =>
         Named(name).Where(each => each.Registration.Kind == kind && each.Registration.Label == label);
 
     /// <summary>Returns the subscribers and the queues of a topic.</summary>
@@ -85,7 +85,7 @@ internal sealed class Registry(TopicContext context)
     public void Remove(TopicNode node)
     {
         if (Of(node).Any(listener => listener.Registration.Kind == RegistrationKind.Dispatcher))
-            LostDispatcherHeardAt = Instant.Max(LostDispatcherHeardAt ?? Instant.Zero, node.Session!.HeardAt);
+            LostDispatcherLastSeenAt = Instant.Max(LostDispatcherLastSeenAt ?? Instant.Zero, node.Session!.LastReceivedAt);
 
         foreach (var listener in Of(node).ToArray())
             Remove(listener);
@@ -97,8 +97,8 @@ internal sealed class Registry(TopicContext context)
     {
         if (_absentLogs.Count >= MaxAbsentLogs)
         {
-            foreach (var over in _absentLogs.Keys.Where(each => !IsAbsent(each)).ToArray())
-                _absentLogs.Remove(over);
+            foreach (var expired in _absentLogs.Keys.Where(each => !IsAbsent(each)).ToArray())
+                _absentLogs.Remove(expired);
         }
 
         topic = _absentLogs.Count < MaxAbsentLogs || _absentLogs.ContainsKey(topic) ? topic : AllTopics;

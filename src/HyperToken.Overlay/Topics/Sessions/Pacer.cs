@@ -11,7 +11,7 @@ internal sealed class Pacer
     /// <summary>Shorter delays are jitter, or the drift of two clocks.</summary>
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(400);
-    private static readonly TimeSpan DelayLasts = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DelaySampleLifetime = TimeSpan.FromSeconds(1);
 
     private (TimeSpan Delay, Instant At) _lastSegment;
     private TimeSpan _pause;
@@ -32,5 +32,5 @@ internal sealed class Pacer
         _lastSegment = (delay, now);
     }
 
-    public void OnSegmentSent(Instant now) => NextSegmentAt = now - _lastSegment.At < DelayLasts ? now + _pause : now;
+    public void OnSegmentSent(Instant now) => NextSegmentAt = now - _lastSegment.At < DelaySampleLifetime ? now + _pause : now;
 }

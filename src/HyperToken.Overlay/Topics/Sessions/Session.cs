@@ -23,7 +23,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     private const int HeaderBytes = 128;
 
     /// <summary>With this many items, the packet is only a small part of a segment's cost.</summary>
-    private const int EnoughItems = 16;
+    private const int BatchThreshold = 16;
 
     /// <summary>The highest <c>max-payload</c> of any peer, plus an allowance for headers.</summary>
     private const int MaxItemBytes = 64 << 20;
@@ -43,10 +43,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     private ulong _sent;
     private ulong _received;
     private ulong? _gapAfter;
-    private (int Segments, int Bytes, Instant Since) _owed = (0, 0, Instant.Never);
+    private (int Segments, int Bytes, Instant Since) _pendingAck = (0, 0, Instant.Never);
     private (bool Answer, bool Gap) _due;
-    private (long Micros, Instant At)? _clockLead;
-    private Instant _askedAt = Instant.Never;
+    private (long Micros, Instant At)? _clockOffset;
+    private Instant _probePendingSince = Instant.Never;
     private Instant _probeAt;
 
     public PeerId Peer => peer;
@@ -59,10 +59,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     public long UnsentBytes { get; private set; }
 
     /// <summary>The time at which the last packet arrived.</summary>
-    public Instant HeardAt { get; private set; }
+    public Instant LastReceivedAt { get; private set; }
 
     /// <summary>
-    /// The send time of the latest packet that is known to have arrived. Unlike <see cref="HeardAt"/>, a process pause cannot make it too
+    /// The send time of the latest packet that is known to have arrived. Unlike <see cref="LastReceivedAt"/>, a process pause cannot make it too
     /// recent.
     /// </summary>
     public Instant ReachedAt { get; private set; }
@@ -72,16 +72,16 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
 
     public bool IsSilent => SilentFor >= SilentAfter;
 
-    public TimeSpan SilentFor => context.Now - Instant.Min(_askedAt, context.Now);
+    public TimeSpan SilentFor => context.Now - Instant.Min(_probePendingSince, context.Now);
 
     /// <summary>Whether the other side has acknowledged everything.</summary>
     public bool IsIdle => _unsent.Count + _unacknowledged.Count == 0;
 
     public Instant NextDeadline =>
-        Instant.EarliestOf(_probeAt, _owed.Since + AckDelay, IsSilent ? Instant.Never : _askedAt + SilentAfter);
+        Instant.EarliestOf(_probeAt, _pendingAck.Since + AckDelay, IsSilent ? Instant.Never : _probePendingSince + SilentAfter);
 
     /// <summary>The time at which items held back for batching must be sent, or null if there are none.</summary>
-    public Instant? PausedUntil => _unsent.Count is > 0 and < EnoughItems && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt ? _pacer.NextSegmentAt : null;
+    public Instant? PausedUntil => _unsent.Count is > 0 and < BatchThreshold && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt ? _pacer.NextSegmentAt : null;
 
     /// <summary>The items that have not been sent yet, so the other side cannot have them.</summary>
     public IEnumerable<byte[]> Unsent => _unsent;
@@ -92,7 +92,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// <summary>
     /// Converts a local time to the other node's. The result is too early by one packet's travel time, and never too late.
     /// </summary>
-    public long RemoteTimeOf(Instant time) => time.Micros + (_clockLead?.Micros ?? 0);
+    public long RemoteTimeOf(Instant time) => time.Micros + (_clockOffset?.Micros ?? 0);
 
     public void Add(byte[] item)
     {
@@ -107,7 +107,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         var isPaused = PausedUntil is not null;
         while (!isPaused && _unsent.Count > 0 && _unacknowledged.Count < WindowSegments && _unacknowledgedBytes < WindowBytes && !IsSilent)
         {
-            if (_unacknowledged.Count == 0 && _askedAt == Instant.Never)
+            if (_unacknowledged.Count == 0 && _probePendingSince == Instant.Never)
                 _probeAt = context.Now + ProbeInterval;
 
             var segment = TakeSegment(++_sent);
@@ -117,7 +117,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
             Send(_sent, segment);
         }
 
-        if (_due is not (false, false) || _owed.Segments >= WindowSegments / 4 || _owed.Bytes >= WindowBytes / 4)
+        if (_due is not (false, false) || _pendingAck.Segments >= WindowSegments / 4 || _pendingAck.Bytes >= WindowBytes / 4)
             Send(_sent, segment: null);
     }
 
@@ -126,32 +126,32 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     {
         if (context.Now >= _probeAt)
             Probe();
-        else if (context.Now >= _owed.Since + AckDelay)
+        else if (context.Now >= _pendingAck.Since + AckDelay)
             Send(_sent, segment: null);
     }
 
     /// <summary>Asks the other side which segments it has received.</summary>
     public void Probe()
     {
-        (_askedAt, _probeAt) = (Instant.Min(_askedAt, context.Now), context.Now + ProbeInterval);
+        (_probePendingSince, _probeAt) = (Instant.Min(_probePendingSince, context.Now), context.Now + ProbeInterval);
         Send(_sent, segment: null, isProbe: true);
     }
 
-    public void SayGoodbye() => Send(_sent, segment: null, isLast: true);
+    public void SendClose() => Send(_sent, segment: null, isLast: true);
 
     /// <summary>Processes a packet, and passes on the items that it completes. Returns false if the bytes are malformed.</summary>
     public bool OnPacket(SessionPacket packet, Action<ReadOnlyMemory<byte>> onItem)
     {
         // Clocks drift, so a good measurement expires.
-        var lead = packet.Clock - context.Now.Micros;
-        if (_clockLead is not { } known || lead > known.Micros || context.Now - known.At > 2 * IdleInterval)
-            _clockLead = (lead, context.Now);
+        var offset = packet.Clock - context.Now.Micros;
+        if (_clockOffset is not { } known || offset > known.Micros || context.Now - known.At > 2 * IdleInterval)
+            _clockOffset = (offset, context.Now);
 
         _due.Answer |= packet.IsProbe;
         if (packet.To != number)
             return true;
 
-        HeardAt = context.Now;
+        LastReceivedAt = context.Now;
         OnAcknowledgement(packet);
         if (packet.Segment.IsEmpty || packet.Sent != _received + 1)
         {
@@ -162,8 +162,8 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         }
 
         _received++;
-        _pacer.OnSegment(TimeSpan.FromMicroseconds(Math.Clamp(_clockLead.Value.Micros - lead, 0, int.MaxValue)), context.Now);
-        _owed = (_owed.Segments + 1, _owed.Bytes + packet.Segment.Length, Instant.Min(_owed.Since, context.Now));
+        _pacer.OnSegment(TimeSpan.FromMicroseconds(Math.Clamp(_clockOffset.Value.Micros - offset, 0, int.MaxValue)), context.Now);
+        _pendingAck = (_pendingAck.Segments + 1, _pendingAck.Bytes + packet.Segment.Length, Instant.Min(_pendingAck.Since, context.Now));
         return ReadItems(packet.Segment.Memory, onItem);
     }
 
@@ -180,11 +180,11 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
             _inFlight.Dequeue();
 
         // Only a response to a probe or a new acknowledgement proves that our packets arrive.
-        if (packet.IsAnswer && _askedAt != Instant.Never)
-            ReachedAt = Instant.Max(ReachedAt, _askedAt);
-        if (packet.IsAnswer || _unacknowledged.Count < before || (IsIdle && _askedAt == Instant.Never))
-            (_askedAt, _probeAt) = (Instant.Never, context.Now + (_unacknowledged.Count == 0 ? IdleInterval : ProbeInterval));
-        if (KeepsProbing && _askedAt == Instant.Never)
+        if (packet.IsAnswer && _probePendingSince != Instant.Never)
+            ReachedAt = Instant.Max(ReachedAt, _probePendingSince);
+        if (packet.IsAnswer || _unacknowledged.Count < before || (IsIdle && _probePendingSince == Instant.Never))
+            (_probePendingSince, _probeAt) = (Instant.Never, context.Now + (_unacknowledged.Count == 0 ? IdleInterval : ProbeInterval));
+        if (KeepsProbing && _probePendingSince == Instant.Never)
             _probeAt = Instant.Min(_probeAt, ReachedAt + IdleInterval);
         if (!packet.HasGap)
             return;
@@ -220,12 +220,12 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     {
         var segment = new byte[Math.Min(UnsentBytes, Math.Clamp(context.Peer.Broadcast.MaxPayloadBytes - HeaderBytes, 1, MaxSegmentBytes))];
         UnsentBytes -= segment.Length;
-        for (var room = segment.AsSpan(); !room.IsEmpty;)
+        for (var remaining = segment.AsSpan(); !remaining.IsEmpty;)
         {
             var item = _unsent.Peek();
-            var part = item.AsSpan(_sentOfFirst, Math.Min(item.Length - _sentOfFirst, room.Length));
-            part.CopyTo(room);
-            room = room[part.Length..];
+            var part = item.AsSpan(_sentOfFirst, Math.Min(item.Length - _sentOfFirst, remaining.Length));
+            part.CopyTo(remaining);
+            remaining = remaining[part.Length..];
             _sentOfFirst = (_sentOfFirst + part.Length) % item.Length;
             if (_sentOfFirst == 0)
                 _inFlight.Enqueue((_unsent.Dequeue(), segmentNumber));
@@ -238,7 +238,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     {
         output.Send(peer, new SessionPacket
         {
-            Life = context.Self.Life,
+            Life = context.Self.Incarnation,
             From = number,
             To = RemoteNumber,
             Clock = context.Now.Micros,
@@ -250,6 +250,6 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
             HasGap = _due.Gap,
             IsLast = isLast,
         });
-        (_due, _owed) = (default, (0, 0, Instant.Never));
+        (_due, _pendingAck) = (default, (0, 0, Instant.Never));
     }
 }

@@ -13,7 +13,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     public const int MaxNodes = 1000;
 
     /// <summary>Publishers wait while more than this many bytes are queued for a responsive node.</summary>
-    private const int FullBytes = 1 << 20;
+    private const int BackPressureBytes = 1 << 20;
 
     /// <summary>The minimum interval between two scans of all sessions.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
@@ -30,7 +30,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     private readonly PriorityQueue<TopicNode, Instant> _paused = new();
     private readonly Queue<byte[]> _toSelf = [];
     private IReadOnlyCollection<string> _members = [];
-    private ulong _lastNumber = context.Self.Life;
+    private ulong _lastNumber = context.Self.Incarnation;
     private Instant _advanceAt = Instant.Never;
 
     public IReadOnlyCollection<TopicNode> Nodes => _nodes.Values;
@@ -47,7 +47,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     public bool HasUnflushed => _touched.Count + _toSelf.Count > 0;
 
     /// <summary>Whether publishers may send more.</summary>
-    public bool HasRoom => _full.Count == 0;
+    public bool HasCapacity => _full.Count == 0;
 
     /// <summary>Whether a node that was greeted has yet to send its registrations, and may be a member of the cluster.</summary>
     public bool AwaitsMember =>
@@ -89,8 +89,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     public void OnHello(TopicNode from)
     {
         from.WasMember |= _members.Contains(from.Member);
-        foreach (var earlier in Nodes.Where(each => each.Member.Length > 0 && each.Member == from.Member && each.Life < from.Life).ToArray())
-            RemoveForGood(earlier, hasLeft: false);
+        foreach (var earlier in Nodes.Where(each => each.Member.Length > 0 && each.Member == from.Member && each.Incarnation < from.Incarnation).ToArray())
+            RemoveIncarnation(earlier, hasLeft: false);
     }
 
     public void OnPacket(PeerId sender, SessionPacket packet)
@@ -99,7 +99,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             return;
 
         var isNew = !node.IsOpen;
-        (node.Life, session.RemoteNumber) = (packet.Life, packet.From);
+        (node.Incarnation, session.RemoteNumber) = (packet.Life, packet.From);
         if (isNew)
         {
             // Process only the clock for now: the handler needs the other side's clock, and must send its hello before any response.
@@ -110,11 +110,11 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         if (!session.OnPacket(packet, item => handler.OnItem(node, item)))
         {
             context.Drop(1, nameof(OnPacket), $"Node {node.Name} has sent malformed data, and is ignored for a while.");
-            RemoveForGood(node, hasLeft: false);
+            RemoveIncarnation(node, hasLeft: false);
         }
         else if (packet.IsLast)
         {
-            RemoveForGood(node, hasLeft: true);
+            RemoveIncarnation(node, hasLeft: true);
         }
         else
         {
@@ -135,7 +135,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>Sends an application's message, unless too many bytes are queued for a silent node.</summary>
     public void Offer(TopicNode to, byte[] item)
     {
-        if (to.Session?.UnsentBytes > context.Repair.MaxBytes + FullBytes)
+        if (to.Session?.UnsentBytes > context.Repair.MaxBytes + BackPressureBytes)
         {
             context.Drop(1, nameof(Offer), $"Node {to.Name} does not answer, and misses messages: more than hypertoken.broadcast.repair.max-bytes wait for it.");
             return;
@@ -181,7 +181,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         }
 
         _touched.Clear();
-        _full.RemoveWhere(static node => node.IsGone || node.IsSilent || node.Session!.UnsentBytes < FullBytes / 2);
+        _full.RemoveWhere(static node => node.IsGone || node.IsSilent || node.Session!.UnsentBytes < BackPressureBytes / 2);
     }
 
     /// <summary>Probes, acknowledges, and ends the sessions of nodes that stay silent.</summary>
@@ -197,7 +197,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         // A process whose clock was set back has an earlier start time than the process that it has replaced.
         var silentMembers = Nodes.Where(each => each is { IsSilent: true, Member.Length: > 0 });
         foreach (var node in silentMembers.Where(each => Nodes.Any(other => Replaces(other, each))).ToArray())
-            RemoveForGood(node, hasLeft: false);
+            RemoveIncarnation(node, hasLeft: false);
         foreach (var id in _ended.Where(each => each.Value.Until <= context.Now).Select(each => each.Key).ToArray())
             _ended.Remove(id);
         foreach (var node in Nodes)
@@ -219,7 +219,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
         session.Add(item);
         _touched.Add(to);
-        if (session.UnsentBytes > FullBytes && !session.IsSilent)
+        if (session.UnsentBytes > BackPressureBytes && !session.IsSilent)
             _full.Add(to);
     }
 
@@ -263,13 +263,13 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     private void RemoveMember(TopicNode node)
     {
         _removedMembers[node.Member] = node.Id;
-        RemoveForGood(node, hasLeft: false);
+        RemoveIncarnation(node, hasLeft: false);
     }
 
-    private void RemoveForGood(TopicNode node, bool hasLeft)
+    private void RemoveIncarnation(TopicNode node, bool hasLeft)
     {
         if (_ended.Count < 10 * MaxNodes)
-            _ended[node.Id] = (node.Life, context.Now + context.Repair.Window);
+            _ended[node.Id] = (node.Incarnation, context.Now + context.Repair.Window);
 
         Remove(node, hasLeft);
     }

@@ -11,7 +11,7 @@ internal sealed class TopicNode(PeerId id, Session? session)
     public Session? Session => session;
 
     /// <summary>The node's start time by its own clock, which identifies its incarnation. It is 0 until the node has responded.</summary>
-    public ulong Life { get; set; }
+    public ulong Incarnation { get; set; }
 
     public string Name { get; set; } = id.ShortId;
 
@@ -38,7 +38,7 @@ internal sealed class TopicNode(PeerId id, Session? session)
 
     public bool IsGone { get; set; }
 
-    public bool IsOpen => Life > 0 && !IsGone;
+    public bool IsOpen => Incarnation > 0 && !IsGone;
 
     public bool IsSilent => session?.IsSilent == true;
 

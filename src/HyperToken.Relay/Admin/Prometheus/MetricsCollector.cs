@@ -28,13 +28,13 @@ internal sealed class MetricsCollector : IDisposable
                 Listen(instrument, series, listener);
         };
         _listener.MeasurementsCompleted = (instrument, _) => Forget(instrument);
-        Hear<byte>();
-        Hear<short>();
-        Hear<int>();
-        Hear<long>();
-        Hear<float>();
-        Hear<double>();
-        Hear<decimal>();
+        RegisterCallback<byte>();
+        RegisterCallback<short>();
+        RegisterCallback<int>();
+        RegisterCallback<long>();
+        RegisterCallback<float>();
+        RegisterCallback<double>();
+        RegisterCallback<decimal>();
         _listener.Start();
     }
 
@@ -63,7 +63,7 @@ internal sealed class MetricsCollector : IDisposable
     /// <summary>Stops collecting.</summary>
     public void Dispose() => _listener.Dispose();
 
-    private void Hear<TValue>()
+    private void RegisterCallback<TValue>()
         where TValue : struct, IConvertible =>
         _listener.SetMeasurementEventCallback<TValue>(
             (instrument, value, attributes, _) => Record(instrument, value.ToDouble(CultureInfo.InvariantCulture), attributes));

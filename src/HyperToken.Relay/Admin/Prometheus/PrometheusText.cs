@@ -19,7 +19,7 @@ internal static class PrometheusText
 
             text.Append("# TYPE ").Append(metric.Name).Append(' ').Append(metric.Type == PrometheusType.Counter ? "counter" : "gauge").Append('\n');
             foreach (var (labels, value) in metric.Values)
-                text.Append(metric.Name).Append(labels).Append(' ').Append(Written(value)).Append('\n');
+                text.Append(metric.Name).Append(labels).Append(' ').Append(FormatValue(value)).Append('\n');
         }
     }
 
@@ -49,7 +49,7 @@ internal static class PrometheusText
     private static string EscapedHelp(string help) =>
         help.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\r\n", "\n", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
 
-    private static string Written(double value) => value switch
+    private static string FormatValue(double value) => value switch
     {
         double.PositiveInfinity => "+Inf",
         double.NegativeInfinity => "-Inf",

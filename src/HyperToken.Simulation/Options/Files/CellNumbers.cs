@@ -8,7 +8,7 @@ namespace HyperToken.Simulation.Options.Files;
 internal sealed partial class CellNumbers
 {
     private readonly HashSet<char> _decimalMarks = [];
-    private readonly Dictionary<char, (string Number, int Line)> _firstUnclear = [];
+    private readonly Dictionary<char, (string Number, int Line)> _firstAmbiguous = [];
     private readonly List<string> _warnings = [];
 
     /// <summary>Scans all numbers of a table to detect its decimal mark.</summary>
@@ -19,19 +19,19 @@ internal sealed partial class CellNumbers
         {
             Rows++;
             foreach (var column in columns)
-                Note(NumberOf(row[column]), row.Line);
+                DetectDecimalMark(NumberOf(row[column]), row.Line);
         }
 
-        foreach (var (mark, (number, line)) in _firstUnclear.Where(each => !_decimalMarks.Contains(each.Key)))
+        foreach (var (mark, (number, line)) in _firstAmbiguous.Where(each => !_decimalMarks.Contains(each.Key)))
         {
             var (found, whole) = ($"has '{number}' in line {line}", Without(mark, number));
             var remedy = $"write {whole} or {(number.EndsWith('0') ? number.TrimEnd('0').TrimEnd(mark) : $"{number}0")}";
-            if (PartsThousands(mark))
+            if (IsThousandsSeparator(mark))
                 _warnings.Add(file.Warning($"{found}, which is read as {whole}, as other numbers have another decimal mark; {remedy}"));
             else if (separator != ',')
                 _warnings.Add(file.Warning(FormattableString.Invariant($"{found}, which is read as {Parse(number)}; {remedy}")));
             else if (mark == ',')
-                throw file.Wrong($"{found}, which may be a decimal comma or a thousands separator; write it without a comma");
+                throw file.Error($"{found}, which may be a decimal comma or a thousands separator; write it without a comma");
         }
     }
 
@@ -45,7 +45,7 @@ internal sealed partial class CellNumbers
 
     /// <summary>Returns null if the cell is not a number.</summary>
     public double? Read(string cell) =>
-        Parse(Unclear().IsMatch(cell) && cell[^4] is var mark && PartsThousands(mark) ? Without(mark, cell) : cell);
+        Parse(Unclear().IsMatch(cell) && cell[^4] is var mark && IsThousandsSeparator(mark) ? Without(mark, cell) : cell);
 
     /// <summary>
     /// Returns a time in <paramref name="unit"/>, which is also the default for a cell without a unit. Returns null if the cell is not a
@@ -65,7 +65,7 @@ internal sealed partial class CellNumbers
     private static string NumberOf(string cell) => cell[..^UnitLength(cell)].TrimEnd();
 
     private static double? FactorOf(string cell, TimeSpan unit) =>
-        UnitLength(cell) is > 0 and var length ? Units.ReadTime($"1{cell[^length..]}") / unit : 1;
+        UnitLength(cell) is > 0 and var length ? Units.ParseDuration($"1{cell[^length..]}") / unit : 1;
 
     private static double? Parse(string text)
     {
@@ -79,9 +79,9 @@ internal sealed partial class CellNumbers
 
     private static char OtherThan(char mark) => mark == '.' ? ',' : '.';
 
-    private bool PartsThousands(char mark) => !_decimalMarks.Contains(mark) && _decimalMarks.Contains(OtherThan(mark));
+    private bool IsThousandsSeparator(char mark) => !_decimalMarks.Contains(mark) && _decimalMarks.Contains(OtherThan(mark));
 
-    private void Note(string number, int line)
+    private void DetectDecimalMark(string number, int line)
     {
         var last = number.AsSpan().LastIndexOfAny('.', ',');
         if (last < 0 || _decimalMarks.Contains(number[last]))
@@ -89,7 +89,7 @@ internal sealed partial class CellNumbers
 
         var mark = number[last];
         if (Unclear().IsMatch(number))
-            _firstUnclear.TryAdd(mark, (number, line));
+            _firstAmbiguous.TryAdd(mark, (number, line));
         else if (Parse(number) is not null)
             _decimalMarks.Add(number.AsSpan().Count(mark) == 1 ? mark : OtherThan(mark));
     }

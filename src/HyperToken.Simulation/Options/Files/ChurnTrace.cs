@@ -17,20 +17,20 @@ internal sealed record ChurnTrace
     private ChurnTrace(CsvFile file)
     {
         _file = file;
-        var table = new CsvTable(file, (cells, _) => !PlacesIn(cells).Contains(-1));
-        var places = PlacesIn(table.FirstRow);
-        if (Array.IndexOf(places, -1) is >= 0 and var missing)
-            throw file.Wrong($"has no column {Columns[missing]} in its first row");
+        var table = new CsvTable(file, (cells, _) => !ColumnIndexesIn(cells).Contains(-1));
+        var columnIndexes = ColumnIndexesIn(table.FirstRow);
+        if (Array.IndexOf(columnIndexes, -1) is >= 0 and var missing)
+            throw file.Error($"has no column {Columns[missing]} in its first row");
 
         var rows = table.Rows().Skip(1);
-        var numbers = new CellNumbers(file, table.Separator, rows, places);
+        var numbers = new CellNumbers(file, table.Separator, rows, columnIndexes);
         _absences = new List<Absence>(numbers.Rows);
-        _absences.AddRange(rows.Select(row => AbsenceIn(row.Line, row[places[0]], row[places[1]], row[places[2]], numbers)));
+        _absences.AddRange(rows.Select(row => AbsenceIn(row.Line, row[columnIndexes[0]], row[columnIndexes[1]], row[columnIndexes[2]], numbers)));
         _absences.Sort(Absence.Order);
         foreach (var (earlier, later) in _absences.Zip(_absences.Skip(1)))
         {
             if (later.Peer == earlier.Peer && later.Leaves < earlier.Returns)
-                throw file.Wrong($"has peer {later.Peer} leave in line {later.Line} while it is away");
+                throw file.Error($"has peer {later.Peer} leave in line {later.Line} while it is away");
         }
 
         FirstLeave = _absences.Min(each => (TimeSpan?)each.Leaves);
@@ -59,7 +59,7 @@ internal sealed record ChurnTrace
 
     public override int GetHashCode() => Path.GetHashCode(StringComparison.Ordinal);
 
-    private static int[] PlacesIn(string[] cells) =>
+    private static int[] ColumnIndexesIn(string[] cells) =>
         [.. Columns.Select(name => Array.FindIndex(cells, cell => cell.Equals(name, StringComparison.OrdinalIgnoreCase)))];
 
     private Absence AbsenceIn(int line, string peer, string leaves, string returns, CellNumbers numbers) =>
@@ -67,7 +67,7 @@ internal sealed record ChurnTrace
         && numbers.ReadTime(leaves, Unit) is >= 0 and var from
         && (returns.Length == 0 ? LongestSeconds : numbers.ReadTime(returns, Unit)) is <= LongestSeconds and var until && from <= until
             ? new Absence(line, (int)index, TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(until))
-            : throw _file.Wrong($"has peer '{peer}' leave at '{leaves}' and return at '{returns}' in line {line}");
+            : throw _file.Error($"has peer '{peer}' leave at '{leaves}' and return at '{returns}' in line {line}");
 
     internal readonly record struct Absence(int Line, int Peer, TimeSpan Leaves, TimeSpan Returns)
     {

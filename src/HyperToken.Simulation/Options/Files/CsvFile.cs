@@ -40,7 +40,7 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw Wrong($"cannot be read: {unreadable.Message.TrimEnd('.')}");
+            throw Error($"cannot be read: {unreadable.Message.TrimEnd('.')}");
         }
     }
 
@@ -54,21 +54,21 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
         foreach (var (index, line) in AllLines().Index())
         {
             if (line.Contains('\0', StringComparison.Ordinal))
-                throw Wrong(SavedText.ProblemOf("\0")!.TrimEnd('.'));
+                throw Error(SavedText.ProblemOf("\0")!.TrimEnd('.'));
 
-            var isRemark = line.AsSpan().TrimStart(" \"") is ['#', ..] || line.StartsWith(SeparatorLine, StringComparison.Ordinal);
-            if (!isRemark && line.AsSpan().ContainsAnyExcept(" \t,;\""))
+            var isComment = line.AsSpan().TrimStart(" \"") is ['#', ..] || line.StartsWith(SeparatorLine, StringComparison.Ordinal);
+            if (!isComment && line.AsSpan().ContainsAnyExcept(" \t,;\""))
                 yield return (index + 1, line);
         }
     }
 
-    public SimulationOptionsException Wrong(string problem)
+    public SimulationOptionsException Error(string problem)
     {
         var encoding = SavedText.ProblemOf(problem) is { } cause ? $", and {cause.TrimEnd('.')}" : "";
         return new(Setting, $"names {Path}, which {SavedText.ReplaceUndecodable(problem)}{encoding}", Allowed);
     }
 
-    public string Warning(string doubt) => $"{Path} {doubt}.";
+    public string Warning(string problem) => $"{Path} {problem}.";
 
     /// <summary>Strips byte-order marks from every line, because concatenated files have them in the middle.</summary>
     private IEnumerable<string> AllLines() => File.ReadLines(Path, SavedText.Utf8).Select(line => line.TrimStart('\uFEFF'));
@@ -79,6 +79,6 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
         using var content = new FileInfo(Path).Length > 0 ? File.OpenRead(Path) : null;
         return content is { CanSeek: true, Length: > 0 and <= MaxBytes }
             ? this with { Bytes = content.Length, Hash = Convert.ToHexString(SHA256.HashData(content)) }
-            : throw Wrong("is empty, a pipe, or longer than 256 MiB");
+            : throw Error("is empty, a pipe, or longer than 256 MiB");
     }
 }

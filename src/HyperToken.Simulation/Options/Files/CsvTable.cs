@@ -52,7 +52,7 @@ internal sealed class CsvTable
             var row = new CsvRow(line.Number, CellsOf(line));
             if (row.Width > FirstRow.Length)
             {
-                throw _file.Wrong(
+                throw _file.Error(
                     $"has more cells in line {row.Line} than in line {_firstLine}; with decimal commas, separate the cells by semicolons");
             }
 
@@ -90,13 +90,13 @@ internal sealed class CsvTable
     }
 
     private string[] CellsOf((int Number, string Text) line) =>
-        CellsOf(line.Text, Separator) ?? throw _file.Wrong($"has a wrong quotation mark in line {line.Number}");
+        CellsOf(line.Text, Separator) ?? throw _file.Error($"has a wrong quotation mark in line {line.Number}");
 
     private char SeparatorOfFirst((int Number, string Text)[] lines, string separators) => lines switch
     {
-        [] => throw _file.Wrong("has no rows"),
+        [] => throw _file.Error("has no rows"),
         [var first, ..] when separators.Any(first.Text.Contains) => separators.First(first.Text.Contains),
-        [var first, ..] => throw _file.Wrong($"has no commas, semicolons or tabs in line {first.Number}"),
+        [var first, ..] => throw _file.Error($"has no commas, semicolons or tabs in line {first.Number}"),
     };
 }
 

@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Options.Files;
 internal static class FileWarnings
 {
     /// <summary>A run ends when its last broadcast has arrived, which rarely takes longer than this.</summary>
-    private static readonly TimeSpan UsualFlight = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TypicalDeliveryTime = TimeSpan.FromSeconds(2);
 
     public static IEnumerable<string> Of(SimulationOptions options) =>
     [
@@ -23,7 +23,7 @@ internal static class FileWarnings
 
         var times = new BroadcastTimes(options);
         var isTooLate = options.Broadcasts == 0 || first >= times.End;
-        if (!isTooLate && first <= times.Last + UsualFlight)
+        if (!isTooLate && first <= times.Last + TypicalDeliveryTime)
             return [];
 
         return

@@ -33,7 +33,7 @@ internal static class MatrixLayout
         // Without names, the top left cell is part of the diagonal, and looks like the other diagonal cells.
         var (corner, diagonal) = (RoundTripIn(first[0]), RoundTripIn(second.ElementAtOrDefault(column + 1) ?? ""));
         var isLikeDiagonal = (corner is null, corner is 0) == (diagonal is null, diagonal is 0);
-        if (!isLikeDiagonal || Counts(names, from: 0) || Counts(names, from: 1))
+        if (!isLikeDiagonal || AreConsecutive(names, from: 0) || AreConsecutive(names, from: 1))
             return (names, corner is not null);
 
         // With names, the top left cell is usually empty, and never N/A.
@@ -53,5 +53,5 @@ internal static class MatrixLayout
     private static bool HasOnlyRoundTrips(string[] cells) =>
         cells.All(cell => IsBlank(cell) || RoundTripIn(cell) is not null) && !cells.All(IsBlank);
 
-    private static bool Counts(string[] names, int from) => names.Index().All(each => each.Item == $"{from + each.Index}");
+    private static bool AreConsecutive(string[] names, int from) => names.Index().All(each => each.Item == $"{from + each.Index}");
 }

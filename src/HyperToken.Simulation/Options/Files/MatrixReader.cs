@@ -11,25 +11,25 @@ internal sealed class MatrixReader
     private readonly CsvFile _file;
     private readonly CsvTable _table;
     private readonly string[]? _names;
-    private readonly bool _isInDoubt;
+    private readonly bool _isHeaderAmbiguous;
     private readonly CellNumbers _numbers;
 
     /// <exception cref="SimulationOptionsException">The file is not a valid table.</exception>
     public MatrixReader(CsvFile file)
     {
         (_file, _table) = (file, new CsvTable(file, MatrixLayout.IsFirstRow));
-        (_names, _isInDoubt) = MatrixLayout.Of(_table.FirstRow, _table.Rows().ElementAtOrDefault(1).Cells ?? []);
-        _numbers = new CellNumbers(file, _table.Separator, Rows, [.. Enumerable.Range(Margin, _names?.Length ?? _table.FirstRow.Length)]);
+        (_names, _isHeaderAmbiguous) = MatrixLayout.Of(_table.FirstRow, _table.Rows().ElementAtOrDefault(1).Cells ?? []);
+        _numbers = new CellNumbers(file, _table.Separator, Rows, [.. Enumerable.Range(HeaderSize, _names?.Length ?? _table.FirstRow.Length)]);
     }
 
-    public IEnumerable<string> Warnings => _table.Warnings.Concat(_numbers.Warnings).Concat(DoubtsOfNames().Select(_file.Warning));
+    public IEnumerable<string> Warnings => _table.Warnings.Concat(_numbers.Warnings).Concat(HeaderWarnings().Select(_file.Warning));
 
     /// <summary>The number of rows and columns that hold names.</summary>
-    private int Margin => _names is null ? 0 : 1;
+    private int HeaderSize => _names is null ? 0 : 1;
 
     private int Places => _names?.Length ?? _numbers.Rows;
 
-    private IEnumerable<CsvRow> Rows => _table.Rows().Skip(Margin);
+    private IEnumerable<CsvRow> Rows => _table.Rows().Skip(HeaderSize);
 
     /// <exception cref="SimulationOptionsException">The file is not a valid table.</exception>
     public int[,] ReadMicros()
@@ -39,7 +39,7 @@ internal sealed class MatrixReader
         foreach (var (from, row) in _names is null ? Rows.Index() : RowsByName(_names))
         {
             for (var to = 0; to < Places; to++)
-                micros[from, to] = MicrosIn(row[Margin + to], row.Line);
+                micros[from, to] = MicrosIn(row[HeaderSize + to], row.Line);
         }
 
         // Published tables leave out the diagonal, and some leave out one half.
@@ -50,7 +50,7 @@ internal sealed class MatrixReader
                 if (micros[from, to] == Blank)
                     micros[from, to] = from == to ? ShortestMicros : micros[to, from];
                 if (micros[from, to] == Blank)
-                    throw _file.Wrong($"has no round trip between {NameOf(from)} and {NameOf(to)}");
+                    throw _file.Error($"has no round trip between {NameOf(from)} and {NameOf(to)}");
             }
         }
 
@@ -60,13 +60,13 @@ internal sealed class MatrixReader
     private void CheckSize()
     {
         if (_names is null && Rows.Max(row => row.Width) is var width && (width > Places || _table.FirstRow.Length < Places))
-            throw _file.Wrong($"has no names, {width} columns and {Places} rows");
+            throw _file.Error($"has no names, {width} columns and {Places} rows");
         if (Places == 0 || _numbers.Rows < Places)
-            throw _file.Wrong($"names {Places} places in its first row, and has {_numbers.Rows} rows below it");
+            throw _file.Error($"names {Places} places in its first row, and has {_numbers.Rows} rows below it");
 
         // Each pair of places needs a digit and a separator. A small file must not cause the allocation of a huge matrix.
         if ((long)Places * (Places - 1) > _file.Bytes)
-            throw _file.Wrong($"has {Places} places, and too few round trips for them");
+            throw _file.Error($"has {Places} places, and too few round trips for them");
     }
 
     private IEnumerable<(int Place, CsvRow Row)> RowsByName(string[] names)
@@ -80,10 +80,10 @@ internal sealed class MatrixReader
                 [] => throw Unknown(row, names),
                 [var only] => only,
                 var several when several.Contains(index) => index,
-                _ => throw _file.Wrong($"names '{row[0]}' twice, so its rows need the order of its columns; see line {row.Line}"),
+                _ => throw _file.Error($"names '{row[0]}' twice, so its rows need the order of its columns; see line {row.Line}"),
             };
             if (isRead[place])
-                throw _file.Wrong($"has a second row for '{row[0]}' in line {row.Line}");
+                throw _file.Error($"has a second row for '{row[0]}' in line {row.Line}");
 
             isRead[place] = true;
             yield return (place, row);
@@ -95,21 +95,21 @@ internal sealed class MatrixReader
         // Composed and decomposed accents look the same, and the program runs without the Unicode tables that would normalize them.
         var hasAccents = (row[0] + string.Concat(names)).Select(char.GetUnicodeCategory).Contains(UnicodeCategory.NonSpacingMark);
         var hint = hasAccents ? "; some accents are separate characters, so copy the name from there" : "";
-        return _file.Wrong($"begins line {row.Line} with '{row[0]}', which is no name in its first row{hint}");
+        return _file.Error($"begins line {row.Line} with '{row[0]}', which is no name in its first row{hint}");
     }
 
     private int MicrosIn(string cell, int line) => MatrixLayout.IsBlank(cell) ? Blank
         : _numbers.ReadTime(cell, MatrixLayout.Unit) is >= 0 and <= MatrixLayout.LongestMs and var roundTrip
             ? Math.Max(ShortestMicros, (int)(roundTrip * 500))
-            : throw _file.Wrong($"has '{cell}' in line {line}");
+            : throw _file.Error($"has '{cell}' in line {line}");
 
     private string NameOf(int place) => _names?[place] ?? $"place {place + 1}";
 
-    private IEnumerable<string> DoubtsOfNames()
+    private IEnumerable<string> HeaderWarnings()
     {
         if (_names is null)
             yield return $"has no names, and is read as {Places} places; if its first row holds names, begin it with the word from";
-        if (_isInDoubt)
+        if (_isHeaderAmbiguous)
         {
             yield return $"has only numbers in its first row and column, which are read as the names of {Places} places; "
                 + "if they are names, begin the row with the word from, and otherwise add names";

@@ -49,10 +49,10 @@ internal sealed class SettingFactory(SettingGroup group)
         string name,
         string description,
         NumberRange range,
-        string usual,
+        string defaultDescription,
         Func<SimulationOptions, long?> get,
         Func<SimulationOptions, long?, SimulationOptions> set)
-        => OptionalWhole(name, "N", description, range, (ByDefault, usual), get, set);
+        => OptionalWhole(name, "N", description, range, (ByDefault, defaultDescription), get, set);
 
     /// <summary>Creates the setting for the random seed, which is any 64-bit number. Several seeds make several runs.</summary>
     public SimulationSetting Seed(string name, string description) => new(
@@ -98,7 +98,7 @@ internal sealed class SettingFactory(SettingGroup group)
         string name,
         string description,
         NumberRange range,
-        string usual,
+        string defaultDescription,
         Func<SimulationOptions, TimeSpan?> get,
         Func<SimulationOptions, TimeSpan?, SimulationOptions> set)
         => new(
@@ -116,7 +116,7 @@ internal sealed class SettingFactory(SettingGroup group)
             Description = description,
             Allowed = $"a number from {range}, or {ByDefault}",
             Limits = $"{range}",
-            Default = usual,
+            Default = defaultDescription,
             Unset = ByDefault,
         };
 
@@ -141,19 +141,19 @@ internal sealed class SettingFactory(SettingGroup group)
         string description,
         Func<SimulationOptions, TEnum> get,
         Func<SimulationOptions, TEnum, SimulationOptions> set,
-        Func<TEnum, bool>? isBuilt = null)
+        Func<TEnum, bool>? isSupported = null)
         where TEnum : struct, Enum
         => new(
             name,
             (options, text) => EnumText.Read<TEnum>(text) is { } value ? set(options, value) : null,
             options => EnumText.Write(get(options)),
-            (options, text) => EnumText.ProblemOf(get(options), text, isBuilt))
+            (options, text) => EnumText.ProblemOf(get(options), text, isSupported))
         {
             Group = group,
             Kind = SettingKind.Text,
-            ValueName = string.Join('|', EnumText.Names(isBuilt)),
+            ValueName = string.Join('|', EnumText.Names(isSupported)),
             Description = description,
-            Allowed = string.Join(", ", EnumText.Names(isBuilt)),
+            Allowed = string.Join(", ", EnumText.Names(isSupported)),
             Default = EnumText.Write(get(Defaults)),
         };
 
@@ -161,10 +161,10 @@ internal sealed class SettingFactory(SettingGroup group)
     public SimulationSetting ChoiceOrDefault<TEnum>(
         string name,
         string description,
-        string usual,
+        string defaultDescription,
         Func<SimulationOptions, TEnum?> get,
         Func<SimulationOptions, TEnum?, SimulationOptions> set,
-        Func<TEnum, bool>? isBuilt = null)
+        Func<TEnum, bool>? isSupported = null)
         where TEnum : struct, Enum
         => new(
             name,
@@ -173,14 +173,14 @@ internal sealed class SettingFactory(SettingGroup group)
                 : EnumText.Read<TEnum>(text) is { } value ? set(options, value)
                 : null,
             options => get(options) is { } value ? EnumText.Write(value) : ByDefault,
-            (options, text) => get(options) is { } value ? EnumText.ProblemOf(value, text, isBuilt) : null)
+            (options, text) => get(options) is { } value ? EnumText.ProblemOf(value, text, isSupported) : null)
         {
             Group = group,
             Kind = SettingKind.Text,
-            ValueName = string.Join('|', EnumText.Names(isBuilt)),
+            ValueName = string.Join('|', EnumText.Names(isSupported)),
             Description = description,
-            Allowed = string.Join(", ", [.. EnumText.Names(isBuilt), ByDefault]),
-            Default = usual,
+            Allowed = string.Join(", ", [.. EnumText.Names(isSupported), ByDefault]),
+            Default = defaultDescription,
             Unset = ByDefault,
         };
 

@@ -19,8 +19,8 @@ internal sealed record PlotAxis(string Title, double Min, double Max)
     /// <summary>Creates a logarithmic axis for some values, with a margin for the outermost markers.</summary>
     public static PlotAxis Logarithmic(string title, IReadOnlyCollection<double> values)
     {
-        var room = values.Max() > values.Min() * 1.5 ? 1.25 : 4;
-        return new PlotAxis(title, values.Min() / room, values.Max() * room) { IsLogarithmic = true };
+        var margin = values.Max() > values.Min() * 1.5 ? 1.25 : 4;
+        return new PlotAxis(title, values.Min() / margin, values.Max() * margin) { IsLogarithmic = true };
     }
 
     /// <summary>Creates an axis from 0 to slightly above the largest value.</summary>
@@ -32,8 +32,8 @@ internal sealed record PlotAxis(string Title, double Min, double Max)
         if (values.Min() > 0 && values.Max() / values.Min() > 30)
             return Logarithmic(title, values);
 
-        var room = values.Max() > values.Min() ? 0.05 * (values.Max() - values.Min()) : 1;
-        return new PlotAxis(title, values.Min() - room, values.Max() + room);
+        var margin = values.Max() > values.Min() ? 0.05 * (values.Max() - values.Min()) : 1;
+        return new PlotAxis(title, values.Min() - margin, values.Max() + margin);
     }
 
     /// <summary>Creates an axis that starts at 0, or a logarithmic one if the smallest values would otherwise look like 0.</summary>

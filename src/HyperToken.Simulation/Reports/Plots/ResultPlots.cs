@@ -23,13 +23,13 @@ public static class ResultPlots
     private static IEnumerable<(string Name, LinePlot Plot)> Plots(IReadOnlyList<SimulationResult> results)
     {
         ArgumentNullException.ThrowIfNull(results);
-        var whole = results.Where(result => !result.IsPartial).ToList();
+        var complete = results.Where(result => !result.IsPartial).ToList();
         (string Name, LinePlot? Plot)[] plots =
         [
-            ("connections", Connections(whole)),
-            ("messages", Messages(whole)),
-            ("latency", Latency(whole)),
-            ("delivery", Delivery(whole)),
+            ("connections", Connections(complete)),
+            ("messages", Messages(complete)),
+            ("latency", Latency(complete)),
+            ("delivery", Delivery(complete)),
         ];
         return plots.Where(plot => plot.Plot is not null).Select(plot => (plot.Name, plot.Plot!));
     }

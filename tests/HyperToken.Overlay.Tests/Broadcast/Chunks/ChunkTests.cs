@@ -9,11 +9,11 @@ public sealed class ChunkTests
 {
     private const ulong First = 41;
 
-    [Property(Replay = Fixed.Replay, MaxTest = 100)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 100)]
     public void The_chunks_of_a_message_should_be_all_of_it_in_order(ulong seed)
     {
         var whole = Whole(new RandomSource(seed));
-        var chunks = Chunk.Cut(whole, First);
+        var chunks = Chunk.Split(whole, First);
         var joined = chunks.SelectMany(chunk => chunk.Payload.ToArray()).ToArray();
 
         Assert.Equal(whole.Payload.ToArray(), joined);
@@ -22,17 +22,17 @@ public sealed class ChunkTests
         Assert.DoesNotContain(whole.Id, chunks.Select(chunk => chunk.Id));
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 50)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 50)]
     public void Each_chunk_should_travel_alone_and_not_if_a_single_bit_changes(ulong seed)
     {
         var random = new RandomSource(seed);
-        var chunks = Chunk.Cut(Whole(random), First);
+        var chunks = Chunk.Split(Whole(random), First);
         var chunk = chunks[random.Next(chunks.Length)];
         var bytes = Envelope.Seal(chunk).Bytes.ToArray();
 
         Assert.True(Envelope.FromWire(bytes).TryOpen(out var body));
         Assert.Equal(chunk.Payload.ToArray(), body.Payload.ToArray());
-        Assert.True(body.Chunk!.IsBeside(chunk.Chunk!));
+        Assert.True(body.Chunk!.IsOfSameMessage(chunk.Chunk!));
         Assert.Equal((chunk.Chunk!.Index, chunk.ChunkCount), (body.Chunk.Index, body.ChunkCount));
 
         var payloadAt = bytes.AsSpan().IndexOf(chunk.Payload.Span);
@@ -43,20 +43,20 @@ public sealed class ChunkTests
     [Fact]
     public void A_chunk_should_not_pass_for_another_one()
     {
-        var chunks = Chunk.Cut(Whole(new RandomSource(5)), First);
+        var chunks = Chunk.Split(Whole(new RandomSource(5)), First);
         var chunk = chunks[1].Chunk!;
         var bytes = chunks[1].Payload.Span;
-        Assert.True(chunk.IsProvenBy(bytes));
-        Assert.False((chunk with { Index = 0 }).IsProvenBy(bytes));
-        Assert.False((chunk with { Index = -1 }).IsProvenBy(bytes));
-        Assert.False((chunk with { Index = chunk.Count }).IsProvenBy(bytes));
-        Assert.False((chunk with { Count = 1, Index = 0 }).IsProvenBy(bytes));
-        Assert.False((chunk with { Count = int.MaxValue }).IsProvenBy(bytes));
-        Assert.False((chunk with { Length = chunk.Length + chunk.Count }).IsProvenBy(bytes));
-        Assert.False((chunk with { Length = -1 }).IsProvenBy(bytes));
-        Assert.False((chunk with { Path = chunk.Path[1..] }).IsProvenBy(bytes));
-        Assert.False((chunk with { Path = new byte[chunk.Path.Length + 16] }).IsProvenBy(bytes));
-        Assert.False(chunk.IsProvenBy(bytes[1..]));
+        Assert.True(chunk.Matches(bytes));
+        Assert.False((chunk with { Index = 0 }).Matches(bytes));
+        Assert.False((chunk with { Index = -1 }).Matches(bytes));
+        Assert.False((chunk with { Index = chunk.Count }).Matches(bytes));
+        Assert.False((chunk with { Count = 1, Index = 0 }).Matches(bytes));
+        Assert.False((chunk with { Count = int.MaxValue }).Matches(bytes));
+        Assert.False((chunk with { Length = chunk.Length + chunk.Count }).Matches(bytes));
+        Assert.False((chunk with { Length = -1 }).Matches(bytes));
+        Assert.False((chunk with { Path = chunk.Path[1..] }).Matches(bytes));
+        Assert.False((chunk with { Path = new byte[chunk.Path.Length + 16] }).Matches(bytes));
+        Assert.False(chunk.Matches(bytes[1..]));
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class ChunkTests
         var tree = new HashTree(payload, Chunk.MinBytes - 1);
         var chunk = new Chunk(1, 0, 3, payload.Length, tree.Root, tree.PathOf(0));
         Assert.True(HashTree.IsLeaf(payload.AsSpan(0, Chunk.MinBytes - 1), 0, 3, chunk.Path.Span, chunk.Root.Span));
-        Assert.False(chunk.IsProvenBy(payload.AsSpan(0, Chunk.MinBytes - 1)));
+        Assert.False(chunk.Matches(payload.AsSpan(0, Chunk.MinBytes - 1)));
     }
 
     private static EnvelopeBody Whole(RandomSource random)

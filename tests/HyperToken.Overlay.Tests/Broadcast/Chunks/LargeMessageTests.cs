@@ -134,7 +134,7 @@ public sealed class LargeMessageTests
     {
         var memory = new MessageMemory(new RepairSettings());
         var whole = new EnvelopeBody(Ids.Of(1), 7, 3, 0, "film", Film);
-        foreach (var chunk in Chunk.Cut(whole, 1).Reverse())
+        foreach (var chunk in Chunk.Split(whole, 1).Reverse())
             memory.TryHold(Envelope.Seal(chunk), chunk, Instant.Zero, out _);
 
         Assert.True(Assert.Single(memory.Recent()).TryOpen(out var recent));

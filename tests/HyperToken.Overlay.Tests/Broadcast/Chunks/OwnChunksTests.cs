@@ -39,8 +39,8 @@ public sealed class OwnChunksTests
             chunks += next.Count;
         }
 
-        var all = Overlay.Broadcast.Chunks.Chunk.Cut(film, first: 1).Length;
-        Assert.Equal(all + Overlay.Broadcast.Chunks.ParityChunks.For(all), chunks);
+        var all = Overlay.Broadcast.Chunks.Chunk.Split(film, first: 1).Length;
+        Assert.Equal(all + Overlay.Broadcast.Chunks.ParityChunks.CountFor(all), chunks);
         var progress = _output.Signals.OfType<BroadcastProgressed>().ToList();
         Assert.Equal(new BroadcastProgressed(film.Id, Length, Length), progress[^1]);
         Assert.Equal(progress.OrderBy(step => step.Bytes), progress);
@@ -52,7 +52,7 @@ public sealed class OwnChunksTests
     {
         var leaf = new Contact(Ids.Of(40), mode: ContactMode.Leaf);
         var film = new EnvelopeBody(leaf.Id, 1, 1, 0, "film", new byte[100_000]);
-        foreach (var chunk in Overlay.Broadcast.Chunks.Chunk.Cut(film, first: 1))
+        foreach (var chunk in Overlay.Broadcast.Chunks.Chunk.Split(film, first: 1))
         {
             var header = new HopHeader(chunk.Id, BroadcastPlan.Supernode, TimeToLive: 63, Hops: 1, Height: PeerId.Bits);
             _router.Receive(leaf, new BroadcastFrame(header, Envelope.Seal(chunk)), _neighbours, Instant.Zero, _output);
@@ -68,7 +68,7 @@ public sealed class OwnChunksTests
     public void The_application_should_hear_no_more_of_parts_when_the_message_has_come_whole_meanwhile()
     {
         var film = new EnvelopeBody(Ids.Of(1), 1, 1, 0, "film", new byte[100_000]);
-        var chunks = Overlay.Broadcast.Chunks.Chunk.Cut(film, first: 1);
+        var chunks = Overlay.Broadcast.Chunks.Chunk.Split(film, first: 1);
         foreach (var body in (EnvelopeBody[])[chunks[0], film, .. chunks[1..]])
             _router.Receive(new Contact(Ids.Of(2)), new BroadcastFrame(new HopHeader(body.Id, BroadcastPlan.Repair, 0, 1), Envelope.Seal(body)), _neighbours, Instant.Zero, _output);
 

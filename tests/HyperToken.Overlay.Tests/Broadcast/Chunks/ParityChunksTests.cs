@@ -19,12 +19,12 @@ public sealed class ParityChunksTests
 
     public ParityChunksTests() => _partial = new PartialMessages(new RepairSettings(), _memory, new RandomSource(1), _counters);
 
-    [Property(Replay = Fixed.Replay, MaxTest = 50)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 50)]
     public void A_message_should_be_complete_although_one_chunk_of_each_parity_is_missing(ulong seed)
     {
         var random = new RandomSource(seed);
         var whole = Whole(random, chunks: 2 + random.Next(210));
-        var chunks = Chunk.Cut(whole, 41);
+        var chunks = Chunk.Split(whole, 41);
         var parities = ParityChunks.Of(chunks);
         var missing = parities.Select((_, group) => group + (parities.Length * random.Next(chunks.Length / parities.Length))).ToHashSet();
         var arriving = chunks.Where((_, index) => !missing.Contains(index)).Concat(parities).ToArray();
@@ -40,7 +40,7 @@ public sealed class ParityChunksTests
     [Fact]
     public void A_computed_chunk_should_be_kept_for_others_and_told_to_the_application()
     {
-        var chunks = Chunk.Cut(Whole(new RandomSource(1), chunks: 60), 41);
+        var chunks = Chunk.Split(Whole(new RandomSource(1), chunks: 60), 41);
         foreach (var chunk in (EnvelopeBody[])[.. ParityChunks.Of(chunks), .. chunks[..^1]])
             _partial.Add(chunk, Instant.Zero, _output);
 
@@ -52,8 +52,8 @@ public sealed class ParityChunksTests
     public void A_forged_parity_chunk_should_do_no_harm()
     {
         var whole = Whole(new RandomSource(1), chunks: 60);
-        var chunks = Chunk.Cut(whole, 41);
-        var forged = ParityChunks.Of(Chunk.Cut(whole with { Payload = new byte[whole.Payload.Length] }, 41))[0];
+        var chunks = Chunk.Split(whole, 41);
+        var forged = ParityChunks.Of(Chunk.Split(whole with { Payload = new byte[whole.Payload.Length] }, 41))[0];
         forged = forged with { Chunk = forged.Chunk! with { Root = chunks[0].Chunk!.Root } };
         Assert.True(Envelope.FromWire(Envelope.Seal(forged).Bytes).TryOpen(out _));
         foreach (var chunk in (EnvelopeBody[])[forged, .. chunks[..^1]])

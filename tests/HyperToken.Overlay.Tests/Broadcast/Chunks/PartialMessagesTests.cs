@@ -49,7 +49,7 @@ public sealed class PartialMessagesTests
     public void A_chunk_that_contradicts_the_others_should_be_refused()
     {
         _partial.Add(Cut(origin: 1)[0], _now, _output);
-        var other = Chunk.Cut(Whole(origin: 1) with { Payload = new byte[Length + 1] }, 1);
+        var other = Chunk.Split(Whole(origin: 1) with { Payload = new byte[Length + 1] }, 1);
         Assert.False(_partial.Accepts(other[1]));
         Assert.True(_partial.Accepts(Cut(origin: 1)[1]));
         Assert.True(_partial.Accepts(Cut(origin: 2)[1]));
@@ -71,7 +71,7 @@ public sealed class PartialMessagesTests
     public void One_origin_should_get_half_of_the_room_and_all_of_them_no_more_than_there_is()
     {
         for (ulong message = 1; message <= 5; message++)
-            _partial.Add(Chunk.Cut(Whole(origin: 1) with { Sequence = message }, 100 * message)[0], _now, _output);
+            _partial.Add(Chunk.Split(Whole(origin: 1) with { Sequence = message }, 100 * message)[0], _now, _output);
 
         Assert.Equal(2, _counters.LargeGivenUp);
         for (var origin = 2; origin <= 10; origin++)
@@ -83,7 +83,7 @@ public sealed class PartialMessagesTests
     [Fact]
     public void A_message_that_was_given_up_should_not_begin_anew_and_push_out_others()
     {
-        var messages = Enumerable.Range(1, 4).Select(number => Chunk.Cut(Whole(origin: 1) with { Sequence = (ulong)number }, 100 * (ulong)number)).ToArray();
+        var messages = Enumerable.Range(1, 4).Select(number => Chunk.Split(Whole(origin: 1) with { Sequence = (ulong)number }, 100 * (ulong)number)).ToArray();
         foreach (var chunks in messages)
             _partial.Add(chunks[0], _now, _output);
 
@@ -94,7 +94,7 @@ public sealed class PartialMessagesTests
 
     private static EnvelopeBody Whole(int origin) => new(Ids.Of(origin), 7, 3, 0, "film", new byte[Length]);
 
-    private static EnvelopeBody[] Cut(int origin) => Chunk.Cut(Whole(origin), 1);
+    private static EnvelopeBody[] Cut(int origin) => Chunk.Split(Whole(origin), 1);
 
     private void Pass(TimeSpan span)
     {

@@ -31,7 +31,7 @@ public sealed class ClusterPaceTests : IDisposable
         Assert.InRange(_forDave.Sum(frame => frame.Envelope.Length), QueueBytes / 2, QueueBytes);
 
         _forDave.ForEach(frame => Acknowledge(Dave, frame));
-        Assert.True(_alice.Peer.Peer.RoomToPublish(InCluster).IsLeft);
+        Assert.True(_alice.Peer.Peer.CapacityToPublish(InCluster).IsAvailable);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ClusterPaceTests : IDisposable
         for (var until = _now + TimeSpan.FromSeconds(1); _alice.Peer.NextDeadline < until;)
             _alice.Peer.Advance(_now = _alice.Peer.NextDeadline);
 
-        Assert.True(_alice.Peer.Peer.RoomToPublish(InCluster).IsLeft);
+        Assert.True(_alice.Peer.Peer.CapacityToPublish(InCluster).IsAvailable);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class ClusterPaceTests : IDisposable
 
     private void PublishWhileThereIsRoom(PublishSettings limits)
     {
-        while (_alice.Peer.Peer.RoomToPublish(limits).IsLeft)
+        while (_alice.Peer.Peer.CapacityToPublish(limits).IsAvailable)
         {
             _alice.Peer.BroadcastPacked("line", new byte[MessageBytes], _now);
             foreach (var (to, frame) in _alice.Host.TakeSent<BroadcastFrame>())

@@ -33,7 +33,7 @@ public sealed class PublishWindowTests
         var publishedAt = _now;
         _now += TimeSpan.FromSeconds(3);
         for (var i = 0; i < 100; i++)
-            _window.Acknowledged(publishedAt, _now, underWay: 100);
+            _window.OnAcknowledged(publishedAt, _now, inFlight: 100);
 
         Assert.Equal(size / 2, _window.Size);
     }
@@ -91,7 +91,7 @@ public sealed class PublishWindowTests
         {
             var publishedAt = _now;
             _now += TimeSpan.FromMilliseconds(millis);
-            _window.Acknowledged(publishedAt, _now, underWay);
+            _window.OnAcknowledged(publishedAt, _now, underWay);
         }
     }
 }

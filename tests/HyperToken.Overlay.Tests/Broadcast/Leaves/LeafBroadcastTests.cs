@@ -14,7 +14,7 @@ public sealed class LeafBroadcastTests
 {
     private static readonly Contact Self = Ids.Peer(1000);
     private static readonly Contact[] Supernodes = [Ids.Peer(1), Ids.Peer(2), Ids.Peer(3)];
-    private static readonly Contact[] Leaves = [.. Enumerable.Range(10, 5).Select(i => Ids.Peer(i).In(ContactMode.Leaf))];
+    private static readonly Contact[] Leaves = [.. Enumerable.Range(10, 5).Select(i => Ids.Peer(i).With(ContactMode.Leaf))];
     private readonly RecordingOutput _output = new();
     private readonly PeerComponent _peer = new(
         Self, new PeerSettings { Strategy = RoutingStrategy.Supernode }, incarnation: 1, new RandomSource(1));
@@ -57,7 +57,7 @@ public sealed class LeafBroadcastTests
         BecomeLeaf();
         var id = Publish();
         _output.Sent.Clear();
-        Receive(Supernodes[0].In(ContactMode.Leaf), new HaveFrame(id, 0));
+        Receive(Supernodes[0].With(ContactMode.Leaf), new HaveFrame(id, 0));
         _peer.Advance(_now, _output);
         Assert.Equal(Supernodes[1].Id, Assert.Single(_output.TakeSent<BroadcastFrame>()).To.Id);
     }

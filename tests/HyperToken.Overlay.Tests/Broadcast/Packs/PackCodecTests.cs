@@ -11,7 +11,7 @@ using Messages = HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Packs;
 
-[Properties(Replay = Fixed.Replay, MaxTest = 200)]
+[Properties(Replay = FixedSeed.Replay, MaxTest = 200)]
 public sealed class PackCodecTests
 {
     private static readonly string[] Types = ["", "line", "line", "line", "größe 🙂"];

@@ -97,7 +97,7 @@ public sealed class PackingTests : IDisposable
             _alice.Peer.BroadcastPacked("line", default, _now);
 
         Carry();
-        for (var said = 0; said < 1_000 && _alice.Peer.Peer.RoomToPublish(new PublishSettings()).IsLeft; said++)
+        for (var said = 0; said < 1_000 && _alice.Peer.Peer.CapacityToPublish(new PublishSettings()).IsAvailable; said++)
             _alice.Peer.BroadcastPacked("line", default, _now);
 
         Assert.Empty(Carry());

@@ -33,7 +33,7 @@ public sealed class ReceivedPackTests : IDisposable
 
     public void Dispose() => Array.ForEach([_alice, _bob, _carol], peer => peer.Dispose());
 
-    [Property(MaxTest = 50, Replay = Fixed.Replay)]
+    [Property(MaxTest = 50, Replay = FixedSeed.Replay)]
     public void Each_message_should_be_delivered_once_whichever_came_alone_before_or_after(ulong seed)
     {
         using var strict = new SignedPeer("strict", new PeerSettings { Signatures = SignaturePolicy.Required });

@@ -10,7 +10,7 @@ public sealed class DigestBuilderTests
 {
     private readonly DigestBuilder _builder = new();
 
-    [Property(Replay = Fixed.Replay, MaxTest = 300, EndSize = 200)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 300, EndSize = 200)]
     public void A_digest_should_name_every_message_once_and_no_other((byte Origin, byte Sequence, byte Pause)[] steps)
     {
         var window = new MessageRing();
@@ -33,7 +33,7 @@ public sealed class DigestBuilderTests
         Assert.Equal(FrameError.None, FrameCodec.TryDecode(FrameCodec.Encode(frame), FrameCodec.DefaultMaxFrameBytes, out _));
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 200, EndSize = 100)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 200, EndSize = 100)]
     public void The_age_of_a_record_should_be_that_of_its_oldest_message_and_nearly_that_of_all(byte[] pauses)
     {
         var window = new MessageRing();

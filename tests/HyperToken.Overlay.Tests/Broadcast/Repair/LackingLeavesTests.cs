@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Tests.Broadcast.Repair;
 public sealed class LackingLeavesTests : RepairTestKit
 {
     private static readonly DigestFrame Lacking = Digest(Offer(1, 4_000, (1, 1)));
-    private static readonly Contact[] Leaves = [.. Others.Select(other => other.In(ContactMode.Leaf))];
+    private static readonly Contact[] Leaves = [.. Others.Select(other => other.With(ContactMode.Leaf))];
     private readonly Side _supernode = new();
 
     public LackingLeavesTests()
@@ -54,7 +54,7 @@ public sealed class LackingLeavesTests : RepairTestKit
     public void Leaves_that_anybody_makes_up_should_not_be_answered_without_end()
     {
         for (var i = 0; i < 3_000; i++)
-            _supernode.Exchange.OnDigest(new Contact(PeerId.Derive(7, (ulong)i)).In(ContactMode.Leaf), Lacking, Turn);
+            _supernode.Exchange.OnDigest(new Contact(PeerId.Derive(7, (ulong)i)).With(ContactMode.Leaf), Lacking, Turn);
 
         Assert.Equal(1024, _output.TakeSent<DigestFrame>().Count);
     }

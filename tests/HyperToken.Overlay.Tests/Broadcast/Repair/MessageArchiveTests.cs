@@ -13,7 +13,7 @@ public sealed class MessageArchiveTests
 
     private readonly MessageMemory _memory = NewMemory();
 
-    [Property(Replay = Fixed.Replay, MaxTest = 10)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 10)]
     public void A_message_should_keep_its_bytes_when_the_blocks_are_used_again(ulong seed)
     {
         var (random, memory) = (new RandomSource(seed), NewMemory());
@@ -36,7 +36,7 @@ public sealed class MessageArchiveTests
     public void A_message_that_is_still_being_forwarded_should_keep_its_bytes_when_it_leaves_the_memory()
     {
         var first = Keep(_memory, 1, 20_000, Instant.Zero);
-        first.Work = new object();
+        first.ForwardingState = new object();
         for (var number = 2; number <= 1_000; number++)
             Keep(_memory, number, 20_000, Instant.Zero);
 
@@ -61,7 +61,7 @@ public sealed class MessageArchiveTests
     [InlineData(false, 100_000)]
     public void An_own_message_that_stays_outside_the_archive_should_not_be_kept_twice(bool hasLog, int bytes)
     {
-        _memory.Fresh = hasLog ? [] : null;
+        _memory.NewForLog = hasLog ? [] : null;
         var published = Envelope.Seal(EnvelopeOf(1, bytes).OpenAll()[0]);
         var own = Keep(_memory, published, Instant.Zero);
         for (var number = 2; number * bytes < 4 << 20; number++)

@@ -44,9 +44,9 @@ public sealed class MessageMemoryTests
     {
         var memory = Memory();
         var envelope = Message(1, 1);
-        memory.Asked.Add(envelope.Stream, 1, bornAt: At(-100), At(0));
+        memory.PendingFetches.Add(envelope.Stream, 1, publishedAt: At(-100), At(0));
         Hold(memory, envelope, 0, out _);
-        Assert.Equal(0, memory.Asked.Count);
+        Assert.Equal(0, memory.PendingFetches.Count);
         memory.Expire(At(19));
         Assert.Equal(1, memory.Count);
         memory.Expire(At(20));
@@ -79,7 +79,7 @@ public sealed class MessageMemoryTests
     {
         var memory = Memory();
         var envelope = Message(1, 1);
-        memory.Asked.Add(envelope.Stream, 1, bornAt: At(0) + -TimeSpan.FromSeconds(0.3), At(0));
+        memory.PendingFetches.Add(envelope.Stream, 1, publishedAt: At(0) + -TimeSpan.FromSeconds(0.3), At(0));
         Assert.True(envelope.TryOpen(out var body));
         memory.TryHold(envelope, body, At(0), out var held, TimeSpan.FromSeconds(toldSeconds));
 
@@ -235,7 +235,7 @@ public sealed class MessageMemoryTests
         Assert.Equal((5, 0), (memory.Streams, memory.Gaps));
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 200, EndSize = 400)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 200, EndSize = 400)]
     public void Nothing_should_be_taken_twice_within_the_retention_and_nothing_should_outgrow_its_limit((byte Origin, byte Sequence, byte Pause)[] steps)
     {
         var memory = Memory(Small);
@@ -259,7 +259,7 @@ public sealed class MessageMemoryTests
         }
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 100, EndSize = 300)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 100, EndSize = 300)]
     public void With_room_enough_every_message_should_be_taken_once_in_whatever_order(byte[] steps)
     {
         var memory = Memory();

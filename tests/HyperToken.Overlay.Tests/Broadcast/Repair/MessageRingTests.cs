@@ -10,7 +10,7 @@ public sealed class MessageRingTests
     private static readonly Envelope[] Envelopes =
         [.. Enumerable.Range(1, 400).Select(i => Envelope.Seal(new EnvelopeBody(Ids.Of(1), 1, (ulong)i, 0, "line", new byte[1])))];
 
-    [Property(Replay = Fixed.Replay, MaxTest = 200, EndSize = 400)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 200, EndSize = 400)]
     public void Messages_should_be_found_while_they_are_in_it_whatever_comes_and_goes(bool[] steps)
     {
         var window = new MessageRing();

@@ -33,7 +33,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     public void A_digest_should_say_for_how_long_it_names_all_that_came()
     {
         var side = new Side();
-        side.Exchange.Started(_now);
+        side.Exchange.OnStarted(_now);
         var startedAt = _now;
         Hold(side, Message(1, 1));
         Pass(TimeSpan.FromSeconds(5));
@@ -160,7 +160,7 @@ public sealed class RepairExchangeTests : RepairTestKit
         Assert.Same(Other, to);
         Assert.Equal([new(1, 1), new(3, 4)], fetch.Streams[0].Ranges);
         Assert.Equal([new(7, 7)], fetch.Streams[1].Ranges);
-        Assert.Equal(4, side.Memory.Asked.Count);
+        Assert.Equal(4, side.Memory.PendingFetches.Count);
         Assert.Equal((1, 1), (side.Counters.DigestsReceived, side.Counters.FetchesSent));
 
         side.Exchange.OnDigest(Other, Digest(Offer(1, 10, (2, 2))), Turn);
@@ -209,7 +209,7 @@ public sealed class RepairExchangeTests : RepairTestKit
             Hold(i % 2 == 0 ? here : there, Message(i % 50, i));
 
         Pass(TimeSpan.FromSeconds(2));
-        here.Exchange.Returned(Other, _now);
+        here.Exchange.OnContactReturned(Other, _now);
         var rounds = Converse(here, there);
         Assert.InRange(rounds, 5, 60);
         Assert.Equal(3_000, here.Memory.Count);
@@ -224,7 +224,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     public void What_is_older_than_the_peer_should_be_fetched_only_on_request(bool catchesUp)
     {
         var side = new Side(catchesUp: catchesUp);
-        side.Exchange.Started(_now);
+        side.Exchange.OnStarted(_now);
         Pass(TimeSpan.FromSeconds(5));
         side.Exchange.OnDigest(Other, Digest(Offer(1, 6_001, (1, 3)), Offer(2, 4_999, (8, 9))), Turn);
         var fetch = Assert.Single(_output.TakeSent<FetchFrame>()).Frame;
@@ -240,7 +240,7 @@ public sealed class RepairExchangeTests : RepairTestKit
         Hold(old, Message(1, 1));
         Hold(old, Message(2, 1));
         Pass(TimeSpan.FromMilliseconds(400));
-        young.Exchange.Started(_now);
+        young.Exchange.OnStarted(_now);
         Pass(TimeSpan.FromMilliseconds(100));
         Hold(old, Message(1, 2));
         foreach (var (at, digest) in Told(old, seconds: 5))
@@ -258,7 +258,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     public void What_was_published_after_the_start_should_be_fetched_though_it_is_listed_with_what_came_long_before(uint newestAge, bool isFetched)
     {
         var side = new Side();
-        side.Exchange.Started(_now);
+        side.Exchange.OnStarted(_now);
         Pass(TimeSpan.FromSeconds(17));
         side.Exchange.OnDigest(Other, Digest(Offer(1, 20_000, (1, 2)) with { NewestAgeMillis = newestAge }), Turn);
         Assert.Equal(isFetched ? 1 : 0, _output.TakeSent<FetchFrame>().Count());
@@ -272,7 +272,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     public void What_is_older_than_the_peer_should_be_taken_above_the_first_message_it_received_of_the_stream()
     {
         var side = new Side();
-        side.Exchange.Started(_now);
+        side.Exchange.OnStarted(_now);
         Pass(TimeSpan.FromSeconds(1));
         Hold(side, Message(1, 5));
         Hold(side, Message(1, 8));
@@ -285,13 +285,13 @@ public sealed class RepairExchangeTests : RepairTestKit
     public void A_restarted_peer_should_ask_for_what_it_missed_and_a_new_one_should_not()
     {
         var side = new Side();
-        side.Exchange.Started(_now);
-        side.Exchange.Joined(Turn);
+        side.Exchange.OnStarted(_now);
+        side.Exchange.OnJoined(Turn);
         Assert.Empty(Told(side, seconds: 5));
 
         var restarted = new Side(memory: side.Memory);
-        restarted.Exchange.Started(_now);
-        restarted.Exchange.Joined(Turn);
+        restarted.Exchange.OnStarted(_now);
+        restarted.Exchange.OnJoined(Turn);
         var told = Told(restarted, seconds: 5);
         Assert.InRange(told.Count, 1, 2);
         Assert.All(told, digest => Assert.True(digest.Frame.WantsReply));

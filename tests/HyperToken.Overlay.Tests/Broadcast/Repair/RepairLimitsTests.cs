@@ -12,7 +12,7 @@ public sealed class RepairLimitsTests : RepairTestKit
     {
         var side = new Side();
         side.Exchange.OnDigest(Other, Digest(Offer(1, 10, (1, 1UL << 62)), Offer(2, 10, (1, ulong.MaxValue - 1))), Turn);
-        Assert.Equal(256, side.Memory.Asked.Count);
+        Assert.Equal(256, side.Memory.PendingFetches.Count);
         for (var i = 0; i < 100; i++)
         {
             Pass(TimeSpan.FromMilliseconds(100));
@@ -20,7 +20,7 @@ public sealed class RepairLimitsTests : RepairTestKit
         }
 
         Assert.InRange(_output.TakeSent<FetchFrame>().Count, 2, 4);
-        Assert.Equal((0, 1), (side.Memory.Asked.Count, side.Counters.DigestsDropped));
+        Assert.Equal((0, 1), (side.Memory.PendingFetches.Count, side.Counters.DigestsDropped));
         Assert.Equal(Instant.Never, side.Exchange.NextDeadline);
     }
 
@@ -98,7 +98,7 @@ public sealed class RepairLimitsTests : RepairTestKit
         var side = new Side();
         for (var i = 0; i < 100; i++)
         {
-            side.Exchange.Returned(Other, _now);
+            side.Exchange.OnContactReturned(Other, _now);
             Pass(TimeSpan.FromMilliseconds(500));
             side.Exchange.Advance(Turn);
         }
@@ -124,7 +124,7 @@ public sealed class RepairLimitsTests : RepairTestKit
     {
         var side = new Side();
         foreach (var other in Others)
-            side.Exchange.Returned(other, _now);
+            side.Exchange.OnContactReturned(other, _now);
 
         var told = Told(side, seconds: 10);
         Assert.Equal(4, told.Count);

@@ -8,7 +8,7 @@ public sealed class SequenceSetTests
 {
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(240);
 
-    [Property(Replay = Fixed.Replay, MaxTest = 500, EndSize = 300)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 500, EndSize = 300)]
     public void Sequences_in_any_order_should_be_those_of_a_plain_set(byte[] order, bool dense)
     {
         var set = default(SequenceSet);
@@ -21,7 +21,7 @@ public sealed class SequenceSetTests
         }
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 500, EndSize = 100)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 500, EndSize = 100)]
     public void What_is_missing_should_be_what_a_plain_set_lacks_above_the_floor(byte[] order, byte from, byte to, byte limit)
     {
         var set = default(SequenceSet);
@@ -49,7 +49,7 @@ public sealed class SequenceSetTests
         Assert.Equal(expected, missing);
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 300, EndSize = 300)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 300, EndSize = 300)]
     public void Gaps_that_are_closed_should_only_cost_what_is_below_the_floor(byte[] order, byte limit)
     {
         var set = default(SequenceSet);
@@ -119,7 +119,7 @@ public sealed class SequenceSetTests
     private static void AddAt(ref SequenceSet set, ulong sequence, int seconds)
     {
         set.Add(sequence);
-        set.Age(CoarseTime.Of(new Instant(seconds * 1_000_000L)), Retention);
+        set.ExpireGaps(CoarseTime.Of(new Instant(seconds * 1_000_000L)), Retention);
     }
 
     private static void AssertSame(HashSet<ulong> model, SequenceSet set)

@@ -155,7 +155,7 @@ public sealed class SignedMessageTests : IDisposable
         for (var i = 0; i <= CheckBudget.Burst; i++)
             _alice.Peer.Send(carol.Contact.Id, "note", BitConverter.GetBytes(i), _now);
 
-        _alice.Peer.Advance(_now + MessageSigner.Wait);
+        _alice.Peer.Advance(_now + MessageSigner.MaxBatchDelay);
         var frames = _alice.Host.TakeSent<RouteFrame>().ConvertAll(sent => sent.Frame);
         Assert.All(frames.SkipLast(1), frame => Assert.Equal(FrameVerdict.Accepted, PassOn(frame)));
         Assert.Equal(CheckBudget.Burst, _bob.Host.TakeSent<RouteFrame>().Count);

@@ -88,9 +88,9 @@ public sealed class DelegateChoiceTests
     public void Who_broke_its_word_should_be_chosen_only_if_all_others_did_so_more_often()
     {
         foreach (var contact in Contacts)
-            _scores.Broke(contact.Id, Instant.Zero);
+            _scores.RecordFault(contact.Id, Instant.Zero);
         foreach (var contact in Contacts[1..])
-            _scores.Broke(contact.Id, Instant.Zero);
+            _scores.RecordFault(contact.Id, Instant.Zero);
 
         Assert.Equal([Contacts[0].Id], Chosen([.. Contacts.Select((contact, i) => Candidate(contact, micros: i == 0 ? 20_000 : 1_000))], NoDial).Keys);
     }

@@ -15,25 +15,25 @@ public sealed class OfferRoundTests
     public void Those_asked_should_be_silent_until_they_answer()
     {
         Ask(0, 1, 2);
-        Assert.Equal(3, _round.Silent);
-        Assert.Equal(1, _round.Answered(Contacts[1], OfferRound.Answer.Want));
-        Assert.Equal(2, _round.Silent);
-        Assert.Equal(Contacts[1], _round.First(OfferRound.Answer.Want));
-        Assert.Null(_round.First(OfferRound.Answer.HaveLess));
+        Assert.Equal(3, _round.Pending);
+        Assert.Equal(1, _round.RecordResponse(Contacts[1], OfferRound.Response.Want));
+        Assert.Equal(2, _round.Pending);
+        Assert.Equal(Contacts[1], _round.First(OfferRound.Response.Want));
+        Assert.Null(_round.First(OfferRound.Response.HaveLess));
     }
 
     [Fact]
     public void Only_the_first_answer_of_those_asked_in_the_round_should_count()
     {
         Ask(0, 1);
-        Assert.Equal(0, _round.Answered(Contacts[3], OfferRound.Answer.Want));
-        _round.Answered(Contacts[0], OfferRound.Answer.HaveLess);
-        Assert.Equal(0, _round.Answered(Contacts[0], OfferRound.Answer.Want));
+        Assert.Equal(0, _round.RecordResponse(Contacts[3], OfferRound.Response.Want));
+        _round.RecordResponse(Contacts[0], OfferRound.Response.HaveLess);
+        Assert.Equal(0, _round.RecordResponse(Contacts[0], OfferRound.Response.Want));
 
         _round.Begin(new Instant(5));
-        Assert.Equal(0, _round.Answered(Contacts[1], OfferRound.Answer.Want));
-        Assert.Equal((0, new Instant(5)), (_round.Silent, _round.Since));
-        Assert.Null(_round.First(OfferRound.Answer.HaveLess));
+        Assert.Equal(0, _round.RecordResponse(Contacts[1], OfferRound.Response.Want));
+        Assert.Equal((0, new Instant(5)), (_round.Pending, _round.Since));
+        Assert.Null(_round.First(OfferRound.Response.HaveLess));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class OfferRoundTests
         Ask(0);
         Assert.Equal((2, 1, 0), (_round.TriesOf(Contacts[0]), _round.TriesOf(Contacts[1]), _round.TriesOf(Contacts[2])));
         Assert.Equal((true, false), (_round.IsInRound(Contacts[0]), _round.IsInRound(Contacts[1])));
-        Assert.Equal(2, _round.Answered(Contacts[0], OfferRound.Answer.Want));
+        Assert.Equal(2, _round.RecordResponse(Contacts[0], OfferRound.Response.Want));
     }
 
     [Fact]
@@ -52,11 +52,11 @@ public sealed class OfferRoundTests
     {
         Ask(0, 1, 2);
         foreach (var contact in Contacts[..3])
-            _round.Answered(contact, OfferRound.Answer.Want);
+            _round.RecordResponse(contact, OfferRound.Response.Want);
 
-        Assert.Equal(2, _round.Count(OfferRound.Answer.Want, but: Contacts[0]));
-        Assert.Equal(3, _round.Count(OfferRound.Answer.Want, but: null));
-        Assert.Equal(0, _round.Count(OfferRound.Answer.HaveLess, but: null));
+        Assert.Equal(2, _round.Count(OfferRound.Response.Want, except: Contacts[0]));
+        Assert.Equal(3, _round.Count(OfferRound.Response.Want, except: null));
+        Assert.Equal(0, _round.Count(OfferRound.Response.HaveLess, except: null));
     }
 
     [Fact]
@@ -65,12 +65,12 @@ public sealed class OfferRoundTests
         Ask(0, 1);
         _round.Unreachable(Contacts[0]);
         _round.Unreachable(Contacts[3]);
-        Assert.Equal((1, byte.MaxValue, 0), (_round.Silent, _round.TriesOf(Contacts[0]), _round.TriesOf(Contacts[3])));
+        Assert.Equal((1, byte.MaxValue, 0), (_round.Pending, _round.TriesOf(Contacts[0]), _round.TriesOf(Contacts[3])));
     }
 
     private void Ask(params int[] indexes)
     {
         foreach (var index in indexes)
-            _round.Ask(Contacts[index]);
+            _round.RecordOffer(Contacts[index]);
     }
 }

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Tests.Broadcast.Tree;
 
 public sealed class RegionTests
 {
-    [Property(Replay = Fixed.Replay, MaxTest = 10)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 10)]
     public void A_broadcast_in_a_small_network_should_enter_each_region_once(ulong seed, byte size)
     {
         var network = Network(peers: 6 + (size % 15), seed, index => $"{index % 3}");
@@ -20,7 +20,7 @@ public sealed class RegionTests
     }
 
     /// <summary>The first two peers are alone in their regions, so their own trees need couriers everywhere.</summary>
-    [Property(Replay = Fixed.Replay, MaxTest = 3)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 3)]
     public void Regions_of_any_size_should_be_reached_without_repair(ulong seed)
     {
         var network = Network(200, seed, index => index switch
@@ -51,7 +51,7 @@ public sealed class RegionTests
         Assert.InRange(network.Nodes.Sum(node => node.Counters.Duplicates), 0, 10 * ((150 / oneIn) + 2));
     }
 
-    [Property(Replay = Fixed.Replay, MaxTest = 10)]
+    [Property(Replay = FixedSeed.Replay, MaxTest = 10)]
     public void The_last_peer_of_a_region_should_be_found_by_failover(ulong seed)
     {
         var network = Network(12, seed, index => $"{index % 3}");

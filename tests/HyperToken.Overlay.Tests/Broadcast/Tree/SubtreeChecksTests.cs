@@ -60,7 +60,7 @@ public sealed class SubtreeChecksTests
     {
         var cheat = Acknowledged().To;
         for (var i = 0; i < 3; i++)
-            _rig.Memory.Scores.Broke(cheat.Id, _rig.Now);
+            _rig.Memory.Scores.RecordFault(cheat.Id, _rig.Now);
 
         for (var i = 0; i < 50; i++)
         {

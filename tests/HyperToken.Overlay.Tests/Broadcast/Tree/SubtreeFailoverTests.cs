@@ -223,7 +223,7 @@ public sealed class SubtreeFailoverTests
     {
         var id = _rig.Publish();
         var (former, _) = _rig.TakePayload();
-        _rig.Receive(former.In(ContactMode.Leaf), new HaveFrame(id, 0));
+        _rig.Receive(former.With(ContactMode.Leaf), new HaveFrame(id, 0));
         var offers = _rig.TakeOffers();
         Assert.DoesNotContain(offers, sent => sent.To == former);
         _rig.Receive(offers[0].To, new WantFrame(id));

@@ -7,7 +7,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Tree;
 
-[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 200)]
+[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay, MaxTest = 200)]
 public sealed class SubtreeSplitTests
 {
     private static readonly TreeSettings Settings = new();
@@ -174,7 +174,7 @@ public sealed class SubtreeSplitTests
         Tables.Snapshot(TreeTables.Self, buckets.SelectMany(bucket => TreeTables.InBucket(bucket.Bucket, bucket.Count)));
 
     private void Divide(NeighbourSnapshot table, int from, int below, int fanOut) =>
-        _split.Divide(table, new AnswerTimeouts(Settings), from, below, Settings, fanOut, new Receivers(PlanSet.Tree));
+        _split.Divide(table, new ResponseTimeouts(Settings), from, below, Settings, fanOut, new Receivers(PlanSet.Tree));
 
     private SubtreeSplit.Part[] Parts() => _split.Parts.ToArray();
 

@@ -45,11 +45,11 @@ public sealed class TreeMessageTests
     {
         var (earlier, current, other) = (Subtree(Far, 1), Subtree(Far, 9), Subtree(Far, 20));
         (earlier.Offers, current.Offers, other.Offers) = (new OfferRound(), new OfferRound(), new OfferRound());
-        earlier.Offers.Ask(Far);
+        earlier.Offers.RecordOffer(Far);
         earlier.Offers.Begin(new Instant(5));
         Assert.Same(earlier, _message.OfferedSubtreeOf(Far));
 
-        current.Offers.Ask(Far);
+        current.Offers.RecordOffer(Far);
         Assert.Same(current, _message.OfferedSubtreeOf(Far));
         Assert.Null(_message.OfferedSubtreeOf(Near));
     }

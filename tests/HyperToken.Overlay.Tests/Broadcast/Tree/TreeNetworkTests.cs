@@ -13,7 +13,7 @@ public sealed class TreeNetworkTests
 {
     private static readonly TimeSpan JoinEvery = TimeSpan.FromMilliseconds(5);
 
-    [Property(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 12)]
+    [Property(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay, MaxTest = 12)]
     public void Without_loss_everybody_should_get_exactly_one_copy(ulong seed, byte size)
     {
         var network = Network(peers: 2 + (size % 70), seed);

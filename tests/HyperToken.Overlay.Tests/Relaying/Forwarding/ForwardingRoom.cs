@@ -20,7 +20,7 @@ internal sealed class ForwardingRoom
         Network = VirtualNetwork.ForRelays(seed, settings);
         Relays = [.. Enumerable.Range(0, relays).Select(index => Network.Start((ulong)index))];
         Wait(2);
-        Speaker = Enter(1, ForwardingOffer.None, Relays[^1])[0];
+        Publisher = Enter(1, ForwardingOffer.None, Relays[^1])[0];
     }
 
     public VirtualNetwork Network { get; }
@@ -30,7 +30,7 @@ internal sealed class ForwardingRoom
     public RelayCounters Counters => Relays[0].Component.Counters;
 
     /// <summary>A page at the last relay that takes no part in forwarding.</summary>
-    public VirtualVisitor Speaker { get; }
+    public VirtualVisitor Publisher { get; }
 
     public List<VirtualVisitor> Visitors { get; } = [];
 
@@ -49,7 +49,7 @@ internal sealed class ForwardingRoom
     public VirtualVisitor[] Enter(
         int count, ForwardingOffer offer = ForwardingOffer.Forward, RelayMachine? relay = null, bool wantsList = false)
     {
-        var wish = new RoomWish("HALL") { WantsList = wantsList };
+        var wish = new RoomJoinOptions("HALL") { WantsList = wantsList };
         var entered = Enumerable.Range(0, count).Select(_ => new VirtualVisitor(this, relay ?? Relays[0], wish, offer)).ToArray();
         Visitors.AddRange(entered);
         Wait(2);
@@ -65,12 +65,12 @@ internal sealed class ForwardingRoom
     public void Wait(double seconds) => Network.RunFor(TimeSpan.FromSeconds(seconds));
 
     /// <summary>Has the speaker broadcast, and returns how many copies of each broadcast the relays have sent meanwhile.</summary>
-    public double Speak(int broadcasts, double pause = 1)
+    public double Publish(int broadcasts, double pause = 1)
     {
         var before = RelayBytes;
         for (var i = 0; i < broadcasts; i++)
         {
-            Speaker.Page.Broadcast(PayloadBytes);
+            Publisher.Page.Broadcast(PayloadBytes);
             Wait(pause);
         }
 
@@ -84,10 +84,10 @@ internal sealed class ForwardingRoom
         foreach (var author in Visitors.Select(visitor => visitor.Page).Where(page => page.Broadcasts > 0))
         {
             foreach (var page in Visitors.Select(visitor => visitor.Page).Where(page => page != author))
-                Assert.Equal(Enumerable.Range(1, author.Broadcasts), page.Heard.GetValueOrDefault(author.Id) ?? []);
+                Assert.Equal(Enumerable.Range(1, author.Broadcasts), page.PayloadsBySender.GetValueOrDefault(author.Id) ?? []);
         }
 
-        Assert.All(Network.Relays, relay => Assert.Equal(0, relay.Component.Rooms.Forwarding.KeptBytes));
+        Assert.All(Network.Relays, relay => Assert.Equal(0, relay.Component.Rooms.Forwarding.RetainedBytes));
         Assert.All(Visitors, visitor => Assert.InRange(visitor.Socket.Children.Count(), 0, 6));
     }
 

@@ -19,11 +19,11 @@ public sealed class ForwardingRoomFaultTests
         (room.Root.Fault, room.Branch.Fault) = (ofRoot, ofBranch);
         var faulty = room.Visitors.FindAll(visitor => visitor.Fault != PageFault.None);
         faulty.ForEach(visitor => visitor.Socket.ReportStatistics(1e300, loss: -5));
-        room.Speak(12);
+        room.Publish(12);
 
         Assert.Empty(room.Forwarders.Intersect(faulty));
         Assert.Equal(faulty.Count, room.Counters.ForwardersReplaced);
-        Assert.InRange(room.Speak(3), 1, 1.1);
+        Assert.InRange(room.Publish(3), 1, 1.1);
         room.AssertComplete();
     }
 
@@ -35,11 +35,11 @@ public sealed class ForwardingRoomFaultTests
         oldest.Fault = PageFault.Unreachable;
         room.Enter(23);
         Assert.Same(oldest, room.Root);
-        room.Speak(20);
+        room.Publish(20);
 
         Assert.False(oldest.IsForwarder);
         Assert.Equal([PageLinkFailure.Unreachable], room.Counters.PageLinksFailed.Keys);
-        Assert.InRange(room.Speak(3), 2, 2.1);
+        Assert.InRange(room.Publish(3), 2, 2.1);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ForwardingRoomFaultTests
         for (var replaced = 1; replaced <= 3; replaced++)
         {
             room.Root.Fault = PageFault.Stalls;
-            room.Speak(1, pause: 30);
+            room.Publish(1, pause: 30);
             Assert.Equal(replaced, room.Counters.ForwardersReplaced);
         }
 
@@ -70,7 +70,7 @@ public sealed class ForwardingRoomFaultTests
         room.Wait(60);
 
         Assert.False(behindNat.IsForwarder);
-        Assert.InRange(room.Speak(3), 2, 2.1);
+        Assert.InRange(room.Publish(3), 2, 2.1);
     }
 
     [Theory]
@@ -82,7 +82,7 @@ public sealed class ForwardingRoomFaultTests
         room.Enter(24);
         room.Leaf.Fault = lie;
 
-        Assert.InRange(room.Speak(120, pause: 5), 1, 2.1);
+        Assert.InRange(room.Publish(120, pause: 5), 1, 2.1);
         Assert.Equal(0, room.Counters.ForwardersReplaced);
         Assert.InRange(room.Counters.PageLinksFailed.Values.Sum(), 2, 12);
         room.AssertComplete();
@@ -95,11 +95,11 @@ public sealed class ForwardingRoomFaultTests
         room.Enter(24);
         var liar = room.Branch;
         room.Root.Fault = PageFault.Stalls;
-        room.Speak(1);
+        room.Publish(1);
         liar.Page.Send("""{"type":"relay:forwarding","got":999999,"events":[]}"""u8.ToArray());
-        room.Speak(10);
+        room.Publish(10);
 
-        Assert.Empty(liar.Page.Heard);
+        Assert.Empty(liar.Page.PayloadsBySender);
         room.Visitors.Remove(liar);
         room.AssertComplete();
     }
@@ -110,7 +110,7 @@ public sealed class ForwardingRoomFaultTests
         var room = new ForwardingRoom(relays: 2);
         var visitors = room.Enter(24);
         room.Root.Fault = PageFault.Stalls;
-        room.Speak(40, pause: 0.04);
+        room.Publish(40, pause: 0.04);
         room.Network.Kill(room.Relays[0]);
         foreach (var visitor in visitors)
         {
@@ -147,11 +147,11 @@ public sealed class ForwardingRoomFaultTests
         for (var round = 0; room.Forwarders.Any(visitor => visitor.Fault is PageFault.Stalls or PageFault.Corrupts); round++)
         {
             Assert.InRange(round, 0, 30);
-            room.Speak(1, pause: 10);
+            room.Publish(1, pause: 10);
         }
 
         room.Wait(20);
-        Assert.InRange(room.Speak(1), 1, room.Visitors.Count * 2 / 3);
+        Assert.InRange(room.Publish(1), 1, room.Visitors.Count * 2 / 3);
         room.AssertComplete();
     }
 
@@ -160,7 +160,7 @@ public sealed class ForwardingRoomFaultTests
         var random = room.Network.Random;
         var some = random.Next(2) == 0 && room.Forwarders is [_, ..] forwarders ? forwarders : [.. room.Visitors];
         var visitor = some[random.Next(some.Length)];
-        if (!visitor.Page.Client.IsInside || visitor == room.Speaker)
+        if (!visitor.Page.Client.IsInRoom || visitor == room.Publisher)
             return;
 
         switch (random.Next(100))

@@ -24,10 +24,10 @@ public sealed class ForwardingTests(ITestOutputHelper output)
                 visitors[20 * i].Fault = i % 2 == 0 ? PageFault.Stalls : PageFault.Corrupts;
 
             var began = room.Network.Now;
-            room.Speak(1, pause: 0);
-            room.Network.RunUntil(() => visitors.All(visitor => visitor.Page.Heard.Count > 0));
+            room.Publish(1, pause: 0);
+            room.Network.RunUntil(() => visitors.All(visitor => visitor.Page.PayloadsBySender.Count > 0));
             var delay = room.Network.Now - began;
-            room.Speak(19);
+            room.Publish(19);
             room.AssertComplete();
             output.WriteLine($"{offer}, faults {hasFaults}: {room.RelayBytes:N0} bytes; all had the first in {delay.TotalSeconds:F2} s");
             return room.RelayBytes;
@@ -40,7 +40,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
         var room = new ForwardingRoom();
         room.Enter(43);
 
-        Assert.InRange(room.Speak(200, pause: 5 * ForwardingRoom.PayloadBytes / ForwardingRoom.Upload), 1, 43 / 2);
+        Assert.InRange(room.Publish(200, pause: 5 * ForwardingRoom.PayloadBytes / ForwardingRoom.Upload), 1, 43 / 2);
         room.AssertComplete();
     }
 
@@ -51,7 +51,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
         var (plain, receiving) = (room.Enter(5, ForwardingOffer.None), room.Enter(18, ForwardingOffer.Receive));
         room.Enter(5);
 
-        Assert.InRange(room.Speak(3), 6, 6.1);
+        Assert.InRange(room.Publish(3), 6, 6.1);
         Assert.All(plain, visitor => Assert.Equal(0, visitor.Signals));
         Assert.DoesNotContain(receiving, visitor => visitor.IsForwarder);
         room.AssertComplete();
@@ -108,7 +108,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
         Array.ForEach(room.Enter(200)[30..], room.Leave);
         room.Wait(2);
 
-        Assert.InRange(room.Speak(3), 1, 2.1);
+        Assert.InRange(room.Publish(3), 1, 2.1);
     }
 
     [Fact]
@@ -117,11 +117,11 @@ public sealed class ForwardingTests(ITestOutputHelper output)
         var room = new ForwardingRoom();
         room.Enter(24);
         var leaver = room.Leaf;
-        room.Speak(1, pause: 0.02);
+        room.Publish(1, pause: 0.02);
         leaver.Page.Send("""{"type":"room:leave"}"""u8.ToArray());
-        room.Speak(3);
+        room.Publish(3);
 
-        Assert.Equal([1], leaver.Page.Heard[room.Speaker.Page.Id]);
+        Assert.Equal([1], leaver.Page.PayloadsBySender[room.Publisher.Page.Id]);
         Assert.DoesNotContain(leaver, room.Forwarders.SelectMany(forwarder => forwarder.Socket.Children));
     }
 

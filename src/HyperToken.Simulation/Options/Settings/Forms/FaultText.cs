@@ -77,7 +77,7 @@ internal static class SlowPeersText
 internal static class SlowLinesText
 {
     public const string Allowed = "P@BYTES with P 0 to 1 and BYTES 1 or more; or none";
-    private static readonly NumberRange Bandwidths = new(1, 1_000_000_000_000) { IsOfBytes = true };
+    private static readonly NumberRange Bandwidths = new(1, 1_000_000_000_000) { IsByteCount = true };
 
     public static SlowLineOptions? Read(string text) =>
         text.Split('@') is [var share, var bytes] && NumberText.Read(share) is { } part && Bandwidths.ReadWhole(bytes) is { } bandwidth

@@ -3,7 +3,7 @@ namespace HyperToken.Simulation.Options.Settings.Forms;
 /// <summary>Reads and writes large broadcasts, such as <c>1000000@10</c> for a megabyte in every tenth broadcast.</summary>
 internal static class LargeBroadcastsText
 {
-    private static readonly NumberRange Sizes = new(1, SimulationOptions.MaxSize) { IsOfBytes = true };
+    private static readonly NumberRange Sizes = new(1, SimulationOptions.MaxSize) { IsByteCount = true };
     private static readonly NumberRange Distances = new(2, 100_000);
 
     public static readonly string Allowed = $"SIZE@N with SIZE {Sizes} and N {Distances}; or none";

@@ -18,11 +18,11 @@ internal static class NumberText
 
     /// <summary>Returns null also for times that are too long to represent.</summary>
     public static TimeSpan? ReadSeconds(string text) =>
-        (Read(text) ?? Units.ReadTime(text)?.TotalSeconds) is { } seconds && Math.Abs(seconds) <= NumberRange.Seconds.Max ? TimeSpan.FromSeconds(seconds) : null;
+        (Read(text) ?? Units.ParseDuration(text)?.TotalSeconds) is { } seconds && Math.Abs(seconds) <= NumberRange.Seconds.Max ? TimeSpan.FromSeconds(seconds) : null;
 
     /// <summary>Returns null also for times that are too long to represent.</summary>
     public static TimeSpan? ReadMilliseconds(string text) =>
-        (Read(text) ?? Units.ReadTime(text)?.TotalMilliseconds) is { } milliseconds
+        (Read(text) ?? Units.ParseDuration(text)?.TotalMilliseconds) is { } milliseconds
         && Math.Abs(milliseconds) <= NumberRange.Seconds.Max * 1000
             ? TimeSpan.FromMilliseconds(milliseconds)
             : null;
@@ -32,17 +32,17 @@ internal static class NumberText
 internal sealed record NumberRange(double Min, double Max)
 {
     /// <summary>Shares below 1, which leave some peers or frames unaffected.</summary>
-    public static readonly NumberRange NotAll = new(0, 0.99);
+    public static readonly NumberRange PartialShare = new(0, 0.99);
 
     /// <summary>Spans of virtual time in seconds. The maximum is the time for 100,000 broadcasts at the lowest rate.</summary>
     public static readonly NumberRange Seconds = new(0, 100_000_000);
 
     /// <summary>Whether the numbers count bytes, and so may have a unit.</summary>
-    public bool IsOfBytes { get; init; }
+    public bool IsByteCount { get; init; }
 
     /// <summary>Reads a whole number. Returns null if it is out of range, so that no conversion truncates it.</summary>
     public long? ReadWhole(string text) =>
-        (NumberText.ReadWhole(text) ?? (IsOfBytes ? Units.ReadBytes(text) : null)) is { } number && Contains(number) ? number : null;
+        (NumberText.ReadWhole(text) ?? (IsByteCount ? Units.ParseBytes(text) : null)) is { } number && Contains(number) ? number : null;
 
     public bool Contains(double value) => value >= Min && value <= Max;
 
@@ -72,15 +72,15 @@ internal static class EnumText
     }
 
     /// <summary>Returns the names of the values that this version supports.</summary>
-    public static IEnumerable<string> Names<TEnum>(Func<TEnum, bool>? isBuilt)
-        where TEnum : struct, Enum => Enum.GetValues<TEnum>().Where(value => isBuilt?.Invoke(value) != false).Select(Write);
+    public static IEnumerable<string> Names<TEnum>(Func<TEnum, bool>? isSupported)
+        where TEnum : struct, Enum => Enum.GetValues<TEnum>().Where(value => isSupported?.Invoke(value) != false).Select(Write);
 
-    public static string? ProblemOf<TEnum>(TEnum value, string text, Func<TEnum, bool>? isBuilt)
+    public static string? ProblemOf<TEnum>(TEnum value, string text, Func<TEnum, bool>? isSupported)
         where TEnum : struct, Enum
     {
         if (!Enum.IsDefined(value))
             return $"is '{text}'";
 
-        return isBuilt?.Invoke(value) == false ? $"{text} is not supported yet" : null;
+        return isSupported?.Invoke(value) == false ? $"{text} is not supported yet" : null;
     }
 }

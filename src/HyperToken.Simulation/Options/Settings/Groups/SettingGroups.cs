@@ -98,21 +98,21 @@ internal static class LinkSettings
             "loss",
             "P",
             "Share of the frames that get lost",
-            NumberRange.NotAll,
+            NumberRange.PartialShare,
             o => o.Loss,
             (o, loss) => o with { Loss = loss }),
         make.WholeOrNone(
             "bandwidth",
             "BYTES",
             "Bandwidth of each peer in bytes per second; applies separately to sending and receiving, and none means unlimited",
-            new(1, 1_000_000_000_000) { IsOfBytes = true },
+            new(1, 1_000_000_000_000) { IsByteCount = true },
             o => o.Bandwidth,
             (o, bytes) => o with { Bandwidth = bytes }),
         make.WholeOrNone(
             "maxBandwidth",
             "BYTES",
             "Maximum bandwidth of a peer in bytes per second; each peer gets a random bandwidth between --bandwidth and this value",
-            new(1, 1_000_000_000_000) { IsOfBytes = true },
+            new(1, 1_000_000_000_000) { IsByteCount = true },
             o => o.MaxBandwidth,
             (o, bytes) => o with { MaxBandwidth = bytes }),
         make.WholeOrNone(
@@ -168,7 +168,7 @@ internal static class BroadcastSettings
         make.Whole(
             "size",
             "Payload of each broadcast in bytes",
-            new(0, SimulationOptions.MaxSize) { IsOfBytes = true },
+            new(0, SimulationOptions.MaxSize) { IsByteCount = true },
             o => o.Size,
             (o, n) => o with { Size = (int)n }),
         make.FormOrNone(
@@ -184,7 +184,7 @@ internal static class BroadcastSettings
         make.Whole(
             "maxWhole",
             "Largest payload in bytes that is broadcast in one piece; larger payloads are split into chunks",
-            new(16_384, SimulationOptions.MaxSize) { IsOfBytes = true },
+            new(16_384, SimulationOptions.MaxSize) { IsByteCount = true },
             o => o.MaxWholeBytes,
             (o, n) => o with { MaxWholeBytes = (int)n }),
         make.WholeOrNone(
@@ -214,7 +214,7 @@ internal static class LookupSettings
             "stale",
             "P",
             "Share of routing table entries that are dead during the lookups; this share of the peers crashes beforehand",
-            NumberRange.NotAll,
+            NumberRange.PartialShare,
             o => o.Stale,
             (o, share) => o with { Stale = share }),
     ];
@@ -229,14 +229,14 @@ internal static class FaultSettings
             "crash",
             "P",
             "Share of the peers that crash without notice",
-            NumberRange.NotAll,
+            NumberRange.PartialShare,
             o => o.Crash,
             (o, share) => o with { Crash = share }),
         make.Number(
             "crashSupernodes",
             "P",
             "Share of the supernodes that crash without notice; no other peers crash",
-            NumberRange.NotAll,
+            NumberRange.PartialShare,
             o => o.CrashSupernodes,
             (o, share) => o with { CrashSupernodes = share }),
         make.Flag(
@@ -263,7 +263,7 @@ internal static class FaultSettings
             "holes",
             "P",
             "Share of nearby contacts removed from every routing table; applies to the ten lowest used buckets, after the network is built",
-            NumberRange.NotAll,
+            NumberRange.PartialShare,
             o => o.Holes,
             (o, share) => o with { Holes = share }),
         make.FormOrNone(

@@ -1,0 +1,102 @@
+using Akka.Actor;
+using Akka.Cluster.Tools.PublishSubscribe;
+
+namespace HyperToken.Clustering;
+
+/// <summary>
+/// Implements <see cref="PublishWithAck"/>: buffers a message until its topic has a subscriber, and replies with the outcome.
+/// </summary>
+/// <param name="maxPending">The maximum number of buffered messages for one topic.</param>
+/// <param name="routes">Sends the objects.</param>
+internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(string Topic, bool IsForGroups), List<PendingPublish>> _pending = [];
+
+    /// <summary>The task completes when the message has been sent or buffered.</summary>
+    public async Task PublishAsync(MediatorCommand command)
+    {
+        var pending = new PendingPublish(command, Environment.TickCount64);
+        if (TryJoinQueue(pending) || await TrySendAsync(pending).ConfigureAwait(false))
+            return;
+
+        lock (_lock)
+        {
+            if (!TryJoinQueue(pending))
+                _ = DrainAsync(pending.Key, _pending[pending.Key] = [pending]);
+        }
+    }
+
+    private bool TryJoinQueue(PendingPublish pending)
+    {
+        lock (_lock)
+        {
+            _pending.GetValueOrDefault(pending.Key)?.Add(pending);
+            return _pending.ContainsKey(pending.Key);
+        }
+    }
+
+    /// <summary>Returns false if the object has to wait.</summary>
+    private async Task<bool> TrySendAsync(PendingPublish pending)
+    {
+        var outcome = await routes.TrySendAsync(pending.Command).ConfigureAwait(false);
+        if (outcome is SendOutcome.NoSubscribers or SendOutcome.Busy)
+            return false;
+
+        Finish(pending, outcome);
+        return true;
+    }
+
+    private void Finish(PendingPublish pending, SendOutcome outcome)
+    {
+        var reason = outcome == SendOutcome.Stopped ? PublishFailReason.MediatorShuttingDown : PublishFailReason.Timeout;
+        object answer = outcome == SendOutcome.Sent ? new PublishSucceeded(pending.Publish) : new PublishFailed(pending.Publish, reason);
+        pending.Command.Sender.Tell(answer, ActorRefs.NoSender);
+        routes.Report(pending.Command, outcome);
+    }
+
+    private async Task DrainAsync((string, bool) key, List<PendingPublish> queue)
+    {
+        for (var isSent = false; ;)
+        {
+            if (!isSent)
+                await Task.Delay(RetryInterval).ConfigureAwait(false);
+
+            PendingPublish oldest;
+            lock (_lock)
+            {
+                if (isSent)
+                    queue.RemoveAt(0);
+                else
+                    FailOverdue(queue);
+                if (queue.Count == 0 && _pending.Remove(key))
+                    return;
+
+                oldest = queue[0];
+            }
+
+            isSent = await TrySendAsync(oldest).ConfigureAwait(false);
+        }
+    }
+
+    private void FailOverdue(List<PendingPublish> queue)
+    {
+        var failed = queue.Where((each, index) => each.IsOverdue || index < queue.Count - maxPending).ToHashSet();
+        queue.RemoveAll(failed.Contains);
+        foreach (var each in failed)
+            Finish(each, SendOutcome.NoSubscribers);
+    }
+
+    private sealed class PendingPublish(MediatorCommand command, long since)
+    {
+        public MediatorCommand Command => command;
+
+        public PublishWithAck Publish => (PublishWithAck)command.Original;
+
+        public (string, bool) Key => (Publish.Topic, Publish.SendOneMessageToEachGroup);
+
+        public bool IsOverdue => Environment.TickCount64 - since > Publish.Timeout.TotalMilliseconds;
+    }
+}

@@ -1,0 +1,135 @@
+using Microsoft.Extensions.Logging;
+using ZiggyCreatures.Caching.Fusion;
+using ZiggyCreatures.Caching.Fusion.Backplane;
+
+namespace HyperToken.Caching;
+
+/// <summary>
+/// Keeps <c>RemoveByTag</c> and <c>Clear</c> in force when invalidations are late or lost. FusionCache removes nothing at these calls:
+/// it stores their time under a special key, and treats older entries as invalid when it reads them.
+/// </summary>
+internal sealed class TagTimestamps
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+    private static readonly FusionCacheEntryOptions FromMemory = new() { SkipDistributedCacheRead = true, AllowStaleOnReadOnly = true };
+    private static readonly FusionCacheEntryOptions FromAnyLevel = new() { SkipMemoryCacheWrite = true, AllowStaleOnReadOnly = true };
+
+    private static readonly FusionCacheEntryOptions FromSecondLevel = new()
+    {
+        SkipMemoryCacheRead = true,
+        SkipMemoryCacheWrite = true,
+        AllowStaleOnReadOnly = true,
+        ReThrowDistributedCacheExceptions = true,
+    };
+
+    private readonly Lock _lock = new();
+    private readonly IFusionCache _cache;
+    private readonly DroppableMemory _memory;
+    private readonly Func<BackplaneMessage, ValueTask> _apply;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _log;
+    private readonly string _keyPrefix;
+    private readonly string _tagPrefix;
+    private readonly string _removeAllKey;
+    private readonly string _expireAllKey;
+    private volatile bool _hasStopped;
+    private long _removedAllAt;
+    private int _pendingReads;
+
+    public TagTimestamps(
+        IFusionCache cache,
+        FusionCacheOptions options,
+        DroppableMemory memory,
+        Func<BackplaneMessage, ValueTask> apply,
+        TimeProvider clock,
+        ILogger log)
+    {
+        var strings = options.InternalStrings;
+        (_cache, _memory, _apply, _clock, _log) = (cache, memory, apply, clock, log);
+        (_keyPrefix, _tagPrefix) = (options.CacheKeyPrefix ?? "", options.CacheKeyPrefix + strings.TagCacheKeyPrefix);
+        (_removeAllKey, _expireAllKey) = (_tagPrefix + strings.ClearRemoveTag, _tagPrefix + strings.ClearExpireTag);
+
+        // While the circuit breaker is open, a read finds nothing and does not fail.
+        cache.Events.Distributed.CircuitBreakerChange += (_, change) =>
+        {
+            if (change.IsClosed && memory.HasDropped)
+                ReadClears();
+        };
+    }
+
+    /// <summary>
+    /// Records the timestamp of a <c>Clear</c> without fail-safe. Returns whether the message is such a call, and the newest so far.
+    /// </summary>
+    public bool RecordClear(BackplaneMessage message)
+    {
+        if (message.Action != BackplaneMessageAction.EntrySet || message.CacheKey != _removeAllKey)
+            return false;
+
+        lock (_lock)
+        {
+            var isNew = message.Timestamp > _removedAllAt;
+            _removedAllAt = Math.Max(_removedAllAt, message.Timestamp);
+            return isNew;
+        }
+    }
+
+    /// <summary>Hands an invalidation to the cache, corrected where it would undo a later one.</summary>
+    public async ValueTask ApplyAsync(BackplaneMessage message)
+    {
+        var (source, key, time) = (message.SourceId, message.CacheKey ?? "", message.Timestamp);
+        if (message.Action == BackplaneMessageAction.EntrySet && key.StartsWith(_tagPrefix, StringComparison.Ordinal))
+        {
+            // Expiring an entry renews its timestamp, so the entry would survive a Clear in flight, and fail-safe would serve it.
+            if (RecordClear(message))
+                _memory.Drop();
+
+            // FusionCache would overwrite a newer timestamp with an older one, which revives the entries created in between.
+            var known = await ReadTimestampAsync(key, _memory.HasDropped ? FromAnyLevel : FromMemory).ConfigureAwait(false);
+            message = new BackplaneMessage(Math.Max(time, known)) { SourceId = source, CacheKey = key, Action = message.Action };
+        }
+        else if (time <= Volatile.Read(ref _removedAllAt))
+        {
+            // For the same reason, an invalidation from before a Clear must not merely expire its entry.
+            message = new BackplaneMessage(time) { SourceId = source, CacheKey = key, Action = BackplaneMessageAction.EntryRemove };
+        }
+
+        await _apply(message).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Reads the timestamps of the last <c>Clear</c> from the second-level cache. FusionCache reads them only once, so after a missed
+    /// <c>Clear</c> it would load the cleared entries into memory again.
+    /// </summary>
+    public void ReadClears()
+    {
+        if (_cache.HasDistributedCache && Interlocked.Increment(ref _pendingReads) == 1)
+            _ = Task.Run(ReadWhilePendingAsync);
+    }
+
+    public void Stop() => _hasStopped = true;
+
+    private ValueTask<long> ReadTimestampAsync(string key, FusionCacheEntryOptions from) =>
+        _cache.GetOrDefaultAsync(key[_keyPrefix.Length..], 0L, from);
+
+    private async Task ReadWhilePendingAsync()
+    {
+        for (var pendingReads = Volatile.Read(ref _pendingReads); pendingReads > 0 && !_hasStopped;)
+        {
+            try
+            {
+                foreach (var key in (string[])[_removeAllKey, _expireAllKey])
+                {
+                    if (await ReadTimestampAsync(key, FromSecondLevel).ConfigureAwait(false) is > 0 and var time)
+                        await ApplyAsync(BackplaneMessage.CreateForEntrySet(nameof(HyperToken), key, time)).ConfigureAwait(false);
+                }
+
+                pendingReads = Interlocked.Add(ref _pendingReads, -pendingReads);
+            }
+            catch (Exception failure) when (!_hasStopped)
+            {
+                _log.LogWarning(failure, "Cache {Cache} cannot read from its second level whether it was cleared", _cache.CacheName);
+                await Task.Delay(RetryDelay, _clock).ConfigureAwait(false);
+            }
+        }
+    }
+}

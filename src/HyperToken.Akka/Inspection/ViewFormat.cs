@@ -1,0 +1,25 @@
+using System.Globalization;
+using System.Text.Json;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Inspection;
+
+/// <summary>Formats the values of a report for a view.</summary>
+internal static class ViewFormat
+{
+    /// <summary>Returns the name of a value in camel case, like the fields of an answer.</summary>
+    public static string Of<TEnum>(TEnum value)
+        where TEnum : struct, Enum => JsonNamingPolicy.CamelCase.ConvertName(value.ToString());
+
+    /// <summary>Returns a time in UTC, as <c>hypertoken log</c> prints it and <c>--since</c> reads it.</summary>
+    public static string Of(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    /// <summary>Returns milliseconds, to the microsecond.</summary>
+    public static double Milliseconds(TimeSpan span) => Math.Round(span.TotalMilliseconds, 3);
+
+    /// <summary>Returns the ids of contacts, in the same order.</summary>
+    public static IReadOnlyList<string> Ids(IEnumerable<Contact> contacts) => [.. contacts.Select(contact => contact.Id.ToString())];
+
+    /// <summary>Returns the address at which other processes can dial a contact, or null if they cannot.</summary>
+    public static string? AddressOf(Contact contact) => contact.Address == Contact.InProcessAddress ? null : contact.Address;
+}

@@ -1,0 +1,40 @@
+namespace HyperToken;
+
+/// <summary>Writes a file atomically by renaming a temporary file, so that readers never see partial content, even after a crash.</summary>
+internal static class AtomicFile
+{
+    /// <summary>The extension of the temporary file. Only a crash leaves such a file behind.</summary>
+    public const string TemporaryExtension = ".unfinished";
+
+    /// <param name="path">The file.</param>
+    /// <param name="content">All its bytes.</param>
+    /// <param name="isPrivate">Whether only its owner may read it.</param>
+    /// <param name="overwrite">Whether to replace an existing file.</param>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
+    public static void Write(string path, ReadOnlySpan<byte> content, bool isPrivate = false, bool overwrite = true)
+    {
+        var temporaryPath = $"{path}.{Guid.NewGuid():N}{TemporaryExtension}";
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (isPrivate && !OperatingSystem.IsWindows())
+            options.UnixCreateMode = KeyFileMode.OwnerOnly;
+
+        try
+        {
+            using (var file = new FileStream(temporaryPath, options))
+            {
+                file.Write(content);
+
+                // Flush before renaming, or a power failure could leave the file without its content.
+                file.Flush(flushToDisk: true);
+            }
+
+            File.Move(temporaryPath, path, overwrite);
+        }
+        finally
+        {
+            if (File.Exists(temporaryPath))
+                File.Delete(temporaryPath);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using System.Text.Json;
+using ADRaffy.ENSNormalize;
+using HyperToken.Overlay.Claims;
+
+namespace HyperToken.Node.Claims;
+
+/// <summary>
+/// A key as the user entered it, possibly with surrounding whitespace or in another Unicode normalization form. The network stores only
+/// hashes, so an earlier claim may exist under the entered or the normalized spelling. Commands therefore use both.
+/// </summary>
+/// <param name="entered">The key.</param>
+/// <param name="error">Receives a warning if the key is not normalized or was not valid UTF-8.</param>
+internal sealed class EnteredKey(string entered, TextWriter error)
+{
+    /// <summary>The key, trimmed and normalized to NFC. <see cref="string.Normalize()"/> does nothing in a program that runs without ICU.</summary>
+    private readonly string _normalized = ENSNormalize.NF.NFC(entered.TrimStart('\uFEFF').Trim());
+
+    /// <summary>Makes a claim under each spelling, and reports the lower number of keepers, which determines how safe the claim is.</summary>
+    public async Task<ClaimResult> ClaimAsync(Func<string, Task<ClaimResult>> claim) =>
+        Combine([.. (await ForEachSpellingAsync(claim)).OrderBy(result => result.Keepers)]);
+
+    /// <summary>Looks up claims under each spelling. A claim under either spelling counts.</summary>
+    public async Task<ClaimResult> FindAsync(HyperTokenPeer peer) =>
+        Combine([.. (await ForEachSpellingAsync(spelling => peer.FindClaimAsync(spelling))).OrderByDescending(result => result.Keepers)]);
+
+    private Task<ClaimResult[]> ForEachSpellingAsync(Func<string, Task<ClaimResult>> request)
+    {
+        if (_normalized != entered)
+            error.WriteLine($"hypertoken: the key {Quote(entered)} is usually spelt {Quote(_normalized)}. These are two keys for the network, so both are used.");
+        if (entered.Contains('\uFFFD', StringComparison.Ordinal))
+            error.WriteLine($"hypertoken: the key {Quote(entered)} was not UTF-8, and has lost a character. Save your list of keys as UTF-8.");
+
+        return Task.WhenAll(new[] { _normalized, entered }.Distinct().Select(request));
+    }
+
+    /// <summary>Combines the counts of the first result with the claims of all results. A spelling that got no response may hide a claim, so its counts take precedence.</summary>
+    private static ClaimResult Combine(ClaimResult[] results) => results.FirstOrDefault(result => result.Answers == 0, results[0]) with
+    {
+        Claims = [.. results.SelectMany(result => result.Claims).DistinctBy(claim => (claim.Author, Convert.ToHexString(claim.Value.Span))).Take(2)],
+    };
+
+    /// <summary>Escapes make the difference between two spellings visible.</summary>
+    private static string Quote(string key) => $"\"{JsonEncodedText.Encode(key)}\"";
+}

@@ -1,0 +1,35 @@
+using System.Diagnostics;
+using System.Diagnostics.Tracing;
+using System.Globalization;
+using Akka.Event;
+
+namespace HyperToken.Node.Reporting;
+
+/// <summary>Logs export failures, at most once a minute. The OpenTelemetry exporter reports them only to its event source.</summary>
+internal sealed class ExportFailureListener(ILoggingAdapter log) : EventListener
+{
+    private const string Exporter = "OpenTelemetry-Exporter-OpenTelemetryProtocol";
+    private static readonly TimeSpan MinLogInterval = TimeSpan.FromMinutes(1);
+    private readonly Stopwatch _sinceLast = new();
+
+    protected override void OnEventSourceCreated(EventSource eventSource)
+    {
+        if (eventSource.Name == Exporter)
+            EnableEvents(eventSource, EventLevel.Warning);
+    }
+
+    protected override void OnEventWritten(EventWrittenEventArgs eventData)
+    {
+        lock (_sinceLast)
+        {
+            if (_sinceLast.IsRunning && _sinceLast.Elapsed < MinLogInterval)
+                return;
+
+            _sinceLast.Restart();
+        }
+
+        // The first line has the cause, and a stack trace follows.
+        var text = string.Format(CultureInfo.InvariantCulture, eventData.Message ?? "", eventData.Payload?.ToArray() ?? []);
+        log.Warning("{0}", text.Split('\n')[0]);
+    }
+}

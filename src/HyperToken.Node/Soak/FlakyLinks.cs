@@ -1,0 +1,57 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using HyperToken.Links.Channels;
+
+namespace HyperToken.Node.Soak;
+
+/// <summary>Connects the peers of this process. One link in twenty is slow and breaks within a minute, losing all data in flight.</summary>
+internal static class FlakyLinks
+{
+    private const int FlakyOneIn = 20;
+    private const int DelayMillis = 100;
+    private const int MaxLifetimeMillis = 60_000;
+
+    /// <inheritdoc cref="PipeChannel.Pair"/>
+    public static (PipeChannel AtNear, PipeChannel AtFar) Pair(string near, string far, int bytes)
+    {
+        if (Random.Shared.Next(FlakyOneIn) > 0)
+            return PipeChannel.Pair(near, far, bytes);
+
+        var (atNear, nearHalf) = PipeChannel.Pair(near, far, bytes);
+        var (farHalf, atFar) = PipeChannel.Pair(near, far, bytes);
+        _ = RunUntilBrokenAsync(nearHalf, farHalf);
+        return (atNear, atFar);
+    }
+
+    private static async Task RunUntilBrokenAsync(PipeChannel near, PipeChannel far)
+    {
+        using var lifetime = new CancellationTokenSource(Random.Shared.Next(MaxLifetimeMillis));
+        await Task.WhenAll(CopyWithDelayAsync(near.Input, far.Output, lifetime), CopyWithDelayAsync(far.Input, near.Output, lifetime));
+    }
+
+    private static async Task CopyWithDelayAsync(PipeReader from, PipeWriter to, CancellationTokenSource lifetime)
+    {
+        try
+        {
+            for (var isOpen = true; isOpen;)
+            {
+                var read = await from.ReadAsync(lifetime.Token);
+                await Task.Delay(DelayMillis, lifetime.Token);
+                foreach (var part in read.Buffer)
+                    to.Write(part.Span);
+
+                from.AdvanceTo(read.Buffer.End);
+                var flushed = await to.FlushAsync(lifetime.Token);
+                isOpen = !read.IsCompleted && !flushed.IsCompleted;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The link is broken.
+        }
+
+        await lifetime.CancelAsync();
+        await from.CompleteAsync();
+        await to.CompleteAsync();
+    }
+}

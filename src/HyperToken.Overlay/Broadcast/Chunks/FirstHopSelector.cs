@@ -1,0 +1,58 @@
+using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Strategy;
+
+namespace HyperToken.Overlay.Broadcast.Chunks;
+
+/// <summary>
+/// Chooses the first hop for each chunk of a large message. That peer then broadcasts the chunk. Peers with low latency are preferred,
+/// because the whole network waits for this hop.
+/// </summary>
+internal sealed class FirstHopSelector
+{
+    /// <summary>The minimum number of candidates, so that the messages of one origin do not always load the same few peers.</summary>
+    private const int MinCandidates = 30;
+
+    private readonly List<Candidate> _candidates = [];
+    private readonly RandomSource _random;
+    private int _next;
+
+    /// <param name="table">The contacts to choose from.</param>
+    /// <param name="timeouts">Estimates the latency of each contact.</param>
+    /// <param name="requiredPlans">The capabilities that the peers must have.</param>
+    /// <param name="chunks">The number of chunks.</param>
+    /// <param name="random">The source of randomness.</param>
+    public FirstHopSelector(NeighbourSnapshot table, ResponseTimeouts timeouts, PlanSet requiredPlans, int chunks, RandomSource random)
+    {
+        _random = random;
+        for (var bucket = table.LowestBucket; bucket < PeerId.Bits; bucket++)
+        {
+            foreach (ref readonly var entry in table.Bucket(bucket))
+            {
+                if (timeouts.TrustIn(entry) == Trust.Trusted && entry.Contact.Plans.HasFlag(requiredPlans))
+                    _candidates.Add(timeouts.Assess(table.Self, entry));
+            }
+        }
+
+        _candidates.Sort(static (left, right) => left.Micros.CompareTo(right.Micros));
+        var limit = Math.Max(MinCandidates, chunks);
+        if (_candidates.Count > limit)
+            _candidates.RemoveRange(limit, _candidates.Count - limit);
+    }
+
+    /// <summary>
+    /// Returns the peer for the next chunk, or null if no contact is trusted. No peer is chosen again until all have been chosen.
+    /// </summary>
+    public Contact? Next()
+    {
+        if (_candidates.Count == 0)
+            return null;
+        if (_next == _candidates.Count)
+            _next = 0;
+
+        var chosen = _next + _random.Next(_candidates.Count - _next);
+        (_candidates[_next], _candidates[chosen]) = (_candidates[chosen], _candidates[_next]);
+        return _candidates[_next++].Contact;
+    }
+}

@@ -1,0 +1,267 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Overlay.Broadcast.Tree;
+
+/// <summary>
+/// Estimates how long each contact takes to answer. The time-out is the smoothed round trip plus four times its variation (RFC
+/// 6298), and doubles with each silence after the first. Silent contacts also lose trust. Where nothing was measured here, the
+/// routing table's round trips are used.
+/// </summary>
+internal sealed class ResponseTimeouts
+{
+    private const int MaxContacts = 4096;
+
+    /// <summary>
+    /// Three failures, because two consecutive pings do get lost in a network that sends millions. A contact that is wrongly
+    /// considered dead misses the message.
+    /// </summary>
+    private const int FailuresUntilDead = 3;
+
+    /// <summary>The average load adapts over about this many reports.</summary>
+    private const float LoadSmoothing = 32;
+
+    /// <summary>Loads that differ by only a few payloads count as equal.</summary>
+    private const float LoadOffset = 10;
+
+    /// <summary>The upper limit of the time-out, however slow the responses are.</summary>
+    private static readonly TimeSpan TimeoutCeiling = TimeSpan.FromSeconds(10);
+
+    private const int LateMicros = 50_000;
+
+    /// <summary>The number of regular time-outs that a chunk is given while answers are late.</summary>
+    private const int ChunkTimeoutFactor = 2;
+
+    /// <summary>
+    /// The delay above which chunks get a longer time-out. At 100 Mbit/s, a message of 1 MB is sent in less time, and the retry of a lost
+    /// chunk should not be delayed there.
+    /// </summary>
+    private static readonly TimeSpan SlowConnection = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>In a busy network, frames from every contact arrive at shorter intervals than this.</summary>
+    private static readonly TimeSpan LongSilence = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>
+    /// If all responses of a contact are late for this long, its network path has changed, and its minimum round trip is reset.
+    /// </summary>
+    private static readonly TimeSpan PathChangedAfter = TimeSpan.FromSeconds(30);
+
+    private readonly TreeSettings _settings;
+    private Dictionary<PeerId, Estimate>? _estimates;
+
+    private int _lateness;
+
+    public ResponseTimeouts(TreeSettings settings) => _settings = settings;
+
+    /// <summary>Whether recent responses were later than jitter can explain.</summary>
+    public bool AreLate => _lateness >= LateMicros;
+
+    /// <summary>By how much the latest responses exceeded the shortest round trip of their contact, with more weight on late ones.</summary>
+    public TimeSpan Lateness => TimeSpan.FromMicroseconds(_lateness);
+
+    /// <summary>The average number of payloads that other peers have forwarded recently.</summary>
+    public float MeanLoad { get; private set; }
+
+    /// <summary>The number of contacts that have timed out and have sent nothing since.</summary>
+    public int SuspectCount { get; private set; }
+
+    /// <summary>Returns the time to wait for a response.</summary>
+    /// <param name="contact">The contact.</param>
+    /// <param name="neighbours">
+    /// The peer's routing table, which may know the round trip, and its links. Without a link, the time to open one is added.
+    /// </param>
+    public TimeSpan Of(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, isDoubled: true);
+
+    /// <summary>Returns the time-out without back-off: the time that a response takes if it arrives at all.</summary>
+    public TimeSpan WithoutBackOff(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, isDoubled: false);
+
+    /// <summary>
+    /// Returns the time at which a chunk counts as lost, or zero if its regular time-out applies. While responses are late, the chunk may
+    /// still be queued on this peer's own connection. Call this when the regular time-out has expired: by then, the responses to earlier
+    /// chunks have revealed the queueing delay.
+    /// </summary>
+    public Instant ChunkDeadline(Instant sentAt, Contact contact, PeerNeighbours neighbours) =>
+        Lateness >= SlowConnection ? sentAt + (ChunkTimeoutFactor * Of(contact, neighbours)) : Instant.Zero;
+
+    private TimeSpan Of(Contact contact, PeerNeighbours neighbours, bool isDoubled)
+    {
+        var estimate = Read(contact);
+        if (estimate.Smoothed == 0)
+            estimate.Smoothed = MicrosOrZero(neighbours.Table.RoundTripTo(contact.Id));
+        var timeouts = isDoubled ? estimate.ConsecutiveTimeouts : 0;
+        if (estimate.Smoothed == 0)
+            return Clamp(_settings.UnknownTimeout, timeouts);
+
+        // The routing table stores no variation, so assume an eighth of the round trip. Even a very steady connection may vary by
+        // a sixteenth.
+        var variation = estimate.Variation == 0 ? estimate.Smoothed / 8 : Math.Max(estimate.Variation, estimate.Smoothed / 16);
+        var dial = neighbours.HasLink(contact.Id) ? 0 : (long)(_settings.DialRoundTrips * estimate.Smoothed);
+        return Clamp(TimeSpan.FromMicroseconds(dial + estimate.Smoothed + Math.Max(4L * variation, _lateness)), timeouts);
+    }
+
+    /// <summary>
+    /// Initialises a contact's minimum round trip from the routing table, if none was measured here. Then even the first responses reveal
+    /// the queueing delay when a peer sends many chunks over a slow connection.
+    /// </summary>
+    public void InitialiseMinRoundTrip(Contact contact, NeighbourSnapshot table)
+    {
+        ref var estimate = ref GetOrAdd(contact);
+        if (estimate.Shortest == 0)
+            estimate.Shortest = MicrosOrZero(table.RoundTripTo(contact.Id));
+    }
+
+    /// <summary>Records how long a contact took to answer.</summary>
+    /// <returns>Whether the routing table needs an update, because its round trip is missing or very different.</returns>
+    public bool RecordRoundTrip(Contact contact, TimeSpan roundTrip, NeighbourSnapshot table, Instant now)
+    {
+        var micros = (int)Math.Clamp(roundTrip.Ticks / TimeSpan.TicksPerMicrosecond, 1, int.MaxValue / 8);
+        MarkAlive(contact);
+        ref var estimate = ref GetOrAdd(contact);
+        UpdateLateness(ref estimate, micros, CoarseTime.Of(now));
+        var inTable = MicrosOrZero(table.RoundTripTo(contact.Id));
+        if (estimate.Smoothed == 0)
+        {
+            (estimate.Smoothed, estimate.Variation) = inTable == 0
+                ? (micros, Math.Max(1, micros / 4))
+                : (((7 * inTable) + micros) / 8, Math.Max(Math.Max(1, inTable / 8), Math.Abs(inTable - micros)));
+            return inTable == 0 || IsFar(inTable, micros);
+        }
+
+        estimate.Variation = Math.Max(1, ((3 * estimate.Variation) + Math.Abs(estimate.Smoothed - micros)) / 4);
+        estimate.Smoothed = ((7 * estimate.Smoothed) + micros) / 8;
+        return IsFar(inTable, estimate.Smoothed);
+    }
+
+    /// <summary>
+    /// Updates the delay estimate that all contacts share. In a busy network, the responses of all contacts slow down together, and most
+    /// contacts have no recent sample.
+    /// </summary>
+    private void UpdateLateness(ref Estimate estimate, int micros, CoarseTime now)
+    {
+        estimate.Shortest = estimate.Shortest == 0 ? micros : Math.Min(estimate.Shortest, micros);
+        if (micros - estimate.Shortest < LateMicros)
+            estimate.LateSince = default;
+        else if (estimate.LateSince == default)
+            estimate.LateSince = now;
+        else if (now - estimate.LateSince >= PathChangedAfter)
+            (estimate.Shortest, estimate.LateSince) = (micros, default);
+
+        var late = micros - estimate.Shortest;
+        _lateness = late > _lateness ? late : _lateness + ((late - _lateness) / 16);
+    }
+
+    /// <summary>Records the load that a contact has reported.</summary>
+    public void RecordLoad(Contact contact, ushort load)
+    {
+        MeanLoad += (load - MeanLoad) / LoadSmoothing;
+        ref var estimate = ref GetOrAdd(contact);
+        (estimate.Load, estimate.HasLoad) = (load, true);
+    }
+
+    /// <summary>Records that a contact did not answer in time.</summary>
+    public void RecordTimeout(Contact contact, Instant now)
+    {
+        ref var estimate = ref GetOrAdd(contact);
+        if (estimate.ConsecutiveTimeouts == 0)
+            (SuspectCount, estimate.SilentSince) = (SuspectCount + 1, now);
+
+        estimate.ConsecutiveTimeouts = (byte)Math.Min(byte.MaxValue, estimate.ConsecutiveTimeouts + 1);
+    }
+
+    /// <summary>Records that a contact is alive, because it has sent something.</summary>
+    public void MarkAlive(Contact contact)
+    {
+        if (_estimates is null)
+            return;
+
+        ref var estimate = ref CollectionsMarshal.GetValueRefOrNullRef(_estimates, contact.Id);
+        if (Unsafe.IsNullRef(ref estimate))
+            return;
+
+        SuspectCount -= estimate.ConsecutiveTimeouts > 0 ? 1 : 0;
+        estimate.ConsecutiveTimeouts = 0;
+        estimate.Frames++;
+    }
+
+    /// <summary>The number of frames received from a contact since tracking began. While it grows, the contact is alive.</summary>
+    public uint FramesOf(Contact contact) => GetOrAdd(contact).Frames;
+
+    /// <summary>Whether a contact did not answer in time, and has sent nothing else for some time after that.</summary>
+    public bool IsSilent(Contact contact, Instant now) =>
+        SuspectCount > 0 && Read(contact) is { ConsecutiveTimeouts: > 0 } estimate && now - estimate.SilentSince >= LongSilence;
+
+    /// <summary>Returns how much a contact in the routing table is trusted.</summary>
+    public Trust TrustIn(in TableEntry entry)
+    {
+        if (entry.Failures >= FailuresUntilDead)
+            return Trust.Dead;
+
+        return entry.IsSuspect || (SuspectCount > 0 && Read(entry.Contact).ConsecutiveTimeouts > 0) ? Trust.Doubtful : Trust.Trusted;
+    }
+
+    /// <summary>Describes a contact in the routing table as a candidate.</summary>
+    public Candidate Assess(in PeerId self, in TableEntry entry)
+    {
+        var estimate = Read(entry.Contact);
+        var micros = estimate.Smoothed > 0 ? estimate.Smoothed : MicrosOrZero(entry.RoundTrip);
+        if (micros == 0)
+            micros = (int)(_settings.UnknownTimeout.Ticks / TimeSpan.TicksPerMicrosecond);
+
+        var load = estimate.HasLoad ? (float)((estimate.Load + LoadOffset) / (MeanLoad + LoadOffset)) : 1;
+        return new Candidate(entry.Contact, self.DistanceTo(entry.Contact.Id), TrustIn(entry), micros, load);
+    }
+
+    private static int MicrosOrZero(TimeSpan? roundTrip) =>
+        roundTrip is { } known ? (int)(known.Ticks / TimeSpan.TicksPerMicrosecond) : 0;
+
+    private static bool IsFar(int one, int other) => Math.Abs(one - other) > Math.Max(one, other) / 4;
+
+    private TimeSpan Clamp(TimeSpan timeout, int timeouts)
+    {
+        // A single silence may be a lost frame, so the time-out doubles only from the second one on.
+        var doubled = timeout * (1 << Math.Clamp(timeouts - 1, 0, 8));
+
+        // If responses take longer than the configured maximum, as on a busy machine, wait for them anyway. Repeating the message
+        // would only add work.
+        var late = timeout < TimeoutCeiling ? timeout : TimeoutCeiling;
+        var max = late < _settings.MaxTimeout ? _settings.MaxTimeout : late;
+        return doubled < _settings.MinTimeout ? _settings.MinTimeout : doubled > max ? max : doubled;
+    }
+
+    private Estimate Read(Contact contact) => _estimates is not null && _estimates.TryGetValue(contact.Id, out var estimate) ? estimate : default;
+
+    /// <summary>Returns a contact's estimate to be changed in place. It is added if there is none.</summary>
+    private ref Estimate GetOrAdd(Contact contact)
+    {
+        // A peer normally has a few hundred contacts. After thousands, start measuring again to limit memory.
+        _estimates ??= [];
+        if (_estimates.Count >= MaxContacts && !_estimates.ContainsKey(contact.Id))
+        {
+            _estimates.Clear();
+            SuspectCount = 0;
+        }
+
+        return ref CollectionsMarshal.GetValueRefOrAddDefault(_estimates, contact.Id, out _);
+    }
+
+    /// <summary>Round trips and their variation are in microseconds, and 0 if nothing was measured.</summary>
+    private record struct Estimate(
+        int Smoothed, int Variation, int Shortest, CoarseTime LateSince, uint Frames, Instant SilentSince, byte ConsecutiveTimeouts, bool HasLoad, ushort Load);
+}
+
+/// <summary>How much a peer trusts a contact when it looks for a delegate.</summary>
+internal enum Trust : byte
+{
+    /// <summary>No recent failures: the contact may be given a subtree.</summary>
+    Trusted = 0,
+
+    /// <summary>The contact was silent: ask it before giving it anything.</summary>
+    Doubtful,
+
+    /// <summary>The contact was silent repeatedly: skip it.</summary>
+    Dead,
+}

@@ -1,0 +1,118 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// The queue of messages from this relay's clients to the clients of one other relay. Only one batch is in flight at a time, so messages
+/// arrive in order. Queued messages form the next batch. A batch is retried until it is delivered or times out. The receiver detects
+/// duplicates by their sequence number.
+/// </summary>
+internal sealed class LetterQueue
+{
+    private const int BatchBytes = 64 * 1024;
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+    private readonly Queue<(Letter Letter, Instant Since)> _waiting = [];
+    private readonly int _maxWaitingBytes;
+    private Letters? _inFlight;
+    private Instant _deadline;
+    private long _waitingBytes;
+    private bool _wantsRoster;
+
+    public LetterQueue(int maxWaitingBytes) => _maxWaitingBytes = maxWaitingBytes;
+
+    /// <summary>The receiving relay, or null until it is found.</summary>
+    public PeerId? Relay { get; set; }
+
+    /// <summary>The number of waiting messages.</summary>
+    public int Waiting => _waiting.Count;
+
+    /// <summary>Whether nothing is queued or in flight.</summary>
+    public bool IsEmpty => _inFlight is null && _waiting.Count == 0 && !_wantsRoster;
+
+    /// <summary>The time at which the current batch is sent again.</summary>
+    public Instant RetryAt { get; private set; } = Instant.Never;
+
+    /// <returns>False if the queue is full. While it is less than half full, it accepts a message of any length.</returns>
+    public bool TryAdd(Letter letter, Instant now)
+    {
+        if (_waitingBytes + Math.Min(letter.Message.Length, _maxWaitingBytes / 2) > _maxWaitingBytes)
+            return false;
+
+        _waiting.Enqueue((letter, now));
+        _waitingBytes += letter.Message.Length;
+        return true;
+    }
+
+    /// <summary>Asks the other relay to publish its roster.</summary>
+    public void RequestRoster() => _wantsRoster = true;
+
+    /// <summary>Returns the next batch. Null if there is none, a batch is in flight, or the relay is unknown.</summary>
+    /// <param name="sequence">The sequence number of the new batch.</param>
+    /// <param name="now">The current time.</param>
+    public Letters? Next(ulong sequence, Instant now)
+    {
+        if (_inFlight is not null || Relay is null || IsEmpty)
+            return null;
+
+        _inFlight = new Letters { Sequence = sequence, WantsRoster = _wantsRoster };
+        _deadline = (_waiting.TryPeek(out var first) ? first.Since : now) + DeliveryTimeout;
+        _wantsRoster = false;
+        var bytes = 0;
+        while (_waiting.TryPeek(out var next) && (bytes == 0 || bytes + next.Letter.Message.Length <= BatchBytes))
+        {
+            _waiting.Dequeue();
+            _inFlight.Letters_.Add(next.Letter);
+            bytes += next.Letter.Message.Length;
+        }
+
+        _waitingBytes -= bytes;
+        return _inFlight;
+    }
+
+    /// <summary>Processes the outcome of the current batch.</summary>
+    /// <returns>The number of messages dropped because the batch timed out.</returns>
+    public int OnSendResult(bool isDelivered, Instant now)
+    {
+        if (_inFlight is null)
+            return 0;
+
+        if (!isDelivered && now < _deadline)
+        {
+            RetryAt = now + RetryAfter;
+            return 0;
+        }
+
+        var lost = isDelivered ? 0 : _inFlight.Letters_.Count;
+        _inFlight = null;
+        return lost;
+    }
+
+    /// <summary>Returns the current batch, to send it again.</summary>
+    public Letters BeginRetry()
+    {
+        RetryAt = Instant.Never;
+        return _inFlight!;
+    }
+}
+
+/// <summary>Messages to a relay's client from a peer that is not a relay. They go to the client's relay, which delivers them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class ClientLetter
+{
+    /// <summary>Returns the id at which to look up a client's relay. It shares its first 64 bits with the relay's id.</summary>
+    /// <param name="clientId">The client's id.</param>
+    /// <exception cref="ArgumentException">The id is not a valid client id.</exception>
+    public static PeerId HomeOf(string clientId) => ClientId.TryReadHome(clientId, out var home)
+        ? PeerId.FromPrefix(home)
+        : throw new ArgumentException($"'{clientId}' is not a client id. A client id is 'peer-' followed by 25 digits or lower-case letters.", nameof(clientId));
+
+    /// <summary>Encodes a message for the relay. Send it with the type <see cref="RelayComponent.MessageType"/>.</summary>
+    /// <param name="clientId">The receiving client.</param>
+    /// <param name="type">The type of the message that the client receives.</param>
+    /// <param name="payload">The message's payload: JSON or text.</param>
+    public static byte[] Write(string clientId, string type, ReadOnlyMemory<byte> payload) =>
+        new RelayMessage { PeerLetter = new PeerLetter { Target = clientId, Type = type, Payload = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+}

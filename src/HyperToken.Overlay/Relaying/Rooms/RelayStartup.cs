@@ -1,0 +1,76 @@
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// The start-up phase of a relay. Room requests wait until the relay has discovered the other relays and copied their rooms. Otherwise it
+/// would report existing rooms as missing or without state.
+/// </summary>
+internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relays, SyncQueue sync, RemotePosts posts)
+{
+    private const int MaxCreated = 10_000;
+
+    /// <summary>A relay whose peer finds no network serves its own clients after this time.</summary>
+    private static readonly TimeSpan AloneTimeout = TimeSpan.FromSeconds(4);
+
+    /// <summary>Pages wait 10 seconds for a room.</summary>
+    private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>Relays that have lost their bootstrap peer dial it at least every 16 seconds.</summary>
+    private static readonly TimeSpan RediscoveryTimeout = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly HashSet<string> _created = [];
+    private Instant _startedAt;
+    private Instant _rediscoveryDeadline;
+    private Instant _discoveryEndsAt = Instant.Never;
+
+    public bool IsSynchronizing { get; private set; }
+
+    /// <summary>Whether the relay knows which clients are in which room. Snapshots of rooms are useless before that.</summary>
+    public bool MayCopy { get; private set; } = true;
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
+    public Instant NextDeadline { get; private set; } = Instant.Never;
+
+    public void Begin(Instant now, bool hasNetwork)
+    {
+        (_startedAt, _rediscoveryDeadline) = (now, now + RediscoveryTimeout);
+        if (!hasNetwork)
+            return;
+
+        (IsSynchronizing, MayCopy, NextDeadline) = (true, false, now);
+        posts.Defer();
+    }
+
+    /// <summary>Ends the start-up phase once the rooms are copied, or at the time-out.</summary>
+    /// <returns>Whether this call ended the phase.</returns>
+    public bool Advance(Instant now, bool isAlone)
+    {
+        if (!IsSynchronizing)
+            return false;
+        if (!isAlone && _discoveryEndsAt == Instant.Never)
+            _discoveryEndsAt = now + (1.25 * settings.HeartbeatInterval);
+
+        MayCopy |= now >= _discoveryEndsAt && relays.All.All(relay => relay.IsUpToDate);
+        NextDeadline = now + PollInterval;
+        if (!(MayCopy && sync.IsIdle) && now - _startedAt < (_discoveryEndsAt == Instant.Never ? AloneTimeout : SyncTimeout))
+            return false;
+
+        (IsSynchronizing, MayCopy, NextDeadline) = (false, true, Instant.Never);
+        posts.Release(now);
+        return true;
+    }
+
+    public void NoteCreated(string code, Instant now)
+    {
+        if (now < _rediscoveryDeadline && _created.Count < MaxCreated)
+            _created.Add(code);
+    }
+
+    /// <summary>
+    /// Returns how long a relay that knows no other relay waits for an unknown room. A bootstrap relay cannot distinguish a restart from
+    /// its first start until the other relays reconnect. The only hint is a request for a generated code that this relay has not issued.
+    /// </summary>
+    public Instant DeadlineFor(string code, Instant now) =>
+        RoomCode.LooksGenerated(code) && !_created.Contains(code) ? _rediscoveryDeadline : now;
+}

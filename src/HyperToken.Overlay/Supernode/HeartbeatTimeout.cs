@@ -1,0 +1,51 @@
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Overlay.Supernode;
+
+/// <summary>
+/// Adapts a leaf's time-out to the response times of its supernodes. Responses that arrive after the time-out count too.
+/// </summary>
+internal sealed class HeartbeatTimeout
+{
+    private const int MaxTimedOut = 4;
+
+    private readonly AdaptiveTimeout _timeout;
+    private readonly Queue<(PeerId Id, Instant AskedAt)> _timedOut = new();
+
+    /// <param name="min">The shortest time-out.</param>
+    /// <param name="max">The longest time-out.</param>
+    public HeartbeatTimeout(TimeSpan min, TimeSpan max) => _timeout = new AdaptiveTimeout(min, max);
+
+    /// <summary>The time to wait for a response.</summary>
+    public TimeSpan Current => _timeout.Current;
+
+    /// <summary>Remembers a supernode that was given up, in case it answers after all.</summary>
+    public void OnTimedOut(PeerId id, Instant? requestedAt)
+    {
+        if (_timedOut.Count == MaxTimedOut)
+            _timedOut.Dequeue();
+
+        _timedOut.Enqueue((id, requestedAt ?? Instant.Zero));
+    }
+
+    /// <summary>Records a response.</summary>
+    /// <param name="id">The supernode that answered.</param>
+    /// <param name="requestedAt">The time of the first unanswered request, or null if none was open.</param>
+    /// <param name="now">The current time.</param>
+    public void OnResponse(PeerId id, Instant? requestedAt, Instant now)
+    {
+        if ((requestedAt ?? TimedOutRequestTime(id)) is { } since)
+            _timeout.RecordResponse(now - since);
+    }
+
+    private Instant? TimedOutRequestTime(PeerId id)
+    {
+        foreach (var (known, requestedAt) in _timedOut)
+        {
+            if (known == id)
+                return requestedAt;
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,27 @@
+using HyperToken.Overlay.Strategy;
+using HyperToken.Simulation.Options;
+
+namespace HyperToken.Simulation.Batches;
+
+/// <summary>Estimates the peak memory of runs conservatively. The figures are rounded up from measured runs.</summary>
+internal static class MemoryEstimate
+{
+    /// <summary>The bytes that a batch may take: most of what is free now, in the machine or the container.</summary>
+    public static long Available()
+    {
+        // The runtime refreshes its memory statistics only during a garbage collection.
+        GC.Collect(0);
+        var memory = GC.GetGCMemoryInfo();
+        return (memory.TotalAvailableMemoryBytes - memory.MemoryLoadBytes) / 4 * 3;
+    }
+
+    public static long OfNetwork(SimulationOptions run) =>
+        run.Peers * (run.Topology == Topology.Naive ? 200L * run.Peers : run.EffectiveBuild == NetworkBuild.Warm ? 12_000 : 50_000);
+
+    public static long Of(SimulationOptions run)
+    {
+        var forEachBroadcast = run.EffectivePlan == BroadcastPlan.Epidemic ? 200L * run.EffectiveFanOut : 500;
+        var forEachPeer = (run.Broadcasts * forEachBroadcast) + (2L * run.LongestSize) + (run.Settle > 0 ? 30_000 : 0);
+        return OfNetwork(run) + (run.Peers * forEachPeer) + (20_000L * run.Claims);
+    }
+}

@@ -1,0 +1,20 @@
+using HyperToken.Simulation.Runs;
+
+namespace HyperToken.Simulation.Search;
+
+/// <summary>Checks the claims after the faults have ended and peers have looked for each of them again.</summary>
+internal static class ClaimInvariants
+{
+    public static void Check(SimulationWorld world, Findings findings)
+    {
+        if (world.Claims is not { } log)
+            return;
+
+        // With sessions of a few seconds, all keepers can leave before any of them has replicated its claims.
+        var lost = log.LostKeys.Count(key => world.Options.Churn is null || world.Alive.Any(peer => peer.Local!.Peer.KeptClaims.Any(claim => claim.Key == key)));
+        findings.Require(lost == 0, "every claim is found in the end", $"{lost} of {world.Options.Claims} were not");
+
+        var notNotified = world.Alive.Where(peer => log.AwaitsNotification(peer.Index)).ToArray();
+        findings.Require(notNotified.Length == 0, "everybody is told of every contradiction", $"{notNotified.Length} peers were not: {Findings.Names(notNotified)}");
+    }
+}

@@ -1,0 +1,149 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+using HyperToken.Simulation.Measures;
+using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Runs;
+
+namespace HyperToken.Simulation.Search;
+
+/// <summary>
+/// Checks broadcasts once none of their frames is in flight and before repair has had time to work. A peer may miss a broadcast
+/// only if no copy was sent to it or all copies were lost. Without faults, no delivery is missing in a full mesh or a tree, and
+/// at most one in a thousand in an epidemic.
+/// </summary>
+internal static class DeliveryInvariants
+{
+    private const double EpidemicShare = 0.999;
+
+    /// <summary>With a lower fan-out, an epidemic misses some peers by chance.</summary>
+    private const int FanOutThatReachesAll = 16;
+
+    public static void Check(SimulationWorld world, PayloadLedger ledger, Findings findings)
+    {
+        var pending = world.Workers.SelectMany(worker => worker.Pending()).ToArray();
+        var frames = pending.Count(item => item.Content is Frame frame && FrameUses.BelongsToBroadcast(frame.Kind));
+        var inFlight = world.FramesInFlight;
+        findings.Require(frames == 0 && inFlight == 0, "no broadcast frame stays under way", $"{frames} in the calendar, {inFlight} counted");
+        var late = pending.Count(item => item.Time < world.Loop.Now);
+        findings.Require(late == 0, "no event is left behind", $"{late} events are older than {world.Loop.Now.Micros} µs");
+        findings.Require(ledger.Undelivered == 0, "a payload that reaches a live peer is delivered", $"{ledger.Undelivered} frames were not");
+        CheckMisses(world, ledger, findings);
+    }
+
+    /// <summary>Checks that no message was delivered twice or changed, repaired ones included.</summary>
+    public static void CheckDelivered(SimulationWorld world, PayloadLedger ledger, Findings findings)
+    {
+        var twice = world.TotalTraffic().DeliveredTwice;
+        findings.Require(twice == 0, "nothing is delivered twice", $"{twice} deliveries");
+        findings.Require(ledger.Changed == 0, "a payload is delivered as it was published", $"{ledger.Changed} deliveries were not");
+    }
+
+    private static void CheckMisses(SimulationWorld world, PayloadLedger ledger, Findings findings)
+    {
+        var log = world.Deliveries!;
+        long expected = 0, missed = 0, unaccounted = 0;
+        foreach (var peer in world.Alive)
+        {
+            for (var number = 0; number < world.Options.Broadcasts; number++)
+            {
+                if (ledger.Sent(peer.Index, number) != ledger.Lost(peer.Index, number) + ledger.Arrived(peer.Index, number))
+                    unaccounted++;
+                if (!log.IsPublished(number) || log.OriginOf(number) == peer.Index || peer.UpSince > log.PublishedAt(number))
+                    continue;
+
+                expected++;
+                missed += log.Micros(peer.Index, number) == 0 ? 1 : 0;
+            }
+        }
+
+        // Another check ensures that every payload that reaches a live peer is delivered. This one ensures that every copy either arrived
+        // or was lost.
+        findings.Require(unaccounted == 0, "every copy sent arrives or is lost", $"{unaccounted} pairs of peer and broadcast");
+        if (!IsFaultFree(world.Options))
+            return;
+
+        switch (world.Options.EffectivePlan)
+        {
+            case BroadcastPlan.Naive:
+                findings.Require(missed == 0, "a full mesh without faults reaches everybody", $"{missed} of {expected} missed");
+                break;
+            case BroadcastPlan.Tree:
+                findings.Require(missed == 0, "a tree without faults reaches everybody", $"{missed} of {expected} missed");
+                break;
+            default:
+                findings.Require(
+                    world.Options.EffectiveFanOut < FanOutThatReachesAll || missed <= (1 - EpidemicShare) * expected,
+                    "an epidemic without faults reaches 99.9 %",
+                    $"{missed} of {expected} missed");
+                break;
+        }
+    }
+
+    /// <summary>
+    /// Whether the scenario has no faults that could affect the plan. A full mesh needs all of its links, and in a tree some
+    /// peers depend on a single table entry.
+    /// </summary>
+    private static bool IsFaultFree(SimulationOptions scenario) =>
+        scenario is { Loss: 0, Crash: 0, Stale: 0, Partition: null, Churn: null }
+        && (scenario.EffectivePlan != BroadcastPlan.Naive || scenario.MaxLinks is null)
+        && (scenario.EffectivePlan != BroadcastPlan.Tree || scenario.Holes == 0);
+}
+
+/// <summary>
+/// Checks broadcasts after repair has had time to work. Every peer that was up since a broadcast was published must have it.
+/// There are two exceptions: no live peer has the message any more, or a partition lasted longer than messages are kept.
+/// </summary>
+internal static class RepairInvariants
+{
+    /// <summary>
+    /// The time that the two halves of a healed partition need to find each other and compare their messages, before these
+    /// expire.
+    /// </summary>
+    private static readonly TimeSpan TimeToReconcile = TimeSpan.FromMinutes(1);
+
+    /// <param name="world">The network, at rest.</param>
+    /// <param name="healed">The time at which the partition healed, or time zero if there was none.</param>
+    /// <param name="findings">Receives violations.</param>
+    public static void Check(SimulationWorld world, Instant healed, Findings findings)
+    {
+        var log = world.Deliveries!;
+        var alive = world.Alive.ToArray();
+        long expected = 0, missed = 0;
+        var peersWithMisses = new HashSet<Peers.SimulatedPeer>();
+        for (var number = 0; number < world.Options.Broadcasts; number++)
+        {
+            if (!log.IsPublished(number) || !IsHeld(world, alive, number))
+                continue;
+
+            foreach (var peer in alive)
+            {
+                var (origin, publishedAt) = (log.OriginOf(number), log.PublishedAt(number));
+                if (origin == peer.Index || peer.UpSince > publishedAt || WasCutOffTooLong(world, origin, peer.Index, publishedAt, healed))
+                    continue;
+
+                expected++;
+                if (log.Micros(peer.Index, number) == 0)
+                {
+                    missed++;
+                    peersWithMisses.Add(peer);
+                }
+            }
+        }
+
+        findings.Require(missed == 0, "everybody has every message in the end", $"{missed} of {expected} missed, by peers {Findings.Names(peersWithMisses)}");
+    }
+
+    /// <summary>Whether any live peer has the message: its origin, if it has not restarted, or a peer that received it.</summary>
+    private static bool IsHeld(SimulationWorld world, Peers.SimulatedPeer[] alive, int number)
+    {
+        var log = world.Deliveries!;
+        var origin = world.Peers[log.OriginOf(number)];
+        return (origin.IsUp && origin.UpSince <= log.PublishedAt(number)) || alive.Any(peer => log.Micros(peer.Index, number) != 0);
+    }
+
+    private static bool WasCutOffTooLong(SimulationWorld world, int origin, int peer, Instant publishedAt, Instant healed) =>
+        publishedAt < healed
+        && healed > publishedAt + world.Settings.Broadcast.Repair.Window + -TimeToReconcile
+        && world.Links.Partition?.AreOnOppositeSides(origin, peer) == true;
+}

@@ -1,0 +1,110 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Simulation.Services;
+
+/// <summary>The links of one <see cref="SimulatedProcess"/>. Every frame is encoded and decoded.</summary>
+internal sealed class ProcessLinks(Service service, SimulatedProcess process)
+{
+    /// <summary>The time until a dial to a node that does not answer fails.</summary>
+    private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly List<SimulatedProcess> _open = [];
+    private readonly Dictionary<SimulatedProcess, Instant> _brokenSince = [];
+
+    public IReadOnlyList<SimulatedProcess> Open => _open;
+
+    /// <summary>Opens a link unless there is one. Returns false if the other side cannot be reached.</summary>
+    public bool TryLink(SimulatedProcess other)
+    {
+        if (_open.Contains(other))
+            return true;
+        if (!IsReachableBothWays(other) || other.IsPaused)
+            return false;
+
+        Add(other);
+        other.DoAfter(process.Node.Latency, () => other.Links.Add(process));
+        return true;
+    }
+
+    /// <summary>Opens a link, and notifies the local peer if that fails.</summary>
+    public bool TryDial(Contact to, Frame? frame)
+    {
+        if (TryLink(service.Processes[to.Id]))
+            return true;
+
+        process.DoAfter(DialTimeout < service.LinkTimeout ? DialTimeout : service.LinkTimeout,
+            () => process.Peer.Handle(new SendFailed(to, frame), process.Clock));
+        return false;
+    }
+
+    public void Send(Contact to, Frame frame)
+    {
+        if (!TryDial(to, frame))
+            return;
+
+        var (other, encoded) = (service.Processes[to.Id], FrameCodec.Encode(frame));
+        if (!other.HasEnded && process.Node.Reaches(other.Node))
+            other.DoAfter(process.Node.Latency, () => other.Links.OnFrame(process, encoded));
+        if (IsReachableBothWays(other))
+            _brokenSince.Remove(other);
+        else if (_brokenSince.TryAdd(other, service.Now))
+            process.DoAfter(service.LinkTimeout, () => CloseIfBroken(other));
+    }
+
+    /// <summary>Closes all links after the process has ended.</summary>
+    public void CloseAll(bool isGraceful)
+    {
+        foreach (var other in _open)
+            other.DoAfter(
+                isGraceful && process.Node.Reaches(other.Node) ? process.Node.Latency : service.LinkTimeout, () => other.Links.Close(process));
+    }
+
+    private bool IsReachableBothWays(SimulatedProcess other) => !other.HasEnded && process.Node.Reaches(other.Node) && other.Node.Reaches(process.Node);
+
+    private void Add(SimulatedProcess other)
+    {
+        if (_open.Contains(other))
+            return;
+
+        _open.Add(other);
+        process.Parts.OnLinked(other);
+        process.Peer.Handle(new LinkOpened(other.Contact), process.Clock);
+    }
+
+    private void CloseIfBroken(SimulatedProcess other)
+    {
+        if (!_brokenSince.TryGetValue(other, out var since) || service.Now - since < service.LinkTimeout)
+            return;
+
+        _brokenSince.Remove(other);
+        if (IsReachableBothWays(other))
+            return;
+
+        Close(other);
+        other.DoAfter(process.Node.Latency, () => other.Links.Close(process));
+    }
+
+    private void Close(SimulatedProcess other)
+    {
+        if (!_open.Remove(other))
+            return;
+
+        process.Parts.OnUnlinked(other);
+        process.Peer.Handle(new LinkClosed(other.Contact, Lost: true), process.Clock);
+    }
+
+    private void OnFrame(SimulatedProcess from, EncodedFrame encoded)
+    {
+        Add(from);
+        var error = FrameCodec.TryDecode(encoded, FrameCodec.DefaultMaxFrameBytes, out var frame);
+        if (frame is LogFrame or SessionFrame)
+            process.Parts.OnFrame(from.Contact.Id, frame, encoded.Length);
+        else if (frame is not null)
+            process.Peer.Receive(from.Contact, frame, process.Clock);
+        else if (from.Node.Tamper is null)
+            service.RecordViolation("every frame can be read", $"{error} from {from.Node}");
+    }
+}

@@ -1,0 +1,195 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Simulation.Checking;
+
+namespace HyperToken.Simulation.Services;
+
+/// <summary>A node's process from its start to its end: its peer, its clock, its timer and its pauses.</summary>
+internal sealed class SimulatedProcess : IPeerOutput
+{
+    private const ulong Incarnation = 1;
+    private const int MaxTicksAtOnce = 1000;
+    private static readonly TimeSpan RejoinInterval = TimeSpan.FromSeconds(2);
+
+    private readonly Service _service;
+    private Queue<Action>? _paused;
+    private Instant _pausedUntil;
+    private Instant _armed = Instant.Never;
+    private (Instant At, int Count) _ticks;
+    private string[]? _members;
+    private int _joiningOutageIndex = -1;
+
+    public SimulatedProcess(Service service, ServiceNode node, ProcessHistory history)
+    {
+        (_service, Node, History, Address) = (service, node, history, node.Address);
+        var keys = service.Signs ? KeyPair.Generate() : null;
+        Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
+        Stream = StreamId.Of(Contact.Id, Incarnation);
+        var settings = service.Peer with { DelaysAcks = node.IsMember, HasLogFile = node.Store is not null };
+        var memory = new MessageMemory(settings.Broadcast.Repair);
+        memory.Begin(Clock);
+        Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), Clock, this, memory: memory, keys: keys);
+        Links = new ProcessLinks(service, this);
+        Parts = new SimulatedParts(service, this, memory);
+        Application = new SimulatedApplication(service, this);
+    }
+
+    public ServiceNode Node { get; }
+
+    public ProcessHistory History { get; }
+
+    public string Address { get; }
+
+    public Contact Contact { get; }
+
+    public StreamId Stream { get; }
+
+    public LocalPeer Peer { get; }
+
+    public ProcessLinks Links { get; }
+
+    public SimulatedParts Parts { get; }
+
+    public SimulatedApplication Application { get; }
+
+    /// <summary>The peer's clock. It begins with the process, as a live one does.</summary>
+    public Instant Clock => Instant.Zero + (_service.Now - History.StartedAt);
+
+    public bool HasEnded => History.EndedAt != Instant.Never;
+
+    public bool IsPaused => _paused is not null;
+
+    /// <summary>Whether the process's only current outage is that it has not joined its cluster yet.</summary>
+    public bool IsOnlyJoining => _members is null && History.Outages.Count(outage => outage.To >= _service.Now) == 1;
+
+    public void Start()
+    {
+        if (Node.IsMember)
+        {
+            _joiningOutageIndex = History.Outages.Count;
+            History.Outages.Add((_service.Now, Instant.Never));
+            _service.Cluster.Join(this);
+        }
+
+        _service.WriteTrace(History, "starts");
+        if (Node.Store is not null)
+            Do(() => Parts.StartLog());
+
+        KeepJoined();
+    }
+
+    /// <summary>Starts a graceful shutdown.</summary>
+    public void Stop()
+    {
+        if (History.StoppingAt != Instant.Never || HasEnded)
+            return;
+
+        History.StoppingAt = _service.Now;
+        _service.WriteTrace(History, "stops");
+        Do(Application.Leave);
+    }
+
+    public void End(bool isGraceful)
+    {
+        if (HasEnded)
+            return;
+
+        (History.EndedAt, History.HasStoppedGracefully) = (_service.Now, isGraceful);
+        _service.WriteTrace(History, isGraceful ? "has stopped" : "is killed");
+        Links.CloseAll(isGraceful);
+        if (isGraceful && !History.HasOutage(_service.Now, _service.Now))
+            _service.Cluster.Leave(this);
+    }
+
+    public void Pause(TimeSpan length)
+    {
+        (_paused, _pausedUntil) = (_paused ?? [], Instant.Max(_pausedUntil, _service.Now + length));
+        History.Outages.Add((_service.Now, _pausedUntil));
+        _service.After(length, () =>
+        {
+            if (_service.Now < _pausedUntil || _paused is not { } inputs)
+                return;
+
+            _paused = null;
+            while (inputs.TryDequeue(out var input))
+                Do(input);
+        });
+    }
+
+    public void OnMembers(string[] others)
+    {
+        if (_members is null)
+            History.Outages[_joiningOutageIndex] = (History.StartedAt, _service.Now);
+        if (_members?.SequenceEqual(others) != true)
+            Do(() => Parts.Signal(new MembersChanged(others)));
+
+        _members = others;
+    }
+
+    /// <summary>Runs an input, after the pause if there is one, and sets the timer.</summary>
+    public void Do(Action input)
+    {
+        _paused?.Enqueue(input);
+        if (HasEnded || IsPaused)
+            return;
+
+        input();
+        Parts.EndTurn();
+        var due = Instant.Max(Clock, Instant.EarliestOf(Peer.NextDeadline, Parts.NextDeadline, Application.NextDeadline));
+        if (due < _armed)
+            _service.After((_armed = due) - Clock, () => Do(() => OnTick(due)));
+    }
+
+    public void DoAfter(TimeSpan delay, Action input) => _service.After(delay, () => Do(input));
+
+    void IPeerOutput.Send(Contact to, Frame frame) => Links.Send(to, frame);
+
+    void IPeerOutput.Signal(PeerSignal signal)
+    {
+        if (signal is LinkWanted wanted)
+            Links.TryDial(wanted.Contact, frame: null);
+        else if (signal is LookupCompleted { Purpose: LookupPurpose.Application } found)
+            Parts.Signal(new DirectoryFound(found.Result.Closest));
+    }
+
+    void IPeerOutput.Deliver(EnvelopeBody body, int hops)
+    {
+        _service.Processes[body.Origin].Application.BroadcastOf(body)?.Holders.Add((History, _service.Now));
+        Parts.OnBroadcast(body);
+    }
+
+    /// <summary>Joins through the first few nodes whenever one of them has no link, as discovery does.</summary>
+    private void KeepJoined() => Do(() =>
+    {
+        var others = _service.Nodes.Where(node => node != Node && node.IsRunning).Take(5).Select(node => node.Process).ToArray();
+        if (Clock == Instant.Zero || others.Any(other => !Links.Open.Contains(other) && Links.TryLink(other)))
+            Peer.Join([.. others.Select(other => other.Contact)], Clock);
+
+        _service.After(RejoinInterval, KeepJoined);
+    });
+
+    private void OnTick(Instant due)
+    {
+        if (_armed != due)
+            return;
+
+        _ticks = (Clock, _ticks.At == Clock ? _ticks.Count + 1 : 1);
+        if (_ticks.Count > MaxTicksAtOnce)
+        {
+            _service.RecordViolation("no deadline stays due", $"{History} is busy");
+            return;
+        }
+
+        _armed = Instant.Never;
+        if (Peer.NextDeadline <= Clock)
+            Peer.Advance(Clock);
+
+        Parts.Advance();
+    }
+}

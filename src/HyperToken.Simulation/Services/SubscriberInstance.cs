@@ -1,0 +1,224 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Simulation.Checking;
+
+namespace HyperToken.Simulation.Services;
+
+/// <summary>A subscriber in one process. Its handlers take their messages from a <see cref="Worker"/>, as live ones do.</summary>
+internal sealed class SubscriberInstance : IWorkerOutput
+{
+    private readonly Service _service;
+    private readonly SimulatedProcess _process;
+    private readonly SimulatedSubscriber _subscriber;
+    private readonly SubscriptionChecker _checker;
+    private readonly Worker _worker;
+    private Registration _registration;
+    private Instant _subscribedAt;
+    private Instant _armed = Instant.Never;
+
+    public SubscriberInstance(Service service, SimulatedProcess process, SimulatedSubscriber subscriber, SubscriptionChecker checker)
+    {
+        (_service, _process, _subscriber, _checker) = (service, process, subscriber, checker);
+        _worker = new Worker(subscriber.Handler.Rules ?? HandlerRules.OfActor(service.Log), this);
+        _registration = checker.Kind switch
+        {
+            SubscriptionKind.Plain => new Registration(RegistrationKind.Topic, Key.Topic),
+            SubscriptionKind.Named => new Registration(RegistrationKind.Named, Key.Topic, Key.Name),
+            _ => new Registration(RegistrationKind.Member, Key.Topic, Key.Name),
+        };
+    }
+
+    public bool HasBegun { get; private set; }
+
+    private SubscriptionKey Key => _subscriber.Key;
+
+    private SimulatedHandler Handler => _subscriber.Handler;
+
+    public void Subscribe(TimeSpan ago)
+    {
+        _subscribedAt = _service.Now;
+        var self = new HostRef(this);
+        if (Key.Topic.Length > 0)
+        {
+            _process.Parts.StartTopics();
+            var begun = _checker.Kind == SubscriptionKind.Named ? HostRef.None : SimulatedApplication.Then(() => OnBegun(_service.Now));
+            _process.Parts.Signal(new AddSubscriber(_registration, self) { Caller = begun, IsOrdered = Handler.KeyOf is not null });
+        }
+
+        if (_checker.Kind == SubscriptionKind.Named)
+            _process.Parts.Signal(
+                new LogRequest(new StartSubscription(Key, self, _process.Clock, ago) { Window = _service.Log.SubscriberWindow }));
+        if (_checker.Kind != SubscriptionKind.Plain)
+            _process.Application.Subscribers[Key] = this;
+    }
+
+    public void Handle(SubscriberSignal signal)
+    {
+        switch (signal)
+        {
+            case SubscriptionBegun:
+                OnBegun(_subscribedAt);
+                break;
+            case MessageDelivered delivered:
+                _worker.Add(JobOf(delivered), _process.Clock);
+                break;
+            case GapFound found:
+                _worker.Add(new Job(NamedJobs.IdOf(found.Gap), new HostRef(found.Gap)) { IsNotice = true }, _process.Clock);
+                break;
+            case DeliveryWithdrawn withdrawn:
+                _worker.Withdraw(new HostRef(withdrawn.Delivery));
+                break;
+            case RetryRequested hurried:
+                _worker.RetryNow(new HostRef(hurried.Delivery));
+                break;
+            case SubscriptionStopping:
+                _worker.Stop();
+                break;
+            case SubscriptionEnded:
+                _worker.Close();
+                break;
+        }
+
+        RunPendingJobs();
+    }
+
+    public void OnCursorSought(SubscriptionOrigin origin)
+    {
+        if (origin is SubscriptionOrigin.New or SubscriptionOrigin.NewOrLost)
+            _checker.OnStartedWithoutCursor(_process.History, _service.Now, hasWarned: origin == SubscriptionOrigin.NewOrLost);
+        else if (origin == SubscriptionOrigin.Rewound)
+            _checker.OnRewound();
+    }
+
+    /// <summary>Takes a message of a plain subscription.</summary>
+    public void Receive(Publication message) => OnReceived(message, isMarked: false);
+
+    public void Receive(Publication message, OpenTask task)
+    {
+        _registration = task.Member;
+        if (Handler.CanRead(message, _process))
+            Do(worker => worker.Add(task.ToJob(new HostRef(message)), _process.Clock));
+        else
+            _process.Parts.Signal(new SettleTask(task, Outcome.Unreadable));
+    }
+
+    public void Receive(LogGap gap)
+    {
+        _subscriber.Gaps.Add(gap);
+        var publisher = gap.Publisher is { } id ? _service.Processes.GetValueOrDefault(id) : null;
+        _service.WriteTrace(_process.History, $"{_checker.Kind} hears of {gap with { Message = null }} of {publisher?.History}");
+        var reported = new GapHistory(publisher?.History, gap.Count) { First = publisher is null ? 0 : gap.First };
+        if (gap.IsUnreadable)
+            _checker.OnUnreadable(reported, _service.Now);
+        else
+            _checker.OnGap(_process.History, reported, _service.Now);
+    }
+
+    /// <inheritdoc cref="ITopicOutput.KeyOf"/>
+    public object? KeyOf(Publication message) => Handler.CanRead(message, _process) ? Handler.KeyOf?.Invoke(message) : QueuedJob.UnknownKey;
+
+    public void Do(Action<Worker> change)
+    {
+        change(_worker);
+        RunPendingJobs();
+    }
+
+    void IWorkerOutput.Settle(Job job, Outcome outcome)
+    {
+        if (job.Content.Target is Publication message && outcome.Kind == OutcomeKind.Parked)
+            _checker.OnParked(message);
+        if ((job.Id.Target is OpenTask task ? new SettleTask(task, outcome) : NamedJobs.SignalOf(Key, job, outcome)) is { } signal)
+            _process.Parts.Signal(signal);
+    }
+
+    /// <summary>Ignores the cancellation, to simulate the worst case.</summary>
+    void IWorkerOutput.Cancel(Attempt attempt)
+    {
+    }
+
+    void IWorkerOutput.OnCapacityChanged(int room)
+    {
+        if (Key.IsGroup)
+            _process.Parts.Signal(new SetCapacity(_registration, room));
+    }
+
+    private Job JobOf(MessageDelivered delivered)
+    {
+        var body = delivered.Message;
+        var message = _service.Processes[body.Origin].Application.BroadcastOf(body)!;
+        if (body.Payload.Length < message.Bytes)
+            _service.RecordViolation("a subscriber gets whole messages", $"{_process.History} gets {message}");
+
+        var gap = new LogGap(body.Origin, body.Sequence, body.Sequence, IsUnreadable: true);
+        return Handler.CanRead(message, _process)
+            ? NamedJobs.Of(delivered, new HostRef(message), KeyOf(message), _process.Clock)
+            : new Job(new HostRef(delivered.Delivery), new HostRef(gap)) { IsNotice = true };
+    }
+
+    private void OnBegun(Instant since)
+    {
+        HasBegun = true;
+        _service.WriteTrace(_process.History, $"{_checker.Kind} has begun");
+        _checker.OnBegun(_process.History, since, _service.Now);
+    }
+
+    private void OnReceived(Publication message, bool isMarked)
+    {
+        _subscriber.Deliveries.Add((message, isMarked));
+        _service.WriteTrace(_process.History, $"{_checker.Kind} gets {message}{(isMarked ? ", marked" : "")}");
+        _checker.OnReceived(_process.History, message, isMarked, _service.Now);
+    }
+
+    private void RunPendingJobs()
+    {
+        while (_worker.Take(_process.Clock) is { } attempt)
+        {
+            if (attempt.Job.Content.Target is Publication message)
+                Begin(attempt, message);
+            else
+                Receive((LogGap)attempt.Job.Content.Target!);
+        }
+
+        if (_worker.NextDeadline >= _armed)
+            return;
+
+        var due = _armed = _worker.NextDeadline;
+        _process.DoAfter(Instant.Max(due, _process.Clock) - _process.Clock, () => Do(worker =>
+        {
+            _armed = _armed == due ? Instant.Never : _armed;
+            worker.Advance(_process.Clock);
+        }));
+    }
+
+    private void Begin(Attempt attempt, Publication message)
+    {
+        OnReceived(message, attempt.MayBeRepeated || (attempt.Job.Id.Target as OpenTask)?.MayBeRepeatedAt(_process.Clock) == true);
+        var reaction = Handler.React(message, attempt.Number);
+        if (reaction != default)
+            _checker.OnFailedOrSlow(message);
+
+        _process.DoAfter(reaction.Duration ?? _subscriber.HandlingTime, () => Do(worker =>
+        {
+            _service.WriteTrace(_process.History, $"{_checker.Kind} {reaction.End} {message}");
+            switch (reaction.End)
+            {
+                case HandlerEnd.Confirms:
+                    _subscriber.Confirmed.Add(message);
+                    _checker.OnConfirmed(_process.History, message, _service.Now);
+                    worker.Confirm(attempt, _process.Clock);
+                    break;
+                case HandlerEnd.Throws:
+                    worker.Fail(attempt, "The handler has thrown.", retryDelay: null, _process.Clock);
+                    break;
+                case HandlerEnd.Parks:
+                    worker.Park(attempt, "The handler has parked it.", _process.Clock);
+                    break;
+            }
+
+            worker.MoveOn(attempt, _process.Clock);
+        }));
+    }
+}

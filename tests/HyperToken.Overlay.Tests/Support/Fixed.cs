@@ -1,7 +1,0 @@
-namespace HyperToken.Overlay.Tests.Support;
-
-/// <summary>The fixed random seed for property tests, so that all machines test the same cases.</summary>
-internal static class Fixed
-{
-    public const string Replay = "20020307,1009";
-}
