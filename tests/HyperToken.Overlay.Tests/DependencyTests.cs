@@ -18,7 +18,7 @@ public sealed class DependencyTests
     [
         [Core, "Strategy"],
         ["Identity"],
-        ["Wire"],
+        ["Wire", "Ordering"],
         ["Kademlia", "Handshake"],
         ["Keepers"],
         ["Records", "Claims", "Broadcast", "Supernode", "Joining"],

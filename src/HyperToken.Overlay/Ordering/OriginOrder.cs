@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Overlay.Ordering;
 
 /// <summary>
 /// Restores the order in which each origin published its broadcasts. The overlay delivers each of them once, but a repaired one arrives
@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class OriginOrder<TItem>
 {
     private readonly Dictionary<PeerId, Stream> _streams = [];
-    private readonly RelayCounters _counters;
+    private readonly Action _onGapSkipped;
     private readonly TimeSpan _gapTimeout;
     private readonly TimeSpan _settleTime;
     private readonly int _maxHeld;
@@ -23,12 +23,12 @@ internal sealed class OriginOrder<TItem>
     /// <param name="maxOrigins">
     /// The maximum number of origins to remember, at least 1. Beyond it, the least recently active origin is evicted.
     /// </param>
-    /// <param name="counters">Counts the gaps that are skipped. Messages that fill them later are still passed on, out of order.</param>
+    /// <param name="onGapSkipped">Is called for each skipped gap. Messages that fill it later are still passed on, out of order.</param>
     /// <param name="settleTime">
     /// How long to wait for still earlier messages of a new origin after its earliest message so far has arrived. A peer that has just
     /// started receives the latest messages first. Repair then delivers the rest of those published since its start.
     /// </param>
-    public OriginOrder(TimeSpan gapTimeout, int maxHeld, int maxOrigins, RelayCounters counters, TimeSpan settleTime = default)
+    public OriginOrder(TimeSpan gapTimeout, int maxHeld, int maxOrigins, Action onGapSkipped, TimeSpan settleTime = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxHeld, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxOrigins, 1);
@@ -36,7 +36,7 @@ internal sealed class OriginOrder<TItem>
         _settleTime = settleTime;
         _maxHeld = maxHeld;
         _maxOrigins = maxOrigins;
-        _counters = counters;
+        _onGapSkipped = onGapSkipped;
     }
 
     /// <summary>The number of waiting messages.</summary>
@@ -184,7 +184,7 @@ internal sealed class OriginOrder<TItem>
     private void SkipGap(Stream stream, Action<TItem> next)
     {
         if (stream.HasBegun)
-            _counters.GapsGivenUp++;
+            _onGapSkipped();
         else
             stream.First = (stream.Incarnation, stream.Held.Keys.First());
 

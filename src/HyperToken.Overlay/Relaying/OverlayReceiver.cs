@@ -3,6 +3,7 @@ using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Ordering;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
@@ -30,7 +31,7 @@ internal sealed class OverlayReceiver(
     private const int MaxHeldBack = 10_000;
 
     /// <summary>Clients must receive each relay's broadcasts, joins and departures in their original order.</summary>
-    private readonly OriginOrder<EnvelopeBody> _order = new(settings.OrderPatience, MaxHeldBack, settings.MaxRelays, counters);
+    private readonly OriginOrder<EnvelopeBody> _order = new(settings.OrderPatience, MaxHeldBack, settings.MaxRelays, () => counters.GapsGivenUp++);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _order.NextDeadline;

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// The role of a peer in a network of supernodes and leaves (docs/supernodes.md). It manages the supernodes of a leaf, the
+/// The role of a peer in a network of supernodes and leaves (docs/explanation/supernodes.md). It manages the supernodes of a leaf, the
 /// leaves of a supernode, and the change from one role to the other.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -1,5 +1,5 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Ordering;
 
 namespace HyperToken.Overlay.Topics;
 
@@ -14,7 +14,6 @@ public sealed class TopicInbox
     private const int DefaultMaxHeldBytes = 64 << 20;
     private const int MaxPublishers = 10_000;
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1);
-    private readonly RelayCounters _counters = new();
     private readonly OriginOrder<TopicMessage?> _order;
     private readonly Action<TopicMessage?> _release;
     private readonly int _maxHeldBytes = DefaultMaxHeldBytes;
@@ -33,7 +32,7 @@ public sealed class TopicInbox
     /// </param>
     public TopicInbox(TimeSpan patience, Instant newUntil)
     {
-        _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, _counters, SettleTime) { NewUntil = newUntil };
+        _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, () => GapsGivenUp++, SettleTime) { NewUntil = newUntil };
 
         // A closure would be allocated for every message.
         _release = Release;
@@ -48,7 +47,7 @@ public sealed class TopicInbox
     public long TooEarly => _order.TooEarly;
 
     /// <summary>How often a missing message was skipped. If it arrives later, it is delivered out of order.</summary>
-    public long GapsGivenUp => _counters.GapsGivenUp;
+    public long GapsGivenUp { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _order.NextDeadline;

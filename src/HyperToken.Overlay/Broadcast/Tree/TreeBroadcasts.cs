@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// The tree plan at one peer (docs/broadcast.md). A peer that receives a payload with height h serves its own buckets below h:
+/// The tree plan at one peer (docs/explanation/broadcast.md). A peer that receives a payload with height h serves its own buckets below h:
 /// it divides them into subtrees and sends the message to one delegate in each. This class acknowledges payloads and answers the
 /// requests of their senders. <see cref="SubtreeTracker"/> handles the responses of the delegates.
 /// </summary>

@@ -1,18 +1,18 @@
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Ordering;
 
-namespace HyperToken.Overlay.Tests.Relaying;
+namespace HyperToken.Overlay.Tests.Ordering;
 
 public sealed class OriginOrderTests
 {
     private static readonly PeerId A = PeerId.Derive(1, 1);
     private static readonly PeerId B = PeerId.Derive(1, 2);
     private static readonly TimeSpan ReorderTimeout = TimeSpan.FromSeconds(1);
-    private readonly RelayCounters _counters = new();
+    private int _gaps;
     private readonly OriginOrder<string> _order;
     private readonly List<string> _handedOn = [];
 
-    public OriginOrderTests() => _order = new OriginOrder<string>(ReorderTimeout, maxHeld: 4, maxOrigins: 2, _counters);
+    public OriginOrderTests() => _order = new OriginOrder<string>(ReorderTimeout, maxHeld: 4, maxOrigins: 2, () => _gaps++);
 
     [Fact]
     public void Messages_in_order_are_handed_on_at_once()
@@ -38,7 +38,7 @@ public sealed class OriginOrderTests
 
         Assert.Equal(["a1", "b9", "a2", "a3", "a4"], _handedOn);
         Assert.Equal(0, _order.Held);
-        Assert.Equal(0, _counters.GapsGivenUp);
+        Assert.Equal(0, _gaps);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class OriginOrderTests
         Add(A, 2, "a2", 1_300);
 
         Assert.Equal(["a1", "a3", "a6", "a2"], _handedOn);
-        Assert.Equal(2, _counters.GapsGivenUp);
+        Assert.Equal(2, _gaps);
         Assert.Equal(Instant.Never, _order.NextDeadline);
     }
 
@@ -120,7 +120,7 @@ public sealed class OriginOrderTests
     public void Whatever_the_order_of_arrival_each_is_handed_on_once_and_in_order(ulong seed)
     {
         var random = new RandomSource(seed);
-        var order = new OriginOrder<(PeerId Origin, ulong Sequence)>(ReorderTimeout, 1000, 10, new RelayCounters());
+        var order = new OriginOrder<(PeerId Origin, ulong Sequence)>(ReorderTimeout, 1000, 10, () => _gaps++);
         var arrivals = new List<(PeerId Origin, ulong Sequence, int At)>();
         for (ulong sequence = 1; sequence <= 100; sequence++)
         {
