@@ -25,7 +25,9 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
         var cluster = Cluster.Get(system);
         var (protocol, seeds) = (cluster.SelfAddress.Protocol, cluster.Settings.SeedNodes);
         if (cluster.State.Members.IsEmpty && !seeds.IsEmpty && seeds.All(seed => seed.Protocol != protocol))
-            throw new SeedException($"{system.Name} has not joined its cluster: akka.cluster.seed-nodes must begin with {protocol}://, as its own address does.");
+            throw new SeedException(
+                $"{system.Name} has not joined its cluster: "
+                + $"akka.cluster.seed-nodes must begin with {protocol}://, as its own address does.");
 
         // A joining node learns the members one by one and the leader last, so wait for the leader.
         for (var waited = TimeSpan.Zero; waited < JoinTimeout && cluster.State.Leader is null; waited += PollInterval)
@@ -39,7 +41,8 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
         }
 
         var members = state.Members.Except(state.Unreachable)
-            .Where(member => member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up && (role is null || member.HasRole(role)))
+            .Where(member =>
+                member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up && (role is null || member.HasRole(role)))
             .Select(member => member.Address)
             .Where(address => address != cluster.SelfAddress);
         return [.. members.Select(address => address.ToString())];

@@ -9,8 +9,8 @@ using HyperToken.Topics;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// The peer of one node of an Akka cluster. It finds the peers of the other members through the cluster's membership, and is linked to them over
-/// Akka.Remote. It leaves automatically when the actor system shuts down, including when the cluster has downed the node.
+/// The peer of one node of an Akka cluster. It finds the peers of the other members through the cluster's membership, and is linked to them
+/// over Akka.Remote. It leaves automatically when the actor system shuts down, including when the cluster has downed the node.
 /// </summary>
 public sealed class ClusterPeer : IAsyncDisposable
 {
@@ -124,7 +124,8 @@ public sealed class ClusterPeer : IAsyncDisposable
         catch (InvalidActorNameException taken)
         {
             await peer.KillAsync().ConfigureAwait(false);
-            throw new InvalidOperationException($"Another HyperToken peer of {system.Name} already accepts this node's links, or is still stopping.", taken);
+            throw new InvalidOperationException(
+                $"Another HyperToken peer of {system.Name} already accepts this node's links, or is still stopping.", taken);
         }
     }
 
@@ -162,15 +163,19 @@ public sealed class ClusterPeer : IAsyncDisposable
 
     private static async Task<ClusterPeer> StartPartsAsync(ActorSystem system, ClusterPeerOptions options, PeerHolder holder)
     {
-        var peer = await StartPeerAsync(system, new PeerOptions { Keys = options.Keys, Settings = options.Settings, Address = options.Address }).ConfigureAwait(false);
+        var peer =
+            await StartPeerAsync(system, new PeerOptions { Keys = options.Keys, Settings = options.Settings, Address = options.Address })
+                .ConfigureAwait(false);
         try
         {
             var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
-            var status = await NetworkStatus.StartAsync(peer, ((ExtendedActorSystem)system).Provider.DefaultAddress.HostPort()).ConfigureAwait(false);
+            var status = await NetworkStatus.StartAsync(peer, ((ExtendedActorSystem)system).Provider.DefaultAddress.HostPort())
+                .ConfigureAwait(false);
             var metrics = await PeerMetrics.StartAsync(peer).ConfigureAwait(false);
             peer.Stopped.Register(metrics.Dispose);
             peer.HostQueries = [new ClusterQuery(system)];
-            var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] }).ConfigureAwait(false);
+            var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] })
+                .ConfigureAwait(false);
 
             // A message published before the join would reach other nodes only by repair and out of order, and new nodes would skip it.
             _ = peer.HoldBroadcastsAsync(keeper.Tried);

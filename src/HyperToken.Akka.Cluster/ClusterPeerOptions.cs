@@ -13,8 +13,8 @@ public sealed record ClusterPeerOptions
     public KeyPair? Keys { get; init; }
 
     /// <summary>
-    /// The address at which peers outside the cluster can connect to this node: <c>ws://host:port/overlay</c> or <c>wss://…</c>. A listener of
-    /// HyperToken.Relay has to serve it. By default only members of the cluster can connect.
+    /// The address at which peers outside the cluster can connect to this node: <c>ws://host:port/overlay</c> or <c>wss://…</c>. A listener
+    /// of HyperToken.Relay has to serve it. By default only members of the cluster can connect.
     /// </summary>
     public string? Address { get; init; }
 

@@ -30,8 +30,10 @@ public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
 
         var cluster = Cluster.Get(system);
         var state = cluster.State;
-        var members = await Task.WhenAll(state.Members.Select(member => DescribeAsync(member, !state.Unreachable.Contains(member), stop))).ConfigureAwait(false);
-        return new ClusterView(cluster.SelfAddress.ToString(), state.Leader?.ToString(), members.Count(member => !member.IsReachable), members);
+        var members = await Task.WhenAll(state.Members.Select(member => DescribeAsync(member, !state.Unreachable.Contains(member), stop)))
+            .ConfigureAwait(false);
+        return new ClusterView(
+            cluster.SelfAddress.ToString(), state.Leader?.ToString(), members.Count(member => !member.IsReachable), members);
     }
 
     private async Task<MemberView> DescribeAsync(Member member, bool isReachable, CancellationToken stop) => new(

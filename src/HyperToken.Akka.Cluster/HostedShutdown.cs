@@ -8,8 +8,8 @@ using Microsoft.Extensions.Hosting;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Lets the host decide when the actor system stops: after the web server and the hosted services that use it. By default Akka.NET handles SIGTERM
-/// itself, and stops the peer while requests still come in.
+/// Lets the host decide when the actor system stops: after the web server and the hosted services that use it. By default Akka.NET handles
+/// SIGTERM itself, and stops the peer while requests still come in.
 /// </summary>
 internal static class HostedShutdown
 {
@@ -20,12 +20,16 @@ internal static class HostedShutdown
     {
         var config = akka.Configuration.GetOrElse(Config.Empty);
         akka.AddHocon(LeavePhase.TimeoutConfigFor(config), HoconAddMode.Append);
-        return config.HasPath(Hook) ? akka : akka.AddHocon($"{Hook} = off", HoconAddMode.Append).AddStartup((system, _) => HandleHangUpAndExit(system));
+        return config.HasPath(Hook)
+            ? akka
+            : akka.AddHocon($"{Hook} = off", HoconAddMode.Append).AddStartup((system, _) => HandleHangUpAndExit(system));
     }
 
     /// <summary>Returns the lifetime of the host that has started an actor system; null if there is no host.</summary>
     public static IHostApplicationLifetime? HostOf(ActorSystem system) =>
-        system.Settings.Setup.Get<DependencyResolverSetup>() is { HasValue: true } setup ? setup.Value.DependencyResolver.GetService<IHostApplicationLifetime>() : null;
+        system.Settings.Setup.Get<DependencyResolverSetup>() is { HasValue: true } setup
+            ? setup.Value.DependencyResolver.GetService<IHostApplicationLifetime>()
+            : null;
 
     /// <summary>
     /// The disabled Akka.NET hook also shuts down gracefully on SIGHUP and <see cref="Environment.Exit"/>. The host handles neither.
@@ -46,6 +50,7 @@ internal static class HostedShutdown
         });
 
         // The process ends when this returns, so it has to block.
-        void ShutDown(object? sender, EventArgs exit) => Task.WaitAny([shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance)], shutdown.TotalTimeout);
+        void ShutDown(object? sender, EventArgs exit) =>
+            Task.WaitAny([shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance)], shutdown.TotalTimeout);
     }
 }

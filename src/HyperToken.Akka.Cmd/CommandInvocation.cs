@@ -17,14 +17,16 @@ internal sealed class CommandInvocation(IEnumerable<Tuple<string, string>> argum
             // Tables abbreviate ids with an ellipsis, which users may copy along with the prefix.
             var idPrefix = ValueOf(HyperTokenPalette.PeerSwitch).TrimEnd('…');
             var running = Running;
-            HyperTokenPeer[] named = [.. running.Where(peer => peer.Id.ToString().StartsWith(idPrefix, StringComparison.OrdinalIgnoreCase))];
+            HyperTokenPeer[] named =
+                [.. running.Where(peer => peer.Id.ToString().StartsWith(idPrefix, StringComparison.OrdinalIgnoreCase))];
             return named switch
             {
                 [var only] => only,
                 [] when running.Count == 0 => throw new InspectionException("No peer runs in this actor system."),
                 [] => throw new InspectionException($"No peer has an id that begins with {idPrefix}; 'hypertoken peers' lists them."),
                 _ when idPrefix.Length == 0 => throw new InspectionException(
-                    $"{named.Length} peers run here: name one with {HyperTokenPalette.PeerSwitch} and the beginning of its id. 'hypertoken peers' lists them."),
+                    $"{named.Length} peers run here: name one with {HyperTokenPalette.PeerSwitch} and the beginning of its id. "
+                    + "'hypertoken peers' lists them."),
                 _ => throw new InspectionException($"{named.Length} peers have an id that begins with {idPrefix}; add more digits."),
             };
         }

@@ -12,7 +12,8 @@ namespace HyperToken.Commands;
 public sealed class HyperTokenCommands : CommandPaletteHandler
 {
     private const string Root = "hypertoken.cmd";
-    private static readonly Config DefaultConfig = ConfigurationFactory.FromResource<HyperTokenCommands>("HyperToken.Commands.reference.conf");
+    private static readonly Config DefaultConfig = ConfigurationFactory.FromResource<HyperTokenCommands>(
+        "HyperToken.Commands.reference.conf");
     private Props? _handler;
 
     /// <summary>Creates a palette for one actor system.</summary>
@@ -23,9 +24,12 @@ public sealed class HyperTokenCommands : CommandPaletteHandler
 
     /// <summary>The props of the actor that serves one pbm client.</summary>
     /// <exception cref="InvalidOperationException">The palette is not registered yet.</exception>
-    public override Props HandlerProps => _handler ?? throw new InvalidOperationException("Register the palette first: PetabridgeCmd.RegisterCommandPalette.");
+    public override Props HandlerProps =>
+        _handler ?? throw new InvalidOperationException("Register the palette first: PetabridgeCmd.RegisterCommandPalette.");
 
-    /// <summary>Reads the settings (<c>hypertoken.cmd</c>). <see cref="PetabridgeCmd"/> calls this when the palette is registered.</summary>
+    /// <summary>
+    /// Reads the settings (<c>hypertoken.cmd</c>). <see cref="PetabridgeCmd"/> calls this when the palette is registered.
+    /// </summary>
     /// <exception cref="HyperTokenConfigurationException">A value is invalid, or there is no such setting.</exception>
     public override void OnRegister(PetabridgeCmd plugin)
     {

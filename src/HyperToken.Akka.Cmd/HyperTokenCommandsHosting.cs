@@ -12,7 +12,8 @@ public static class HyperTokenCommandsHosting
     /// </summary>
     /// <param name="akka">The actor system.</param>
     /// <param name="registerMore">Registers other palettes, such as pbm's own for clusters.</param>
-    public static AkkaConfigurationBuilder WithHyperTokenCommands(this AkkaConfigurationBuilder akka, Action<PetabridgeCmd>? registerMore = null)
+    public static AkkaConfigurationBuilder WithHyperTokenCommands(
+        this AkkaConfigurationBuilder akka, Action<PetabridgeCmd>? registerMore = null)
     {
         ArgumentNullException.ThrowIfNull(akka);
 

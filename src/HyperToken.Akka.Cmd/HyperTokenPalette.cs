@@ -34,18 +34,28 @@ internal static class HyperTokenPalette
         Query("stats", "stats", "Shows the peer's counters, and the resource usage of its process."),
         Query("log", "log", "Shows the backlog of the peer's named subscriptions, and the state of its log file."),
         new(
-            "topics", "Shows the subscribers of one topic or of all topics, on all nodes.", [new(NameSwitch, "name", "The topic. Without it, all are shown.", IsMandatory: false), Peer],
+            "topics", "Shows the subscribers of one topic or of all topics, on all nodes.",
+            [new(NameSwitch, "name", "The topic. Without it, all are shown.", IsMandatory: false), Peer],
             invocation => AskAsync(invocation, "topics", invocation.ValueOf(NameSwitch))),
         .. SubscriptionCommands.All(Peer),
         new(
-            "lookup", "Looks up an id, and shows the peers closest to it.", [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
+            "lookup", "Looks up an id, and shows the peers closest to it.",
+            [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
             invocation => AskAsync(invocation, "lookup", invocation.ValueOf(IdSwitch))),
-        new("broadcast", "Sends a text to all peers of the network.", [new(TextSwitch, "text", "The text."), Peer], BroadcastAsync) { IsChange = true },
-        new("strategy", "Switches the peer to another strategy.", [new(NameSwitch, "name", $"One of {StrategyNames}."), Peer], SwitchStrategyAsync) { IsChange = true },
+        new("broadcast", "Sends a text to all peers of the network.", [new(TextSwitch, "text", "The text."), Peer], BroadcastAsync)
+        {
+            IsChange = true,
+        },
+        new(
+            "strategy",
+            "Switches the peer to another strategy.",
+            [new(NameSwitch, "name", $"One of {StrategyNames}."), Peer],
+            SwitchStrategyAsync) { IsChange = true },
         new("leave", "Makes the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsChange = true },
     ];
 
-    private static PaletteCommand Query(string name, string query, string help) => new(name, help, [Peer], invocation => AskAsync(invocation, query));
+    private static PaletteCommand Query(string name, string query, string help) =>
+        new(name, help, [Peer], invocation => AskAsync(invocation, query));
 
     /// <summary>Runs the same query as the admin endpoint does for <c>hypertoken inspect</c>.</summary>
     private static Task<object> AskAsync(CommandInvocation invocation, string query, string argument = "") =>
@@ -64,7 +74,8 @@ internal static class HyperTokenPalette
             throw new InspectionException($"There is no text. Write it after {TextSwitch}.");
 
         var peer = invocation.Peer;
-        var reach = await peer.BroadcastAcknowledgedAsync("line", Encoding.UTF8.GetBytes(text), peer.CapReachTimeout(ReachTimeout)).ConfigureAwait(false);
+        var reach = await peer.BroadcastAcknowledgedAsync("line", Encoding.UTF8.GetBytes(text), peer.CapReachTimeout(ReachTimeout))
+            .ConfigureAwait(false);
         return new Reach(reach.Reached, reach.IsComplete);
     }
 

@@ -11,7 +11,10 @@ internal sealed class PaletteActor : CommandHandlerActor
         : base(Definition)
     {
         foreach (var command in HyperTokenPalette.Commands)
-            Process(command.Name, invocation => command.AnswerAsync(new CommandInvocation(invocation.Arguments, overlay), allowsChanges).PipeTo(Sender, success: ToResponse));
+            Process(
+                command.Name,
+                invocation => command.AnswerAsync(new CommandInvocation(invocation.Arguments, overlay), allowsChanges)
+                    .PipeTo(Sender, success: ToResponse));
     }
 
     /// <summary>The names, arguments and help texts of all commands, for pbm.</summary>
@@ -21,7 +24,8 @@ internal sealed class PaletteActor : CommandHandlerActor
     {
         var builder = new CommandDefinitionBuilder().WithName(command.Name).WithDescription(command.Help);
         foreach (var (@switch, name, help, isMandatory) in command.Arguments)
-            builder = builder.WithArgument(argument => argument.WithName(name).WithDescription(help).IsMandatory(isMandatory).WithSwitch(@switch));
+            builder = builder.WithArgument(argument =>
+                argument.WithName(name).WithDescription(help).IsMandatory(isMandatory).WithSwitch(@switch));
 
         return builder.Build();
     }

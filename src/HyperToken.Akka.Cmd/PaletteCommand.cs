@@ -10,7 +10,8 @@ namespace HyperToken.Commands;
 /// <param name="Help">The description in pbm's help.</param>
 /// <param name="Arguments">The arguments that it takes.</param>
 /// <param name="Run">Runs the command, and returns a record to display.</param>
-internal sealed record PaletteCommand(string Name, string Help, IReadOnlyList<PaletteArgument> Arguments, Func<CommandInvocation, Task<object>> Run)
+internal sealed record PaletteCommand(
+    string Name, string Help, IReadOnlyList<PaletteArgument> Arguments, Func<CommandInvocation, Task<object>> Run)
 {
     /// <summary>Whether the command changes state.</summary>
     public bool IsChange { get; init; }
@@ -24,7 +25,9 @@ internal sealed record PaletteCommand(string Name, string Help, IReadOnlyList<Pa
         try
         {
             var answer = await Run(invocation).ConfigureAwait(false);
-            return (string.Join('\n', AnswerView.Of(JsonSerializer.SerializeToElement(answer, answer.GetType(), JsonSerializerOptions.Web))), IsError: false);
+            return (
+                string.Join('\n', AnswerView.Of(JsonSerializer.SerializeToElement(answer, answer.GetType(), JsonSerializerOptions.Web))),
+                IsError: false);
         }
         catch (AskTimeoutException)
         {

@@ -21,5 +21,6 @@ internal sealed record PeerList(int Running, IReadOnlyList<PeerLine> Peers)
 /// <summary>The summary of one peer in <c>peers</c>. The command <c>status</c> shows the details.</summary>
 internal sealed record PeerLine(string Id, string Strategy, string? Role, int EstimatedPeers, int Contacts, int Connections)
 {
-    public static PeerLine Of(PeerView peer) => new(peer.Id, peer.Strategy, peer.Role, peer.EstimatedPeers, peer.Contacts, peer.Connections);
+    public static PeerLine Of(PeerView peer) =>
+        new(peer.Id, peer.Strategy, peer.Role, peer.EstimatedPeers, peer.Contacts, peer.Connections);
 }

@@ -18,7 +18,10 @@ internal static class SubscriptionCommands
         from verb in SubscriptionVerb.All
         let arguments = (PaletteArgument[])[.. NeededBy(verb), Topic, Node, peer]
         let name = verb == SubscriptionVerb.List ? SubscriptionsQuery.QueryName : verb.Name
-        select new PaletteCommand(name, verb.Description, arguments, invocation => RunAsync(verb, arguments, invocation)) { IsChange = verb.IsChange };
+        select new PaletteCommand(name, verb.Description, arguments, invocation => RunAsync(verb, arguments, invocation))
+        {
+            IsChange = verb.IsChange,
+        };
 
     private static PaletteArgument[] NeededBy(SubscriptionVerb verb) => verb.ValueName switch
     {

@@ -1,6 +1,8 @@
 namespace HyperToken.Discovery;
 
-/// <summary>How an actor system finds services. Properties that are null keep their value from the configuration (<c>akka.discovery.hypertoken</c>).</summary>
+/// <summary>
+/// How an actor system finds services. Properties that are null keep their value from the configuration (<c>akka.discovery.hypertoken</c>).
+/// </summary>
 public sealed record DiscoveryOptions
 {
     /// <summary>The shared secret that a node needs to look up or register instances: at least 16 characters.</summary>
@@ -9,7 +11,9 @@ public sealed record DiscoveryOptions
     /// <summary>The IP address and port at which other peers connect to this one, such as <c>10.0.0.5:4100</c>.</summary>
     public string? Listen { get; init; }
 
-    /// <summary>The address that the peer advertises, if it differs from the listening address: <c>ws://host:port/overlay</c> or <c>wss://…</c>.</summary>
+    /// <summary>
+    /// The address that the peer advertises, if it differs from the listening address: <c>ws://host:port/overlay</c> or <c>wss://…</c>.
+    /// </summary>
     public string? Address { get; init; }
 
     /// <summary>The bootstrap peers: <c>host:port</c>, <c>wss://…</c>, <c>dns://name:port</c> or <c>file:PATH</c>.</summary>
@@ -19,7 +23,10 @@ public sealed record DiscoveryOptions
     public string? ContactsPath { get; init; }
 }
 
-/// <summary>How nodes form a cluster without seed nodes. Properties that are null keep their value from the configuration (<c>akka.discovery.hypertoken.bootstrap</c>).</summary>
+/// <summary>
+/// How nodes form a cluster without seed nodes. Properties that are null keep their value from the configuration
+/// (<c>akka.discovery.hypertoken.bootstrap</c>).
+/// </summary>
 public sealed record BootstrapOptions
 {
     /// <summary>The name under which the nodes of the cluster find each other. By default, that of the actor system.</summary>

@@ -38,7 +38,9 @@ internal sealed class DiscoveryPeer
         if (_dedicated is null)
         {
             return _extension.FindPeer()
-                ?? throw new InvalidOperationException($"No HyperToken peer runs on {_system.Name} that could find services. Set akka.discovery.hypertoken.peer.seeds, or start one.");
+                ?? throw new InvalidOperationException(
+                    $"No HyperToken peer runs on {_system.Name} that could find services. "
+                    + "Set akka.discovery.hypertoken.peer.seeds, or start one.");
         }
 
         var (peer, keeper) = await _dedicated.WaitAsync(stop).ConfigureAwait(false);
@@ -53,10 +55,14 @@ internal sealed class DiscoveryPeer
         try
         {
             if (listener is null && _settings.Address is not null)
-                Logging.GetLogger(_system, this).Warning("akka.discovery.hypertoken.peer.address has no effect without peer.listen, because nobody could connect there.");
+                Logging.GetLogger(_system, this).Warning(
+                    "akka.discovery.hypertoken.peer.address has no effect without peer.listen, because nobody could connect there.");
 
             var address = listener is null ? null : _settings.Address ?? AddressOf(listener);
-            var peer = await _extension.StartPeerAsync(new PeerOptions { Keys = keys, Address = address, Settings = _extension.Settings.WithoutLogFile }).ConfigureAwait(false);
+            var peer =
+                await _extension.StartPeerAsync(
+                    new PeerOptions { Keys = keys, Address = address, Settings = _extension.Settings.WithoutLogFile })
+                        .ConfigureAwait(false);
             peer.IsPrivate = true;
             listener?.Serve(peer);
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions
@@ -66,12 +72,13 @@ internal sealed class DiscoveryPeer
             }).ConfigureAwait(false);
 
             // The peer itself leaves in an earlier phase, and needs its connections for that.
-            CoordinatedShutdown.Get(_system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-discovery-stop", async () =>
-            {
-                await keeper.DisposeAsync().ConfigureAwait(false);
-                await CloseAsync().ConfigureAwait(false);
-                return Done.Instance;
-            });
+            CoordinatedShutdown.Get(_system).AddTask(
+                CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-discovery-stop", async () =>
+                {
+                    await keeper.DisposeAsync().ConfigureAwait(false);
+                    await CloseAsync().ConfigureAwait(false);
+                    return Done.Instance;
+                });
             return (peer, keeper);
         }
         catch
@@ -101,6 +108,7 @@ internal sealed class DiscoveryPeer
 
         return _system.Provider.DefaultAddress.Host is { Length: > 0 } host
             ? $"ws://{host}:{endpoint.Port}/overlay"
-            : throw new InvalidOperationException($"The peer listens at {endpoint}, so akka.discovery.hypertoken.peer.address has to say how others reach it.");
+            : throw new InvalidOperationException(
+                $"The peer listens at {endpoint}, so akka.discovery.hypertoken.peer.address has to say how others reach it.");
     }
 }

@@ -32,7 +32,8 @@ internal sealed record DiscoverySettings
     /// <summary>Whether discovery starts a dedicated peer instead of using the application's.</summary>
     public bool HasOwnPeer => Listen is not null || Seeds.Count > 0 || ContactsPath is not null;
 
-    private static Config DefaultConfig { get; } = ConfigurationFactory.FromResource<DiscoverySettings>("HyperToken.Discovery.reference.conf");
+    private static Config DefaultConfig { get; } = ConfigurationFactory.FromResource<DiscoverySettings>(
+        "HyperToken.Discovery.reference.conf");
 
     /// <summary>Adds the defaults to an actor system, and reads its settings.</summary>
     /// <exception cref="HyperTokenConfigurationException">A value is invalid, or there is no such setting.</exception>
@@ -60,7 +61,10 @@ internal sealed record DiscoverySettings
     {
         var secrets = new SettingsReader(system.Settings.Config, "hypertoken").Secrets("network-secret", NetworkSecret.MinLength);
         if (secrets.Count > 1)
-            system.Log.Warning("Discovery uses only the first network secret. Set {Setting} to that one before you change their order, or instances will not find each other", $"{Root}.secret");
+            system.Log.Warning(
+                "Discovery uses only the first network secret. "
+                + "Set {Setting} to that one before you change their order, or instances will not find each other",
+                $"{Root}.secret");
 
         return secrets.Count > 0 ? secrets[0] : null;
     }

@@ -4,8 +4,8 @@ using Akka.Discovery;
 namespace HyperToken.Discovery;
 
 /// <summary>
-/// The discovery method <c>hypertoken</c> of Akka.Discovery: finds the instances that were registered with <see cref="ServiceDirectory"/>. A lookup finds
-/// those that were registered with the same service name, port name and protocol.
+/// The discovery method <c>hypertoken</c> of Akka.Discovery: finds the instances that were registered with <see cref="ServiceDirectory"/>.
+/// A lookup finds those that were registered with the same service name, port name and protocol.
 /// </summary>
 /// <param name="system">The actor system. <c>akka.discovery.hypertoken</c> has the settings.</param>
 public sealed class HyperTokenDiscovery(ExtendedActorSystem system) : ServiceDiscovery

@@ -11,7 +11,9 @@ namespace HyperToken.Discovery;
 /// <summary>Adds service discovery and cluster bootstrap to an actor system that Akka.Hosting starts.</summary>
 public static class HyperTokenDiscoveryHosting
 {
-    /// <summary>Makes <c>hypertoken</c> the discovery method of Akka.Discovery, unless the configuration names another, and starts its peer.</summary>
+    /// <summary>
+    /// Makes <c>hypertoken</c> the discovery method of Akka.Discovery, unless the configuration names another, and starts its peer.
+    /// </summary>
     /// <param name="akka">The actor system.</param>
     /// <param name="options">The discovery options, or null to use the configuration.</param>
     public static AkkaConfigurationBuilder WithHyperTokenDiscovery(this AkkaConfigurationBuilder akka, DiscoveryOptions? options = null)
@@ -19,7 +21,10 @@ public static class HyperTokenDiscoveryHosting
         ArgumentNullException.ThrowIfNull(akka);
         options ??= new DiscoveryOptions();
         return akka
-            .AddHocon("akka.discovery { method = hypertoken, hypertoken.class = \"HyperToken.Discovery.HyperTokenDiscovery, HyperToken.Akka.Discovery\" }", HoconAddMode.Append)
+            .AddHocon(
+                "akka.discovery { method = hypertoken, hypertoken.class = \"HyperToken.Discovery.HyperTokenDiscovery, "
+                + "HyperToken.Akka.Discovery\" }",
+                HoconAddMode.Append)
             .Set("secret", options.Secret)
             .Set("peer.listen", options.Listen)
             .Set("peer.address", options.Address)
@@ -30,8 +35,8 @@ public static class HyperTokenDiscoveryHosting
     }
 
     /// <summary>
-    /// Joins the node to its cluster without seed nodes: see <see cref="ClusterBootstrap"/>. The health check <c>hypertoken-bootstrap</c>, tagged
-    /// <c>ready</c>, reports what the node is waiting for. Call <see cref="WithHyperTokenDiscovery"/> first.
+    /// Joins the node to its cluster without seed nodes: see <see cref="ClusterBootstrap"/>. The health check <c>hypertoken-bootstrap</c>,
+    /// tagged <c>ready</c>, reports what the node is waiting for. Call <see cref="WithHyperTokenDiscovery"/> first.
     /// </summary>
     /// <param name="akka">The actor system. It must be a cluster node, without seed nodes.</param>
     /// <param name="options">The bootstrap options, or null to use the configuration.</param>
@@ -43,17 +48,21 @@ public static class HyperTokenDiscoveryHosting
         return akka
             .Set("bootstrap.service", options.Service)
             .Set("bootstrap.required-nodes", options.RequiredNodes)
-            .Set("bootstrap.stable-for", options.StableFor is { } stable ? string.Create(CultureInfo.InvariantCulture, $"{stable.TotalMilliseconds} ms") : null)
+            .Set(
+                "bootstrap.stable-for",
+                options.StableFor is { } stable ? string.Create(CultureInfo.InvariantCulture, $"{stable.TotalMilliseconds} ms") : null)
             .AddStartup((system, _) =>
             {
                 bootstrap = ClusterBootstrap.Start(system);
                 return Task.CompletedTask;
             })
-            .WithHealthCheck("hypertoken-bootstrap", (system, _, _) => Task.FromResult(Check(system, bootstrap)), tags: ["ready", "hypertoken"]);
+            .WithHealthCheck(
+                "hypertoken-bootstrap", (system, _, _) => Task.FromResult(Check(system, bootstrap)), tags: ["ready", "hypertoken"]);
     }
 
     private static HealthCheckResult Check(ActorSystem system, ClusterBootstrap? bootstrap) =>
-        Cluster.Get(system).State.Members.IsEmpty ? HealthCheckResult.Unhealthy($"This node is not in a cluster yet. {bootstrap?.Obstacle}".TrimEnd())
+        Cluster.Get(system).State.Members.IsEmpty
+            ? HealthCheckResult.Unhealthy($"This node is not in a cluster yet. {bootstrap?.Obstacle}".TrimEnd())
         : bootstrap?.Obstacle is { } obstacle ? HealthCheckResult.Degraded(obstacle)
         : HealthCheckResult.Healthy();
 

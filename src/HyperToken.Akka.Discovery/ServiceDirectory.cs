@@ -53,11 +53,15 @@ public sealed class ServiceDirectory : IExtension
     }
 
     /// <summary>
-    /// Registers an instance until the registration is disposed or the actor system shuts down. If the process crashes, lookups return the instance for up to
-    /// 90 seconds more. The call returns at once: see <see cref="ServiceRegistration.Registered"/>.
+    /// Registers an instance until the registration is disposed or the actor system shuts down. If the process crashes, lookups return the
+    /// instance for up to 90 seconds more. The call returns at once: see <see cref="ServiceRegistration.Registered"/>.
     /// </summary>
-    /// <param name="service">The lookup that finds the instance: the name of the service, and the port name and protocol if it has several ports.</param>
-    /// <param name="instance">The host name or IP address, and the port. The property <c>Address</c> is ignored: clients resolve the host.</param>
+    /// <param name="service">
+    /// The lookup that finds the instance: the name of the service, and the port name and protocol if it has several ports.
+    /// </param>
+    /// <param name="instance">
+    /// The host name or IP address, and the port. The property <c>Address</c> is ignored: clients resolve the host.
+    /// </param>
     /// <exception cref="ArgumentException">The host is neither a name nor an IP address, or the port is out of range.</exception>
     public ServiceRegistration Register(Lookup service, ServiceDiscovery.ResolvedTarget instance)
     {
@@ -82,19 +86,27 @@ public sealed class ServiceDirectory : IExtension
         using var deadline = new CancellationTokenSource(timeout);
         while (true)
         {
-            var slots = (await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Pages).Select(page => FindInPageAsync(service, page, deadline.Token))).ConfigureAwait(false))
+            var slots = (await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Pages).Select(page =>
+                FindInPageAsync(service, page, deadline.Token))).ConfigureAwait(false))
                 .SelectMany(page => page).ToArray();
             var unanswered = slots.Count(found => found is null);
             if (unanswered < slots.Length)
             {
                 if (unanswered > 0)
-                    _log.Info("Some instances of {Service} may be missing: {Unanswered} of {Slots} requests were not answered within {Limit}", service.ServiceName, unanswered, slots.Length, timeout);
+                    _log.Info(
+                        "Some instances of {Service} may be missing: {Unanswered} of {Slots} requests were not answered within {Limit}",
+                        service.ServiceName,
+                        unanswered,
+                        slots.Length,
+                        timeout);
 
                 return [.. slots.SelectMany(found => found ?? []).Distinct()];
             }
 
             if (deadline.IsCancellationRequested)
-                throw new TimeoutException($"No peer has answered within {timeout.TotalSeconds:0.#} s when asked who offers {service.ServiceName}. {_peer.Obstacle}".TrimEnd());
+                throw new TimeoutException(
+                    $"No peer has answered within {timeout.TotalSeconds:0.#} s when asked who offers {service.ServiceName}. {_peer.Obstacle}"
+                        .TrimEnd());
 
             // The peer currently has no contacts, so retry.
             await Task.Delay(RetryDelay, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -138,7 +150,8 @@ public sealed class ServiceDirectory : IExtension
                 return [];
         }
 
-        return await Task.WhenAll(ServiceKeys.SlotsIn(page).Select(slot => FindInAsync(Keys.SlotOf(service, slot), stop))).ConfigureAwait(false);
+        return await Task.WhenAll(ServiceKeys.SlotsIn(page).Select(slot => FindInAsync(Keys.SlotOf(service, slot), stop)))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Finds the instances in a slot that have not left. Returns null if no peer responds in time.</summary>
@@ -149,7 +162,8 @@ public sealed class ServiceDirectory : IExtension
 
         CheckClockSkew(answer);
         var instances = await Task.WhenAll(answer.Claims.Select(async claim =>
-            Keys.Open(claim) is { } instance && !await HasLeftAsync(claim, stop).ConfigureAwait(false) ? instance : null)).ConfigureAwait(false);
+            Keys.Open(claim) is { } instance && !await HasLeftAsync(claim, stop).ConfigureAwait(false) ? instance : null))
+                .ConfigureAwait(false);
         return [.. instances.OfType<ServiceDiscovery.ResolvedTarget>()];
     }
 
@@ -169,7 +183,8 @@ public sealed class ServiceDirectory : IExtension
 
     /// <summary>A claim cannot be withdrawn, so a leaving instance makes a second claim as a tombstone.</summary>
     private async Task<bool> HasLeftAsync(Claim claim, CancellationToken stop) =>
-        await TryFindAsync(Keys.TombstoneOf(claim.Author), stop).ConfigureAwait(false) is { } left && left.Claims.Any(tombstone => tombstone.Author == claim.Author);
+        await TryFindAsync(Keys.TombstoneOf(claim.Author), stop).ConfigureAwait(false) is { } left
+        && left.Claims.Any(tombstone => tombstone.Author == claim.Author);
 
     /// <summary>Returns the claims for a key, or null if no peer responds in time.</summary>
     private async Task<ClaimResult?> TryFindAsync(byte[] key, CancellationToken stop)

@@ -12,8 +12,13 @@ namespace HyperToken.Discovery;
 /// Maps services to claim keys, and instances to claim values. Each service has a few pages of slots, and each slot is for one instance.
 /// Lookups always read the first page, and later pages only while an instance marks them as in use.
 /// <list type="bullet">
-/// <item><description>Keys are HMACs derived from the secret, so that peers which keep the claims learn neither the names of services nor the other keys.</description></item>
-/// <item><description>Values are encrypted for one slot and one author, so that nobody can copy them to impersonate an instance.</description></item>
+/// <item>
+/// <description>Keys are HMACs derived from the secret, so that peers which keep the claims learn neither the names of services nor the
+/// other keys.</description>
+/// </item>
+/// <item>
+/// <description>Values are encrypted for one slot and one author, so that nobody can copy them to impersonate an instance.</description>
+/// </item>
 /// </list>
 /// Without a secret, any peer can compute the keys and decrypt the values.
 /// </summary>
@@ -22,7 +27,10 @@ internal sealed class ServiceKeys
     /// <summary>The number of slots in a page. Lookups ask for all of them, because instances stop in any order.</summary>
     public const int Slots = 32;
 
-    /// <summary>The number of pages. An instance that has left keeps its slot until its claim expires, so restarts need more slots than there are instances.</summary>
+    /// <summary>
+    /// The number of pages. An instance that has left keeps its slot until its claim expires, so restarts need more slots than there are
+    /// instances.
+    /// </summary>
     public const int Pages = 4;
 
     /// <summary>The maximum length of a host name, as in DNS.</summary>
@@ -64,7 +72,10 @@ internal sealed class ServiceKeys
         writer.Write(SlotOf(service, page * Slots));
     });
 
-    /// <summary>Creates the key pair that signs a mark. All instances derive the same pair, so that their marks renew each other instead of contradicting.</summary>
+    /// <summary>
+    /// Creates the key pair that signs a mark. All instances derive the same pair, so that their marks renew each other instead of
+    /// contradicting.
+    /// </summary>
     public KeyPair CreateAuthorOf(byte[] mark)
     {
         // Without its highest bit, the number is below the order of the curve.
@@ -94,7 +105,12 @@ internal sealed class ServiceKeys
         var value = new byte[NonceBytes + plain.Length + TagBytes];
         RandomNumberGenerator.Fill(value.AsSpan(0, NonceBytes));
         using var cipher = new AesGcm(_encryptionKey, TagBytes);
-        cipher.Encrypt(value.AsSpan(0, NonceBytes), plain, value.AsSpan(NonceBytes, plain.Length), value.AsSpan(^TagBytes..), AssociatedDataOf(Claim.KeyOf(key), author));
+        cipher.Encrypt(
+            value.AsSpan(0, NonceBytes),
+            plain,
+            value.AsSpan(NonceBytes, plain.Length),
+            value.AsSpan(^TagBytes..),
+            AssociatedDataOf(Claim.KeyOf(key), author));
         return value;
     }
 
@@ -109,7 +125,8 @@ internal sealed class ServiceKeys
         try
         {
             using var cipher = new AesGcm(_encryptionKey, TagBytes);
-            cipher.Decrypt(value[..NonceBytes], value[NonceBytes..^TagBytes], value[^TagBytes..], plain, AssociatedDataOf(claim.Key, claim.Author));
+            cipher.Decrypt(
+                value[..NonceBytes], value[NonceBytes..^TagBytes], value[^TagBytes..], plain, AssociatedDataOf(claim.Key, claim.Author));
         }
         catch (AuthenticationTagMismatchException)
         {

@@ -102,7 +102,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
         {
             while (true)
             {
-                // An instance moves to an earlier page when it can: lookups then need fewer requests, and older versions know only the first page.
+                // An instance moves to an earlier page when it can: lookups then need fewer requests, and older versions know only the
+                // first page.
                 var pages = _slot is null || _mustMove ? ServiceKeys.Pages : _slot.Page;
                 _slot = await FindFreeSlotAsync(pages, deadline.Token).ConfigureAwait(false) ?? _slot;
                 if (_slot is null)
@@ -110,7 +111,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
                 _hasClaimed = true;
                 var result = await ClaimAsync(_slot.Key, _slot.Value, Lifetime, deadline.Token).ConfigureAwait(false);
-                _mustMove = result.Refusal == ClaimOutcome.Conflict || result.Claims.Any(other => other.Author.CompareTo(_author.Id) < 0 && _directory.Keys.Open(other) is not null);
+                _mustMove = result.Refusal == ClaimOutcome.Conflict
+                    || result.Claims.Any(other => other.Author.CompareTo(_author.Id) < 0 && _directory.Keys.Open(other) is not null);
                 if (result is not { Keepers: 0, Refusal: ClaimOutcome.Conflict })
                     return ProblemOf(result) ?? await MarkAsync(_slot.Page, deadline.Token).ConfigureAwait(false);
 
@@ -149,7 +151,9 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
         var mark = _directory.Keys.MarkOf(_service, page);
         using var author = _directory.Keys.CreateAuthorOf(mark);
-        return ProblemOf(await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop).ConfigureAwait(false));
+        return ProblemOf(
+            await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop)
+                .ConfigureAwait(false));
     }
 
     /// <summary>
@@ -159,7 +163,10 @@ public sealed class ServiceRegistration : IAsyncDisposable
     {
         for (var page = 0; page < pages; page++)
         {
-            foreach (var keys in ServiceKeys.SlotsIn(page).Shuffle().Select(slot => _directory.Keys.SlotOf(_service, slot)).Chunk(SlotsAtOnce))
+            foreach (var keys in ServiceKeys.SlotsIn(page)
+                .Shuffle()
+                .Select(slot => _directory.Keys.SlotOf(_service, slot))
+                .Chunk(SlotsAtOnce))
             {
                 var results = await Task.WhenAll(keys.Select(key => _directory.FindAsync(key, stop))).ConfigureAwait(false);
                 if (results.Any(result => result.Answers == 0))
@@ -183,12 +190,18 @@ public sealed class ServiceRegistration : IAsyncDisposable
             try
             {
                 // The tombstone must outlive the claim on the slot.
-                if (await ClaimAsync(_directory.Keys.TombstoneOf(_author.Id), [], Lifetime + MaxClockSkew, deadline.Token).ConfigureAwait(false) is { Keepers: 0 })
+                if (await ClaimAsync(_directory.Keys.TombstoneOf(_author.Id), [], Lifetime + MaxClockSkew, deadline.Token)
+                    .ConfigureAwait(false) is { Keepers: 0 })
                     throw new TimeoutException(NoAnswer);
             }
             catch (Exception failure)
             {
-                _log.Info("{Instance} has stopped, and others may find it as {Service} for up to {Lifetime} s more: {Cause}", _instance.Host, _service.ServiceName, Lifetime.TotalSeconds, failure.Message);
+                _log.Info(
+                    "{Instance} has stopped, and others may find it as {Service} for up to {Lifetime} s more: {Cause}",
+                    _instance.Host,
+                    _service.ServiceName,
+                    Lifetime.TotalSeconds,
+                    failure.Message);
             }
         }
 
@@ -207,7 +220,12 @@ public sealed class ServiceRegistration : IAsyncDisposable
         if (problem is null)
             _log.Info("{Instance}:{Port} is registered as {Service}", _instance.Host, _instance.Port, _service.ServiceName);
         else
-            _log.Warning("{Instance}:{Port} cannot be registered as {Service}, and tries again: {Cause}", _instance.Host, _instance.Port, _service.ServiceName, problem);
+            _log.Warning(
+                "{Instance}:{Port} cannot be registered as {Service}, and tries again: {Cause}",
+                _instance.Host,
+                _instance.Port,
+                _service.ServiceName,
+                problem);
 
         _lastProblem = problem;
     }

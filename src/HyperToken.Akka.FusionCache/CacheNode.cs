@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.Caching;
 
-/// <summary>The subscription and the outbox that all caches of a node share. The caches are usable before the actor system starts.</summary>
+/// <summary>
+/// The subscription and the outbox that all caches of a node share. The caches are usable before the actor system starts.
+/// </summary>
 internal sealed class CacheNode : IDisposable
 {
     private const string NotSubscribed = "this node has not subscribed to invalidations";

@@ -31,12 +31,15 @@ internal sealed class AllowList : ITypeFilter
     /// <summary>The standard types and the application's own.</summary>
     public IEnumerable<Type> Types => _types;
 
-    /// <summary>Whether a type can be copied field by field. Built-in .NET types cannot, because their fields may stand for files, threads or code.</summary>
+    /// <summary>
+    /// Whether a type can be copied field by field. Built-in .NET types cannot, because their fields may stand for files, threads or code.
+    /// </summary>
     public static bool IsData(Type type) =>
         type.Namespace?.Split('.')[0] is not ("System" or "Microsoft")
         && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false)
         && !type.IsDefined(typeof(InlineArrayAttribute), inherit: false)
-        && !Array.Exists([typeof(Delegate), typeof(Exception), typeof(ActorBase), typeof(ActorSystem), typeof(ISurrogated)], type.IsAssignableTo)
+        && !Array.Exists(
+            [typeof(Delegate), typeof(Exception), typeof(ActorBase), typeof(ActorSystem), typeof(ISurrogated)], type.IsAssignableTo)
         && type.DeclaringType?.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false) is not true;
 
     public static IEnumerable<Type> DataTypesOf(Assembly assembly)
@@ -66,7 +69,9 @@ internal sealed class AllowList : ITypeFilter
     /// <summary>The name of the type, or of its element or generic argument, that is not on the list. Null if all are.</summary>
     public string? RefusedPartOf(Type type) => RefusedPartOf(type.AssemblyQualifiedName!);
 
-    /// <summary>Throws instead of returning false, to report which part is rejected. Hyperion abbreviates the version of .NET as <c>%core%</c>.</summary>
+    /// <summary>
+    /// Throws instead of returning false, to report which part is rejected. Hyperion abbreviates the version of .NET as <c>%core%</c>.
+    /// </summary>
     bool ITypeFilter.IsAllowed(string typeName) =>
         RefusedPartOf(typeName.Replace(",%core%", "", StringComparison.Ordinal)) is { } refused ? throw Refusal(refused) : true;
 
@@ -83,7 +88,8 @@ internal sealed class AllowList : ITypeFilter
         if (name.IsArray)
             return RefusedPartOf(name.GetElementType());
         if (name.IsConstructedGenericType)
-            return name.GetGenericArguments().Prepend(name.GetGenericTypeDefinition()).Select(RefusedPartOf).FirstOrDefault(part => part is not null);
+            return name.GetGenericArguments().Prepend(name.GetGenericTypeDefinition()).Select(RefusedPartOf).FirstOrDefault(part =>
+                part is not null);
 
         return _names.Contains((name.FullName, name.AssemblyName?.Name)) ? null : name.FullName;
     }
@@ -118,11 +124,14 @@ internal sealed class AllowList : ITypeFilter
         return [];
     }
 
-    /// <summary>Searches the type's own assembly and those of the named types, so the result does not depend on which other assemblies are loaded.</summary>
+    /// <summary>
+    /// Searches the type's own assembly and those of the named types, so the result does not depend on which other assemblies are loaded.
+    /// </summary>
     private IEnumerable<Type> SubtypesOf(Type type) =>
         type.IsSealed ? [] : _assemblies.Append(type.Assembly).SelectMany(assembly => SubtypesIn(assembly)[type]);
 
-    private ILookup<Type, Type> SubtypesIn(Assembly assembly) => _subtypes.GetValueOrDefault(assembly) ?? (_subtypes[assembly] = DataTypesOf(assembly)
+    private ILookup<Type, Type> SubtypesIn(Assembly assembly) => _subtypes.GetValueOrDefault(assembly)
+        ?? (_subtypes[assembly] = DataTypesOf(assembly)
         .SelectMany(ParentsOf, (type, parent) => (Type: type, Parent: DefinitionOf(parent)))
         .ToLookup(pair => pair.Parent, pair => pair.Type));
 }

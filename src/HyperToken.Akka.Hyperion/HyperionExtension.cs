@@ -4,7 +4,9 @@ using Akka.Util;
 
 namespace HyperToken.Serializers;
 
-/// <summary>Adds the serializer to an actor system, and binds the named types to it. Users name this class in <c>akka.extensions</c>.</summary>
+/// <summary>
+/// Adds the serializer to an actor system, and binds the named types to it. Users name this class in <c>akka.extensions</c>.
+/// </summary>
 internal sealed class HyperionExtension : ExtensionIdProvider<HyperionExtension>, IExtension
 {
     private const string Alias = "hypertoken-hyperion";

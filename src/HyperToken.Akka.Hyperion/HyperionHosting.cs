@@ -21,7 +21,9 @@ public static class HyperionHosting
 
     /// <summary>Uses Hyperion for the types of an assembly.</summary>
     /// <param name="builder">The actor system's builder.</param>
-    /// <param name="messages">An assembly that holds only messages, because other nodes can make this node instantiate any of its types.</param>
+    /// <param name="messages">
+    /// An assembly that holds only messages, because other nodes can make this node instantiate any of its types.
+    /// </param>
     public static AkkaConfigurationBuilder WithHyperion(this AkkaConfigurationBuilder builder, Assembly messages)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -14,7 +14,8 @@ internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool Write)
 
     public static HyperionSettings Read(Config config)
     {
-        if (config.GetConfig(Section)?.AsEnumerable().FirstOrDefault(setting => setting.Key is not ("assemblies" or "types" or "write")).Key is { } unknown)
+        if (config.GetConfig(Section)?.AsEnumerable().FirstOrDefault(setting => setting.Key is not ("assemblies" or "types" or "write")).Key
+            is { } unknown)
             throw new ConfigurationException($"{Section}.{unknown} is no setting; allowed: assemblies, types, write.");
 
         Type[] types =
@@ -31,17 +32,20 @@ internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool Write)
         !config.HasPath(path) ? [] : config.GetValue(path).IsString() ? [config.GetString(path)] : config.GetStringList(path);
 
     public static Type CheckMarker(Type type) =>
-        AllowList.IsData(type) ? type : throw new ArgumentException($"{type} cannot mark messages. Name an interface or a record of your own.");
+        AllowList.IsData(type)
+            ? type
+            : throw new ArgumentException($"{type} cannot mark messages. Name an interface or a record of your own.");
 
-    private static IEnumerable<Type> Load(Config config, string path, Func<string, IEnumerable<Type>> load) => Names(config, path).SelectMany(name =>
-    {
-        try
+    private static IEnumerable<Type> Load(Config config, string path, Func<string, IEnumerable<Type>> load) =>
+        Names(config, path).SelectMany(name =>
         {
-            return load(name);
-        }
-        catch (Exception failure) when (failure is TypeLoadException or IOException or ArgumentException)
-        {
-            throw new ConfigurationException($"{path} names '{name}': {failure.Message}", failure);
-        }
-    });
+            try
+            {
+                return load(name);
+            }
+            catch (Exception failure) when (failure is TypeLoadException or IOException or ArgumentException)
+            {
+                throw new ConfigurationException($"{path} names '{name}': {failure.Message}", failure);
+            }
+        });
 }

@@ -5,7 +5,9 @@ using Hyperion;
 
 namespace HyperToken.Serializers;
 
-/// <summary>The bytes of one message. It also limits how deeply objects are nested, because a stack overflow would end the process.</summary>
+/// <summary>
+/// The bytes of one message. It also limits how deeply objects are nested, because a stack overflow would end the process.
+/// </summary>
 internal sealed class MessageStream : MemoryStream
 {
     private const int MaxDepth = 64;
@@ -17,7 +19,9 @@ internal sealed class MessageStream : MemoryStream
     /// <summary>Begins to write a message.</summary>
     public MessageStream(Serializer hyperion) => (_hyperion, _maxDepth) = (hyperion, MaxDepth);
 
-    /// <summary>Begins to read a message. The depth limit is higher, because a reader also counts the collections between the objects.</summary>
+    /// <summary>
+    /// Begins to read a message. The depth limit is higher, because a reader also counts the collections between the objects.
+    /// </summary>
     public MessageStream(Serializer hyperion, byte[] bytes)
         : base(bytes, 0, bytes.Length, writable: false, publiclyVisible: true) => (_hyperion, _maxDepth) = (hyperion, 4 * MaxDepth);
 

@@ -21,7 +21,8 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
 
     /// <summary>The serialized fields, those of base classes first.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : FieldsOf(type.BaseType).Concat(
-        type.GetFields(Declared).Where(field => !field.IsDefined(typeof(NonSerializedAttribute)) && !field.IsDefined(typeof(IgnoreAttribute))));
+        type.GetFields(Declared).Where(field =>
+            !field.IsDefined(typeof(NonSerializedAttribute)) && !field.IsDefined(typeof(IgnoreAttribute))));
 
     public override void WriteValue(Stream stream, object value, SerializerSession session)
     {
@@ -56,7 +57,8 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
     private static void Set(object target, FieldInfo field, object? value)
     {
         if (value is not null && !field.FieldType.IsInstanceOfType(value))
-            throw new SerializationException($"{target.GetType()}.{NameOf(field)} is a {field.FieldType} here, but a {value.GetType()} arrived.");
+            throw new SerializationException(
+                $"{target.GetType()}.{NameOf(field)} is a {field.FieldType} here, but a {value.GetType()} arrived.");
 
         field.SetValue(target, value);
     }

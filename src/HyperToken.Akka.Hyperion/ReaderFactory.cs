@@ -16,7 +16,8 @@ internal sealed class ReaderFactory(ActorSystem system) : ValueSerializerFactory
 
     public override bool CanDeserialize(Serializer serializer, Type type) => true;
 
-    public override ValueSerializer BuildSerializer(Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping) =>
+    public override ValueSerializer BuildSerializer(
+        Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping) =>
         typeMapping.GetOrAdd(type, new Reader(type, serializer.GetSerializerByType(type), system));
 
     private sealed class Reader(Type type, ValueSerializer inner, ActorSystem system) : ObjectSerializer(type)
@@ -53,7 +54,8 @@ internal sealed class ReaderFactory(ActorSystem system) : ValueSerializerFactory
                 cause = wrapped.GetBaseException();
             }
 
-            // Hyperion wraps a failure in each collection. That buries the cause, and each throw from a catch block takes more of the stack.
+            // Hyperion wraps a failure in each collection. That buries the cause, and each throw from a catch block takes more of the
+            // stack.
             throw cause;
         }
     }

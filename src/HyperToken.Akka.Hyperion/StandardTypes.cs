@@ -13,7 +13,8 @@ internal static class StandardTypes
     private static readonly HashSet<Type> Collections =
     [
         typeof(List<>), typeof(HashSet<>), typeof(SortedSet<>), typeof(Queue<>), typeof(LinkedList<>),
-        typeof(Dictionary<,>), typeof(SortedDictionary<,>), typeof(SortedList<,>), typeof(ReadOnlyDictionary<,>), typeof(ConcurrentDictionary<,>),
+        typeof(Dictionary<,>), typeof(SortedDictionary<,>), typeof(SortedList<,>), typeof(ReadOnlyDictionary<,>),
+        typeof(ConcurrentDictionary<,>),
         typeof(ImmutableArray<>), typeof(ImmutableList<>), typeof(ImmutableHashSet<>), typeof(ImmutableSortedSet<>),
         typeof(ImmutableQueue<>), typeof(ImmutableStack<>), typeof(ImmutableDictionary<,>), typeof(ImmutableSortedDictionary<,>),
     ];
@@ -26,12 +27,14 @@ internal static class StandardTypes
         typeof(byte), typeof(sbyte), typeof(short), typeof(ushort), typeof(int), typeof(uint), typeof(long), typeof(ulong),
         typeof(Int128), typeof(UInt128), typeof(BigInteger), typeof(Half), typeof(float), typeof(double), typeof(decimal),
         typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan),
-        .. Enumerable.Range(1, 8).SelectMany(size => (Type[])[Type.GetType($"System.ValueTuple`{size}")!, Type.GetType($"System.Tuple`{size}")!]),
+        .. Enumerable.Range(1, 8).SelectMany(size =>
+            (Type[])[Type.GetType($"System.ValueTuple`{size}")!, Type.GetType($"System.Tuple`{size}")!]),
         typeof(Uri), typeof(UriSurrogate),
         typeof(IActorRef), typeof(ActorRefBase.Surrogate), typeof(Nobody.NobodySurrogate),
         typeof(ActorPath), typeof(ActorPath.Surrogate), typeof(Address), typeof(Address.AddressSurrogate),
     ];
 
     /// <summary>Whether Hyperion writes the type item by item.</summary>
-    public static bool IsCollection(Type type) => type.IsArray || (type.IsGenericType && Collections.Contains(type.GetGenericTypeDefinition()));
+    public static bool IsCollection(Type type) =>
+        type.IsArray || (type.IsGenericType && Collections.Contains(type.GetGenericTypeDefinition()));
 }

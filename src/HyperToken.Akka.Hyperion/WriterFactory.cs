@@ -23,7 +23,8 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
 
     public override bool CanDeserialize(Serializer serializer, Type type) => false;
 
-    public override ValueSerializer BuildSerializer(Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping)
+    public override ValueSerializer BuildSerializer(
+        Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping)
     {
         // Hyperion bypasses factories for instances of Type, and exposes its table of writers only here.
         typeMapping[RuntimeType] = Refusing("System.Type");

@@ -19,7 +19,9 @@ internal sealed class Backplane(ActorSystem system, ITopics topics, Type hub) : 
 
     public Task UnregisterAsync(string target) => topics.UnregisterAsync(_prefix + target, _inbox);
 
-    /// <summary>Sends an envelope to the other nodes that have its target. The task completes immediately unless there is back-pressure.</summary>
+    /// <summary>
+    /// Sends an envelope to the other nodes that have its target. The task completes immediately unless there is back-pressure.
+    /// </summary>
     public Task SendAsync(Envelope envelope) =>
         topics.SendToAllAsync(_prefix + envelope.Target, envelope.ToBytes(), ToOthers with { EndsWhenAccepted = true });
 

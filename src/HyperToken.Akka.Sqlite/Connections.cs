@@ -20,7 +20,13 @@ internal static class Connections
 
     /// <summary>Returns a connection that is not open yet. It has no pool, so that disposing of it closes the file.</summary>
     public static SqliteConnection Create(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWriteCreate) =>
-        new(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false, DefaultTimeout = FileKind.LockTimeoutSeconds }.ToString());
+        new(new SqliteConnectionStringBuilder
+        {
+            DataSource = path,
+            Mode = mode,
+            Pooling = false,
+            DefaultTimeout = FileKind.LockTimeoutSeconds,
+        }.ToString());
 
     /// <summary>Opens a connection, if possible in a mode that lets other programs read the file.</summary>
     /// <param name="connection">The connection.</param>

@@ -10,7 +10,8 @@ namespace HyperToken.Sqlite;
 /// <param name="Format">The latest format version. A file in a later format is rejected.</param>
 /// <param name="DamageRemedy">The remedy for a damaged file.</param>
 /// <param name="CreateException">Creates the exception for a message and its cause.</param>
-internal sealed record FileKind(string Name, long ApplicationId, long Format, string DamageRemedy, Func<string, Exception?, Exception> CreateException)
+internal sealed record FileKind(
+    string Name, long ApplicationId, long Format, string DamageRemedy, Func<string, Exception?, Exception> CreateException)
 {
     /// <summary>How long to wait for a lock, whose holder may be about to exit.</summary>
     public const int LockTimeoutSeconds = 5;
@@ -22,7 +23,8 @@ internal sealed record FileKind(string Name, long ApplicationId, long Format, st
 
     /// <summary>The application id spells "HTlg".</summary>
     public static readonly FileKind Log = new(
-        "log file", 0x48546C67, Format: 1, "Stop the peer, move the file away with its -wal file, and start again: the peer fetches the messages that other peers retain.",
+        "log file", 0x48546C67, Format: 1,
+        "Stop the peer, move the file away with its -wal file, and start again: the peer fetches the messages that other peers retain.",
         (message, cause) => new LogFileException(message, cause));
 
     /// <summary>The statements that mark a new file.</summary>
@@ -42,11 +44,13 @@ internal sealed record FileKind(string Name, long ApplicationId, long Format, st
         }
 
         return format <= Format ? false : throw CreateException(
-            $"The {Name} {path} was written by a later version of HyperToken, in format {format}; this one knows formats up to {Format}. Use that version, or name another file.",
+            $"The {Name} {path} was written by a later version of HyperToken, in format {format}; this one knows formats up to {Format}. "
+            + "Use that version, or name another file.",
             null);
     }
 
-    public Exception Unusable(string path, string reason, Exception? cause = null) => CreateException($"The {Name} {path} cannot be used: {reason}", cause);
+    public Exception Unusable(string path, string reason, Exception? cause = null) =>
+        CreateException($"The {Name} {path} cannot be used: {reason}", cause);
 
     public Exception Unusable(string path, Exception cause) => Unusable(path, ReasonOf(cause, path), cause);
 
@@ -60,7 +64,8 @@ internal sealed record FileKind(string Name, long ApplicationId, long Format, st
         SQLITE_FULL => "the disk is full. Free some space.",
         SQLITE_IOERR => "the system reports an I/O error. Check that the disk works and has free space.",
         SQLITE_CANTOPEN when !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))) => "its folder is not there. Create it.",
-        SQLITE_CANTOPEN => "the system cannot open it. Check that this user may write to the file and its folder, and that the disk has free space.",
+        SQLITE_CANTOPEN =>
+            "the system cannot open it. Check that this user may write to the file and its folder, and that the disk has free space.",
         SQLITE_READONLY => "it is read-only. Let this user write to the file and its folder.",
         null when failure is UnauthorizedAccessException => "its folder is read-only. Let this user write to the file and its folder.",
         _ => failure.Message,

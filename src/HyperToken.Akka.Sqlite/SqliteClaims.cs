@@ -43,7 +43,8 @@ internal sealed class SqliteClaims : IClaimDatabase
     {
         lock (_lock)
         {
-            using var select = _connection.Command("SELECT claim FROM claims WHERE peer = $peer ORDER BY rowid", ("$peer", peer.ToByteArray()));
+            using var select = _connection.Command(
+                "SELECT claim FROM claims WHERE peer = $peer ORDER BY rowid", ("$peer", peer.ToByteArray()));
             using var reader = select.ExecuteReader();
             var claims = new List<byte[]>();
             while (reader.Read())
@@ -60,7 +61,11 @@ internal sealed class SqliteClaims : IClaimDatabase
             using var transaction = _connection.BeginTransaction();
             using var delete = _connection.Command("DELETE FROM claims WHERE peer = $peer AND key = $key", ("$peer", null), ("$key", null));
             using var insert = _connection.Command(
-                "INSERT INTO claims VALUES ($peer, $key, $until, $claim)", ("$peer", null), ("$key", null), ("$until", null), ("$claim", null));
+                "INSERT INTO claims VALUES ($peer, $key, $until, $claim)",
+                ("$peer", null),
+                ("$key", null),
+                ("$until", null),
+                ("$claim", null));
             foreach (var stored in keys)
             {
                 var (peer, key) = (stored.Peer.ToByteArray(), stored.Key.ToByteArray());

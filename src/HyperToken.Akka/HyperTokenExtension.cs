@@ -20,8 +20,9 @@ using HyperToken.Storage;
 namespace HyperToken;
 
 /// <summary>
-/// Runs HyperToken peers in an actor system. Each peer has its own id and lives below <c>/user/hypertoken</c>; one process can run thousands of
-/// them. The extension reads the section <c>hypertoken</c> of the system's configuration; <c>reference.conf</c> holds the defaults.
+/// Runs HyperToken peers in an actor system. Each peer has its own id and lives below <c>/user/hypertoken</c>; one process can run
+/// thousands of them. The extension reads the section <c>hypertoken</c> of the system's configuration; <c>reference.conf</c> holds the
+/// defaults.
 /// </summary>
 /// <remarks>
 /// When the actor system shuts down, relays close their clients' connections in the phase <c>service-unbind</c> of
@@ -43,7 +44,8 @@ public sealed class HyperTokenExtension : IExtension
         system.Settings.InjectTopLevelFallback(HyperTokenSettings.DefaultConfig);
         Settings = HyperTokenSettings.Create(system.Settings.Config);
         if (Settings.HasObsoleteSettings)
-            Logging.GetLogger(system, typeof(HyperTokenExtension)).Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
+            Logging.GetLogger(system, typeof(HyperTokenExtension))
+                .Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
         MemoryBudgets.LogIfLowered(Settings, system.Settings.Config, Logging.GetLogger(system, typeof(HyperTokenExtension)));
 
         // Akka.NET starts its scheduler on the thread pool when the first timer is set, and blocks the caller until the scheduler runs.
@@ -56,14 +58,18 @@ public sealed class HyperTokenExtension : IExtension
         Limits = new LimitLog(Logging.GetLogger(system, typeof(HyperTokenExtension)));
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
-        ClaimFiles = new ClaimFiles(props => Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(props, "claims"), Settings.AskTimeout));
+        ClaimFiles = new ClaimFiles(props =>
+            Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(props, "claims"), Settings.AskTimeout));
 
         // Relays close first: they need a running peer to publish that their clients have disconnected.
         Relays = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
         _subscriptions = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
         Peers = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
         _members = new ShutdownTask(system, LeavePhase.OfMembers.Name, "hypertoken-leave-cluster");
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-close-claims", () => ClaimFiles.CloseAsync(Settings.AskTimeout));
+        CoordinatedShutdown.Get(system).AddTask(
+            CoordinatedShutdown.PhaseBeforeActorSystemTerminate,
+            "hypertoken-close-claims",
+            () => ClaimFiles.CloseAsync(Settings.AskTimeout));
     }
 
     /// <summary>The settings of every peer that is started without settings of its own.</summary>
@@ -126,7 +132,11 @@ public sealed class HyperTokenExtension : IExtension
         var contact = keys is null
             ? new Contact(options.Id ?? NewId())
             : Contact.Sign(
-                keys, address ?? Contact.NoAddress, address is null ? ContactMode.Leaf : ContactMode.Server, AbilitiesOf(settings), PeerMemory.ClockSequenceNumber);
+                keys,
+                address ?? Contact.NoAddress,
+                address is null ? ContactMode.Leaf : ContactMode.Server,
+                AbilitiesOf(settings),
+                PeerMemory.ClockSequenceNumber);
 
         contact = contact.With(settings.Peer.Region);
         settings = SettingsOf(contact, settings, options);
@@ -142,7 +152,17 @@ public sealed class HyperTokenExtension : IExtension
         }
 
         var seed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
-        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, memory.Authentication, settings.Link), settings, seed, options.Observer, Network, Clock, Materializer, memory)
+        var blueprint = new PeerBlueprint(
+            contact,
+            keys,
+            Diallers(options, memory.Authentication, settings.Link),
+            settings,
+            seed,
+            options.Observer,
+            Network,
+            Clock,
+            Materializer,
+            memory)
         {
             ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
         };
@@ -170,7 +190,8 @@ public sealed class HyperTokenExtension : IExtension
             if (log.HasFile)
                 await Task.Run(log.OpenFile).ConfigureAwait(false);
 
-            return await Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartPeer(blueprint), blueprint.Settings.AskTimeout).ConfigureAwait(false);
+            return await Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartPeer(blueprint), blueprint.Settings.AskTimeout)
+                .ConfigureAwait(false);
         }
         catch
         {
@@ -186,7 +207,9 @@ public sealed class HyperTokenExtension : IExtension
         if (settings.ClaimsFile is not { } path || !memory.Self.IsDialable)
             return null;
         if (options.Id is null && options.Keys is null)
-            Limits.WarnOf(nameof(settings.ClaimsFile), $"A peer keeps claims in {path}, but has a new id after each start, and so will not find them. Give it a key.");
+            Limits.WarnOf(
+                nameof(settings.ClaimsFile),
+                $"A peer keeps claims in {path}, but has a new id after each start, and so will not find them. Give it a key.");
 
         var file = await ClaimFiles.OpenAsync(path).ConfigureAwait(false);
         memory.Claims = await file.Ask<Claim[]>(new ClaimFileActor.Read(memory.Self.Id), settings.AskTimeout).ConfigureAwait(false);
@@ -199,7 +222,9 @@ public sealed class HyperTokenExtension : IExtension
     {
         var reachable = Peers.Owners.OfType<HyperTokenPeer>().Where(peer => peer is { Keys: not null, IsPrivate: false }).ToArray();
         return reachable.Length < 2 ? reachable.FirstOrDefault()
-            : throw new InvalidOperationException($"{System.Name} runs {reachable.Length} peers, so the web application has to name the one it serves: MapHyperTokenOverlay, MapHyperTokenRelay.");
+            : throw new InvalidOperationException(
+                $"{System.Name} runs {reachable.Length} peers, so the web application has to name the one it serves: "
+                + "MapHyperTokenOverlay, MapHyperTokenRelay.");
     }
 
     /// <summary>Adjusts the settings to where a peer runs.</summary>

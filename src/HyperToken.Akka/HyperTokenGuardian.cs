@@ -9,7 +9,10 @@ internal sealed class HyperTokenGuardian : UntypedActor
     private const int MaxPeerRestarts = 10;
     private static readonly TimeSpan PeerRestartWindow = TimeSpan.FromMinutes(1);
 
-    /// <summary>Restarts a peer that crashes; it keeps its id and its contacts, and joins again. A peer that keeps crashing stops. Akka.NET logs every crash.</summary>
+    /// <summary>
+    /// Restarts a peer that crashes; it keeps its id and its contacts, and joins again. A peer that keeps crashing stops. Akka.NET logs
+    /// every crash.
+    /// </summary>
     protected override SupervisorStrategy SupervisorStrategy() =>
         new OneForOneStrategy(MaxPeerRestarts, PeerRestartWindow, static _ => Directive.Restart);
 

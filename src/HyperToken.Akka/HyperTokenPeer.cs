@@ -74,7 +74,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Why the peer has not reached the network it should join; null if it has, or was given none.</summary>
     internal string? NotReadyReason { get; set; }
 
-    /// <summary>Why the peer is isolated now. Unlike <see cref="NotReadyReason"/>, it is set again when the peer loses all contacts.</summary>
+    /// <summary>
+    /// Why the peer is isolated now. Unlike <see cref="NotReadyReason"/>, it is set again when the peer loses all contacts.
+    /// </summary>
     internal string? WhyAlone { get; set; }
 
     /// <summary>Whether <see cref="HyperTokenExtension.FindPeer"/> skips the peer, because a library started it for its own use.</summary>

@@ -42,6 +42,8 @@ internal sealed class LimitLog
     {
         var now = _time.GetTimestamp();
         return _lastWarnedAt.TryAdd(topic, now)
-            || (_lastWarnedAt.TryGetValue(topic, out var last) && _time.GetElapsedTime(last, now) >= WarningInterval && _lastWarnedAt.TryUpdate(topic, now, last));
+            || (_lastWarnedAt.TryGetValue(topic, out var last)
+                && _time.GetElapsedTime(last, now) >= WarningInterval
+                && _lastWarnedAt.TryUpdate(topic, now, last));
     }
 }

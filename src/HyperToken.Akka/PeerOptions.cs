@@ -13,14 +13,16 @@ public sealed record PeerOptions
     public PeerId? Id { get; init; }
 
     /// <summary>
-    /// The key with which the peer proves its id to peers on the network. Keep it until the peer has stopped. A peer with a key and without an
-    /// <see cref="Address"/> can dial others but cannot be dialled, so it joins as a leaf. By default, a peer with an address gets a new key.
+    /// The key with which the peer proves its id to peers on the network. Keep it until the peer has stopped. A peer with a key and without
+    /// an <see cref="Address"/> can dial others but cannot be dialled, so it joins as a leaf. By default, a peer with an address gets a new
+    /// key.
     /// </summary>
     public KeyPair? Keys { get; init; }
 
     /// <summary>
-    /// The address at which other peers can dial this one: <c>ws://host:port/overlay</c> or <c>wss://…</c>, with or without the path. A listener of
-    /// HyperToken.Relay has to listen there. Without an address, only peers of the same actor system can open links to this one.
+    /// The address at which other peers can dial this one: <c>ws://host:port/overlay</c> or <c>wss://…</c>, with or without the path. A
+    /// listener of HyperToken.Relay has to listen there. Without an address, only peers of the same actor system can open links to this
+    /// one.
     /// </summary>
     public string? Address { get; init; }
 

@@ -27,8 +27,13 @@ public static class PeerStreams
             .Collect(static peerEvent => peerEvent is MessageReceived, static peerEvent => (MessageReceived)peerEvent);
     }
 
-    /// <summary>A sink that publishes each element to every peer. It requests the next element when the peer has accepted the previous one.</summary>
-    /// <returns>The sink. Its materialized task completes with the stream, and fails like <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</returns>
+    /// <summary>
+    /// A sink that publishes each element to every peer. It requests the next element when the peer has accepted the previous one.
+    /// </summary>
+    /// <returns>
+    /// The sink. Its materialized task completes with the stream, and fails like
+    /// <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.
+    /// </returns>
     public static Sink<(string Type, ReadOnlyMemory<byte> Payload), Task<Done>> Broadcasts(this HyperTokenPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
@@ -57,8 +62,12 @@ public static class PeerStreams
             .Collect(static message => message is T, static message => (T)message);
     }
 
-    /// <summary>A sink that publishes each element to a topic, in order. It applies back-pressure while the peer's links are full.</summary>
-    /// <returns>The sink. Its materialized task completes with the stream, and fails like <see cref="HyperTokenTopics.PublishAsync"/>.</returns>
+    /// <summary>
+    /// A sink that publishes each element to a topic, in order. It applies back-pressure while the peer's links are full.
+    /// </summary>
+    /// <returns>
+    /// The sink. Its materialized task completes with the stream, and fails like <see cref="HyperTokenTopics.PublishAsync"/>.
+    /// </returns>
     public static Sink<T, Task<Done>> AsSink<T>(this HyperTokenTopics topics, string topic)
         where T : notnull
     {

@@ -1,6 +1,8 @@
 namespace HyperToken;
 
-/// <summary>Thrown when a peer stops or crashes before it answers. After a crash the peer restarts at once and can be called again.</summary>
+/// <summary>
+/// Thrown when a peer stops or crashes before it answers. After a crash the peer restarts at once and can be called again.
+/// </summary>
 public sealed class PeerUnavailableException : Exception
 {
     /// <summary>Creates the exception.</summary>

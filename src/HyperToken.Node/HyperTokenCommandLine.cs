@@ -88,7 +88,8 @@ internal static class HyperTokenCommandLine
 
     private static RootCommand Create(SimulationRunner? simulator, FaultSearcher searcher)
     {
-        var root = new RootCommand("HyperToken is a peer-to-peer overlay: any peer can find any other, and broadcasts reach all peers without a central server.")
+        var root = new RootCommand(
+            "HyperToken is a peer-to-peer overlay: any peer can find any other, and broadcasts reach all peers without a central server.")
         {
             HelpName = "hypertoken",
         };

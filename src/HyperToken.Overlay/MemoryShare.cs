@@ -8,8 +8,10 @@ internal readonly record struct MemoryShare(double Reduction)
     public const long ReferenceHeapBytes = 768 << 20;
 
     /// <summary>Returns the share for a heap limit in bytes. Zero means that the limit is unknown.</summary>
-    public static MemoryShare For(long available) => available is <= 0 or >= ReferenceHeapBytes ? default : new(1 - ((double)available / ReferenceHeapBytes));
+    public static MemoryShare For(long available) =>
+        available is <= 0 or >= ReferenceHeapBytes ? default : new(1 - ((double)available / ReferenceHeapBytes));
 
     /// <summary>Scales a default budget, and rounds it up to whole MiB.</summary>
-    public int Of(int defaultBytes) => (int)Math.Min(defaultBytes, (long)Math.Ceiling(Math.Round(defaultBytes * (1 - Reduction)) / (1 << 20)) << 20);
+    public int Of(int defaultBytes) =>
+        (int)Math.Min(defaultBytes, (long)Math.Ceiling(Math.Round(defaultBytes * (1 - Reduction)) / (1 << 20)) << 20);
 }

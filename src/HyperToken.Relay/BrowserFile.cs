@@ -7,7 +7,9 @@ using Microsoft.Net.Http.Headers;
 
 namespace HyperToken.Relay;
 
-/// <summary>A file that relays serve to browsers: the modules with which a web page becomes a client, their types, or a page to try them.</summary>
+/// <summary>
+/// A file that relays serve to browsers: the modules with which a web page becomes a client, their types, or a page to try them.
+/// </summary>
 internal sealed partial class BrowserFile
 {
     private const string Resources = "HyperToken.Relay.";
@@ -75,7 +77,8 @@ internal sealed partial class BrowserFile
 
         // Pages of other sites import the module from here.
         response.Headers.AccessControlAllowOrigin = "*";
-        if (requestHeaders.IfNoneMatch.Any(known => known.Equals(EntityTagHeaderValue.Any) || known.Compare(_tag, useStrongComparison: false)))
+        if (requestHeaders.IfNoneMatch.Any(known =>
+            known.Equals(EntityTagHeaderValue.Any) || known.Compare(_tag, useStrongComparison: false)))
         {
             response.StatusCode = StatusCodes.Status304NotModified;
             return;

@@ -35,7 +35,8 @@ internal sealed class EdgeServer : IAsyncDisposable
     /// <param name="onRejected">Called for every connection that is closed because of the <see cref="FileLimit"/>.</param>
     /// <param name="certificate">The certificate for HTTPS; null for HTTP.</param>
     /// <exception cref="IOException">The port is in use, or the address does not belong to this machine.</exception>
-    public static async Task<EdgeServer> StartAsync(IPEndPoint endpoint, RequestDelegate handler, ConnectionDelegate peers, Action onRejected, CertificateFiles? certificate = null)
+    public static async Task<EdgeServer> StartAsync(
+        IPEndPoint endpoint, RequestDelegate handler, ConnectionDelegate peers, Action onRejected, CertificateFiles? certificate = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout);
@@ -50,7 +51,8 @@ internal sealed class EdgeServer : IAsyncDisposable
             kestrel.Listen(endpoint, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1;
-                listen.Use(web => new PeerTlsFilter(peers, web, certificate is null ? kestrel.Limits.KeepAliveTimeout : HttpsTimeout).OnConnectionAsync);
+                listen.Use(web =>
+                    new PeerTlsFilter(peers, web, certificate is null ? kestrel.Limits.KeepAliveTimeout : HttpsTimeout).OnConnectionAsync);
                 if (certificate is not null)
                     listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(certificate.Current) });
             });

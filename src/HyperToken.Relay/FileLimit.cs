@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace HyperToken.Relay;
 
 /// <summary>
-/// Keeps connections from using up the file descriptors of this process. The runtime needs some to start a thread or load an assembly, and ends the
-/// process if it gets none.
+/// Keeps connections from using up the file descriptors of this process. The runtime needs some to start a thread or load an assembly, and
+/// ends the process if it gets none.
 /// </summary>
 /// <remarks>
 /// A new socket gets the lowest free descriptor. Its number is therefore a lower bound for the descriptors in use, and nothing has to be
@@ -17,14 +17,17 @@ internal static class FileLimit
     private const ulong MaxReserve = 256;
 
     /// <summary>Whether a connection's descriptor is in the reserve. Clients are then refused; peers and health checks are not.</summary>
-    public static bool IsNear(IFeatureCollection connection) => OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - ReserveOf(limit);
+    public static bool IsNear(IFeatureCollection connection) =>
+        OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - ReserveOf(limit);
 
     /// <summary>Whether a connection's descriptor is in the upper half of the reserve, which is for the process itself.</summary>
-    public static bool IsReached(IFeatureCollection connection) => OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - (ReserveOf(limit) / 2);
+    public static bool IsReached(IFeatureCollection connection) =>
+        OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - (ReserveOf(limit) / 2);
 
     /// <summary>Logs a warning that connections are refused, if the peer has started.</summary>
     public static void Warn(HyperTokenPeer? peer) =>
-        peer?.Extension.Limits.Warn($"the limit of {OpenFiles.Limit()} open files (ulimit -n, LimitNOFILE)", "further connections are refused");
+        peer?.Extension.Limits.Warn(
+            $"the limit of {OpenFiles.Limit()} open files (ulimit -n, LimitNOFILE)", "further connections are refused");
 
     private static ulong ReserveOf(ulong limit) => Math.Min(limit / 8, MaxReserve);
 

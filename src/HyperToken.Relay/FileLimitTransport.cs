@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Connections;
 namespace HyperToken.Relay;
 
 /// <summary>
-/// Closes a connection beyond the <see cref="FileLimit"/> before it accepts the next. Kestrel's own limits act later, on other threads, so a rush of
-/// connections would take the last descriptors first.
+/// Closes a connection beyond the <see cref="FileLimit"/> before it accepts the next. Kestrel's own limits act later, on other threads, so
+/// a rush of connections would take the last descriptors first.
 /// </summary>
 /// <param name="sockets">Kestrel's transport.</param>
 /// <param name="onRejected">Called for every connection that was closed.</param>

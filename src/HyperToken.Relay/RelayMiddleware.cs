@@ -14,14 +14,16 @@ namespace HyperToken.Relay;
 public static class RelayMiddleware
 {
     /// <summary>
-    /// Accepts HyperToken's clients, such as browsers, at a path, and links from other peers at <see cref="OverlayListener.Path"/>. They connect to the peer
-    /// that runs in the application's actor system, for example because of <c>WithHyperToken</c>. The application need not call <c>UseWebSockets</c>.
-    /// Web pages find the client module below the path, at <c>/relay/hypertoken.js</c>, and there is a page to try it at <c>/relay/demo</c>.
-    /// At SIGTERM the web server answers its last requests before the peer leaves.
+    /// Accepts HyperToken's clients, such as browsers, at a path, and links from other peers at <see cref="OverlayListener.Path"/>. They
+    /// connect to the peer that runs in the application's actor system, for example because of <c>WithHyperToken</c>. The application need
+    /// not call <c>UseWebSockets</c>. Web pages find the client module below the path, at <c>/relay/hypertoken.js</c>, and there is a page
+    /// to try it at <c>/relay/demo</c>. At SIGTERM the web server answers its last requests before the peer leaves.
     /// </summary>
     /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
     /// <param name="path">Where clients connect.</param>
-    /// <param name="settings">Limits for clients, and how the relay works. By default, those of the actor system's configuration (<c>hypertoken.relay</c>).</param>
+    /// <param name="settings">
+    /// Limits for clients, and how the relay works. By default, those of the actor system's configuration (<c>hypertoken.relay</c>).
+    /// </param>
     public static IApplicationBuilder UseHyperTokenRelay(
         this IApplicationBuilder application, string path = "/relay", ClientSettings? settings = null) =>
         Use(application, path, config => settings ?? ClientSettings.Create(config));
@@ -50,7 +52,8 @@ public static class RelayMiddleware
         return application.UseWebSockets().Use((context, next) =>
             context.Request.Path == path ? edge.HandleClientAsync(context)
             : OverlayEndpoint.Matches(context) ? edge.HandlePeerAsync(context)
-            : context.Request.Path.StartsWithSegments(files, out var name) && BrowserFile.Find(context.Request, name) is { } file ? file.ServeAsync(context)
+            : context.Request.Path.StartsWithSegments(files, out var name) && BrowserFile.Find(context.Request, name) is { } file
+                ? file.ServeAsync(context)
             : next(context));
     }
 
@@ -75,10 +78,12 @@ public static class RelayMiddleware
 
         public Task HandlePeerAsync(HttpContext context) => EnsureStarted().Overlay?.HandleAsync(context) ?? RefuseAsync(context);
 
-        private static Task RefuseAsync(HttpContext context) => PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "No peer runs here yet.");
+        private static Task RefuseAsync(HttpContext context) =>
+            PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "No peer runs here yet.");
 
         private Task<ClientRelay> StartRelayAsync(HyperTokenPeer peer, ClientSettings limits) =>
-            ClientRelay.StartAsync(peer, limits with { Relay = limits.Relay with { Address = RelayAddress.Of(limits.Relay, peer.Contact, path) } });
+            ClientRelay.StartAsync(
+                peer, limits with { Relay = limits.Relay with { Address = RelayAddress.Of(limits.Relay, peer.Contact, path) } });
 
         private (OverlayEndpoint? Overlay, Task<ClientRelay>? Relay) EnsureStarted()
         {

@@ -32,10 +32,14 @@ internal sealed class StatusPages
         if (context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))
             return WriteAsync(context, health());
 
-        return peer.NotReadyReason is { } obstacle ? RefuseAsync(context, $"The {_name} is alone. {obstacle}") : WriteAsync(context, new { ready = true });
+        return peer.NotReadyReason is { } obstacle
+            ? RefuseAsync(context, $"The {_name} is alone. {obstacle}")
+            : WriteAsync(context, new { ready = true });
     }
 
-    private static Task RefuseAsync(HttpContext context, string reason) => PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, reason);
+    private static Task RefuseAsync(HttpContext context, string reason) =>
+        PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, reason);
 
-    private static Task WriteAsync(HttpContext context, object body) => context.Response.WriteAsJsonAsync(body, options: null, "application/json");
+    private static Task WriteAsync(HttpContext context, object body) =>
+        context.Response.WriteAsJsonAsync(body, options: null, "application/json");
 }

@@ -12,8 +12,8 @@ namespace HyperToken.Simulation;
 public static class SimulationBatch
 {
     /// <summary>
-    /// Runs the simulations, several at a time if <see cref="SimulationOptions.Threads"/> and the memory allow it. The results are in the order of the
-    /// options, and the same as those of single runs. If the batch is stopped, the last ones are missing or partial.
+    /// Runs the simulations, several at a time if <see cref="SimulationOptions.Threads"/> and the memory allow it. The results are in the
+    /// order of the options, and the same as those of single runs. If the batch is stopped, the last ones are missing or partial.
     /// </summary>
     /// <param name="options">The options of each simulation. All of them are checked before the first one runs.</param>
     /// <param name="progress">Receives the progress a few times a second.</param>
@@ -76,4 +76,5 @@ public sealed record SimulationBatchProgress(int Run, int Runs, SimulationOption
 /// <param name="options">The options of the simulation.</param>
 /// <param name="progress">Receives the progress.</param>
 /// <param name="stop">Stops the simulation early. The result then covers what was measured so far.</param>
-public delegate SimulationResult SimulationRunner(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop);
+public delegate SimulationResult SimulationRunner(
+    SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop);

@@ -10,7 +10,9 @@ namespace HyperToken.Clustering.Tests;
 /// <summary>A node of a cluster in this process. It reaches the others over sockets of this machine, which tests can cut.</summary>
 internal sealed class ClusterNode : IAsyncDisposable
 {
-    /// <summary>With short times, so that nodes join and leave quickly. Nothing is downed: that would be the split-brain resolver's decision.</summary>
+    /// <summary>
+    /// With short times, so that nodes join and leave quickly. Nothing is downed: that would be the split-brain resolver's decision.
+    /// </summary>
     public const string Config = $$"""
         akka {
           loglevel = OFF
@@ -48,7 +50,10 @@ internal sealed class ClusterNode : IAsyncDisposable
         var log = RecordedLog.Start(system);
         var cluster = Cluster.Get(system);
         await cluster.JoinAsync(seed?.Address ?? cluster.SelfAddress).WaitAsync(Poll.Timeout);
-        var node = new ClusterNode(system, await ClusterPeer.StartAsync(system, new ClusterPeerOptions { Address = address })) { Log = log };
+        var node = new ClusterNode(system, await ClusterPeer.StartAsync(system, new ClusterPeerOptions { Address = address }))
+        {
+            Log = log,
+        };
         await node.Peer.Topics.SubscribeAsync("topic", node.Subscriber);
         return node;
     }
@@ -93,7 +98,8 @@ internal sealed class ClusterNode : IAsyncDisposable
     private Task ThrottleAsync(ClusterNode other, ThrottleMode mode)
     {
         var remoting = (IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider;
-        return remoting.Transport.ManagementCommand(new SetThrottle(other.Address, ThrottleTransportAdapter.Direction.Both, mode)).WaitAsync(Poll.Timeout);
+        return remoting.Transport.ManagementCommand(new SetThrottle(other.Address, ThrottleTransportAdapter.Direction.Both, mode))
+            .WaitAsync(Poll.Timeout);
     }
 
     private sealed class Listener(ConcurrentQueue<object> heard) : UntypedActor

@@ -45,7 +45,9 @@ public sealed class ClusterPeerTests : IAsyncLifetime
     {
         using var system = ActorSystem.Create("shop", ClusterNode.Config);
         var open = new ClusterPeerOptions { Address = "wss://shop.example/overlay" };
-        Assert.Contains("hypertoken.network-secret", (await Assert.ThrowsAsync<InvalidOperationException>(() => ClusterPeer.StartAsync(system, open))).Message);
+        Assert.Contains(
+            "hypertoken.network-secret",
+            (await Assert.ThrowsAsync<InvalidOperationException>(() => ClusterPeer.StartAsync(system, open))).Message);
         Assert.NotNull(await ClusterPeer.StartAsync(system));
     }
 
@@ -110,7 +112,8 @@ public sealed class ClusterPeerTests : IAsyncLifetime
         await Poll.UntilAsync(async () => (await member.Peer.Peer.InspectAsync()).Table.Count == 1, "the members know each other");
 
         Assert.StartsWith($"ws://{listener.Endpoint}/overlay#akka.", member.Peer.Peer.Contact.Address, StringComparison.Ordinal);
-        using var outside = ActorSystem.Create("outside", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\n{Secret}\n{LongTimeouts.Sockets}");
+        using var outside = ActorSystem.Create(
+            "outside", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\n{Secret}\n{LongTimeouts.Sockets}");
         using var keys = KeyPair.Generate();
         var edge = await outside.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
         await edge.JoinAsync(await edge.IntroduceAsync($"ws://{listener.Endpoint}"));
@@ -134,7 +137,9 @@ public sealed class ClusterPeerTests : IAsyncLifetime
     {
         using var system = ActorSystem.Create("alone");
         Assert.Throws<InvalidOperationException>(() => ClusterPeer.Of(system));
-        Assert.Contains("akka.actor.provider = cluster", (await Assert.ThrowsAsync<InvalidOperationException>(() => ClusterPeer.StartAsync(system))).Message);
+        Assert.Contains(
+            "akka.actor.provider = cluster",
+            (await Assert.ThrowsAsync<InvalidOperationException>(() => ClusterPeer.StartAsync(system))).Message);
     }
 
     [Fact]
@@ -150,7 +155,9 @@ public sealed class ClusterPeerTests : IAsyncLifetime
         using var system = ActorSystem.Create("open", "akka { loglevel = OFF, stdout-loglevel = OFF }");
         using var keys = KeyPair.Generate();
         var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
-        Assert.Contains("hypertoken.network-secret", (await Assert.ThrowsAsync<InvalidOperationException>(() => HyperTokenTopics.StartAsync(peer))).Message);
+        Assert.Contains(
+            "hypertoken.network-secret",
+            (await Assert.ThrowsAsync<InvalidOperationException>(() => HyperTokenTopics.StartAsync(peer))).Message);
     }
 
     private async Task ForBothAsync(ClusterNode one, Func<ClusterNode, ClusterNode, Task> change)

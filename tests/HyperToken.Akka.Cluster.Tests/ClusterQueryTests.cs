@@ -14,19 +14,22 @@ public sealed class ClusterQueryTests
         await using var first = await ClusterNode.StartAsync(config: NoDowning);
         await using var second = await ClusterNode.StartAsync(first, config: $"{NoDowning}\nakka.cluster.roles = [web, cart]");
 
-        await ShowsSecondAsync(member => member is { Status: "up", IsReachable: true, HasPeer: true, Roles: ["cart", "web"] }, "it is up with a peer");
+        await ShowsSecondAsync(
+            member => member is { Status: "up", IsReachable: true, HasPeer: true, Roles: ["cart", "web"] }, "it is up with a peer");
         await second.Peer.DisposeAsync();
         await ShowsSecondAsync(member => member is { IsReachable: true, HasPeer: false }, "it has no peer");
         await first.BlackholeAsync(second);
         await ShowsSecondAsync(member => member is { Status: "up", IsReachable: false, HasPeer: null }, "it is unreachable");
         await Poll.UntilAsync(
-            async () => await AskAsync(first.System) is { Unreachable: 1, Members.Count: 2 } view && view.Leader == first.Address.ToString(), "the first node leads");
+            async () => await AskAsync(first.System) is { Unreachable: 1, Members.Count: 2 } view
+                && view.Leader == first.Address.ToString(), "the first node leads");
 
         // Nodes that cannot reach each other take long to leave.
         await first.PassThroughAsync(second);
 
         Task ShowsSecondAsync(Func<MemberView, bool> holds, string state) => Poll.UntilAsync(
-            async () => (await AskAsync(first.System)).Members.Any(member => member.Address == second.Address.ToString() && holds(member)), state);
+            async () => (await AskAsync(first.System)).Members.Any(member => member.Address == second.Address.ToString() && holds(member)),
+            state);
     }
 
     [Fact]
@@ -45,5 +48,6 @@ public sealed class ClusterQueryTests
         Assert.Contains("in no Akka cluster", (await Assert.ThrowsAsync<InspectionException>(() => AskAsync(system))).Message);
     }
 
-    private static async Task<ClusterView> AskAsync(ActorSystem system) => (ClusterView)await new ClusterQuery(system).AnswerAsync("", CancellationToken.None);
+    private static async Task<ClusterView> AskAsync(ActorSystem system) =>
+        (ClusterView)await new ClusterQuery(system).AnswerAsync("", CancellationToken.None);
 }

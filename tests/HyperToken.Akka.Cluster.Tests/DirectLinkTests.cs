@@ -40,7 +40,8 @@ public sealed class DirectLinkTests
     {
         var port = Ports.Free();
         await using var first = await ClusterNode.StartAsync(config: $"hypertoken.link.cluster-port = {port}");
-        await using var second = await ClusterNode.StartAsync(first, config: $"{AnyPort}\nakka.cluster.run-coordinated-shutdown-when-down = off");
+        await using var second = await ClusterNode.StartAsync(
+            first, config: $"{AnyPort}\nakka.cluster.run-coordinated-shutdown-when-down = off");
         await UntilCarriersAsync("tcp tls", first, second);
         using var keys = KeyPair.Generate();
         var stranger = await first.System.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
@@ -73,7 +74,8 @@ public sealed class DirectLinkTests
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
-        await using var first = await ClusterNode.StartAsync(config: isPortInUse ? $"hypertoken.link.cluster-port = {((IPEndPoint)other.LocalEndpoint).Port}" : "");
+        await using var first = await ClusterNode.StartAsync(
+            config: isPortInUse ? $"hypertoken.link.cluster-port = {((IPEndPoint)other.LocalEndpoint).Port}" : "");
         await first.Peer.Tried;
         await using var second = await ClusterNode.StartAsync(first, config: AnyPort);
 
@@ -122,7 +124,8 @@ public sealed class DirectLinkTests
     }
 
     private static Task UntilCarriersAsync(string carrier, params ClusterNode[] nodes) =>
-        Poll.UntilAsync(async () => (await CarriersAsync(nodes)).SequenceEqual(nodes.Select(_ => carrier)), $"each node has one link: {carrier}");
+        Poll.UntilAsync(
+            async () => (await CarriersAsync(nodes)).SequenceEqual(nodes.Select(_ => carrier)), $"each node has one link: {carrier}");
 
     /// <summary>Leaves out the version of TLS, which depends on the system.</summary>
     private static async Task<string[]> CarriersAsync(params ClusterNode[] nodes) =>

@@ -56,7 +56,8 @@ public sealed class ExitTests
         await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Poll.Timeout);
 
         await Poll.UntilAsync(() => staying.Received.Count >= Phases.Length * perPhase, "everything has arrived");
-        Assert.Equal(Phases.SelectMany(phase => Enumerable.Range(0, perPhase).Select(i => $"{phase} {i}")), staying.Received.Cast<string>());
+        Assert.Equal(
+            Phases.SelectMany(phase => Enumerable.Range(0, perPhase).Select(i => $"{phase} {i}")), staying.Received.Cast<string>());
         Assert.DoesNotContain(leaving.Log.Warnings, warning => warning.Contains("timed out", StringComparison.Ordinal));
     }
 

@@ -43,11 +43,13 @@ public sealed class HostingTests : IAsyncLifetime
         await ClusterPeer.Of(System).Peer.BroadcastAsync("news", "open"u8.ToArray());
         Assert.Contains("""{"type":"news","payload":"open",""", await HearAsync(browser), StringComparison.Ordinal);
 
-        using var outside = ActorSystem.Create("outside", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\n{Secret}\n{LongTimeouts.Sockets}");
+        using var outside = ActorSystem.Create(
+            "outside", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\n{Secret}\n{LongTimeouts.Sockets}");
         using var keys = KeyPair.Generate();
         var edge = await outside.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
         await edge.JoinAsync(await edge.IntroduceAsync(url));
-        var reach = await (await HyperTokenTopics.StartAsync(edge)).PublishAcknowledgedAsync("topic", new Order(1), TimeSpan.FromSeconds(20));
+        var reach = await (await HyperTokenTopics.StartAsync(edge)).PublishAcknowledgedAsync(
+            "topic", new Order(1), TimeSpan.FromSeconds(20));
         Assert.Equal(1, reach.Reached);
     }
 
@@ -57,7 +59,9 @@ public sealed class HostingTests : IAsyncLifetime
         var url = await StartServiceAsync();
         using var http = new HttpClient { BaseAddress = new Uri(url.Replace("ws:", "http:", StringComparison.Ordinal)) };
         var early = await http.GetAsync("/ready");
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, "This node has not joined its cluster."), (early.StatusCode, await early.Content.ReadAsStringAsync()));
+        Assert.Equal(
+            (HttpStatusCode.ServiceUnavailable, "This node has not joined its cluster."),
+            (early.StatusCode, await early.Content.ReadAsStringAsync()));
         await JoinOwnClusterAsync();
         await Poll.UntilAsync(async () => (await http.GetAsync("/ready")).IsSuccessStatusCode, "it is ready");
         Assert.Equal(ClusterPeer.Of(System).Peer.Actor, ActorRegistry.For(System).Get<HyperTokenPeer>());
@@ -67,7 +71,9 @@ public sealed class HostingTests : IAsyncLifetime
     public async Task A_node_that_does_not_get_into_its_cluster_should_say_so()
     {
         await StartServiceAsync();
-        Assert.Contains("shop has not joined its cluster", (await Assert.ThrowsAsync<SeedException>(() => new ClusterMembers(System).FindAsync(default))).Message);
+        Assert.Contains(
+            "shop has not joined its cluster",
+            (await Assert.ThrowsAsync<SeedException>(() => new ClusterMembers(System).FindAsync(default))).Message);
     }
 
     private ActorSystem System => _services[^1].Services.GetRequiredService<ActorSystem>();
@@ -90,7 +96,10 @@ public sealed class HostingTests : IAsyncLifetime
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Services.AddRouting().AddHealthChecks();
         builder.Services.AddAkka("shop", akka => akka
-            .AddHocon($"{Secret}\nhypertoken {{ strategy = hybrid, supernode.permanent = on, relay.client-token = {Token} }}\n{ClusterNode.Config}", HoconAddMode.Prepend)
+            .AddHocon(
+                $"{Secret}\nhypertoken {{ strategy = hybrid, supernode.permanent = on, relay.client-token = {Token} "
+                + $"}}\n{ClusterNode.Config}",
+                HoconAddMode.Prepend)
             .WithHyperToken()
             .WithActors((system, _) => ClusterPeer.Of(system).Topics.Subscribe("topic", system.DeadLetters)));
         var service = builder.Build();

@@ -41,7 +41,8 @@ public sealed class StartAndStopTests
     [Fact]
     public async Task A_web_application_with_a_relay_should_answer_its_last_requests_before_the_peer_stops()
     {
-        await using var service = Build($"{NoCluster}, hypertoken.broadcast.linger = 200 ms, akka.coordinated-shutdown.default-phase-timeout = 1 m", _ => { });
+        await using var service = Build(
+            $"{NoCluster}, hypertoken.broadcast.linger = 200 ms, akka.coordinated-shutdown.default-phase-timeout = 1 m", _ => { });
         using var outside = ActorSystem.Create("outside", LongTimeouts.Sockets);
         using var keys = KeyPair.Generate();
         var leaf = await outside.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
@@ -160,7 +161,8 @@ public sealed class StartAndStopTests
     [Fact]
     public async Task A_node_whose_seed_nodes_have_another_protocol_should_be_told_the_right_one()
     {
-        using var system = ActorSystem.Create("shop", $"{ClusterNode.Config}\nakka.cluster.seed-nodes = [\"akka.ssl.tcp://shop@127.0.0.1:1\"]");
+        using var system = ActorSystem.Create(
+            "shop", $"{ClusterNode.Config}\nakka.cluster.seed-nodes = [\"akka.ssl.tcp://shop@127.0.0.1:1\"]");
         var wrong = await Assert.ThrowsAsync<Seeds.SeedException>(() => new ClusterMembers(system).FindAsync(default));
         Assert.Contains("must begin with akka.trttl.tcp://", wrong.Message, StringComparison.Ordinal);
     }

@@ -19,7 +19,9 @@ public sealed class PaletteTests : IAsyncLifetime
         var lines = (await _pbm.TypeAsync("hypertoken peers")).Split('\n');
 
         Assert.Equal(["running  3", "peers: 3"], lines[..2]);
-        Assert.Equal(["id", "strategy", "role", "estimatedPeers", "contacts", "connections"], lines[2].Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal(
+            ["id", "strategy", "role", "estimatedPeers", "contacts", "connections"],
+            lines[2].Split(' ', StringSplitOptions.RemoveEmptyEntries));
         Assert.Equal(["00", "01", "02"], lines[4..].Select(line => line.Trim()[..2]));
         Assert.All(lines[4..], line => Assert.Contains("kademlia  -", line));
     }

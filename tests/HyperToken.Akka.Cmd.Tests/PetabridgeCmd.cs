@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 
-// The part of Petabridge.Cmd that HyperToken.Akka.Cmd uses, for machines whose package feed does not have it. The public members are those that
-// its documentation and public programs show; what they do here is only what the tests need. Internal members are the tests' own.
+// The part of Petabridge.Cmd that HyperToken.Akka.Cmd uses, for machines whose package feed does not have it. The public members are those
+// that its documentation and public programs show; what they do here is only what the tests need. Internal members are the tests' own.
 namespace Petabridge.Cmd
 {
     public sealed class CommandDefinitionBuilder

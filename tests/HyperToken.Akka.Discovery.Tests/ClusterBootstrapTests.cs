@@ -25,7 +25,8 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
     {
         var (one, other) = (network.StartNode("two", requiredNodes: 2), network.StartNode("two", requiredNodes: 2));
         var waiting = ClusterBootstrap.Start(one.System);
-        await Poll.UntilAsync(() => waiting.Obstacle?.EndsWith("and sees 1.", StringComparison.Ordinal) == true, "it says what it waits for");
+        await Poll.UntilAsync(
+            () => waiting.Obstacle?.EndsWith("and sees 1.", StringComparison.Ordinal) == true, "it says what it waits for");
 
         ClusterBootstrap.Start(other.System);
         await ShouldBeOneClusterAsync([one, other]);
@@ -40,12 +41,14 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
 
         // The first one answers like the others, and never gets to form the cluster.
         var first = nodes.MinBy(node => node.SelfAddress, Member.AddressOrdering)!;
-        ServiceDirectory.For(first.System).Register(new Lookup("dying"), new ServiceDiscovery.ResolvedTarget(first.SelfAddress.Host, first.SelfAddress.Port));
+        ServiceDirectory.For(first.System)
+            .Register(new Lookup("dying"), new ServiceDiscovery.ResolvedTarget(first.SelfAddress.Host, first.SelfAddress.Port));
         first.System.ActorOf(Props.Create<BootstrapActor>(TimeProvider.System), BootstrapActor.Name);
 
         nodes.Remove(first);
         var waiting = nodes.ConvertAll(node => ClusterBootstrap.Start(node.System));
-        await Poll.UntilAsync(() => waiting.TrueForAll(node => node.Obstacle == $"{first.SelfAddress} is to form the cluster."), "the others wait for it");
+        await Poll.UntilAsync(
+            () => waiting.TrueForAll(node => node.Obstacle == $"{first.SelfAddress} is to form the cluster."), "the others wait for it");
 
         await first.System.Terminate();
         await ShouldBeOneClusterAsync(nodes);
@@ -54,16 +57,22 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
     [Fact]
     public async Task A_node_should_not_try_to_join_a_cluster_that_is_gone_because_others_have_heard_of_it()
     {
-        var nodes = Enumerable.Range(0, 3).Select(_ => network.StartNode("gone", requiredNodes: 2)).OrderBy(node => node.SelfAddress, Member.AddressOrdering).ToArray();
+        var nodes = Enumerable.Range(0, 3)
+            .Select(_ => network.StartNode("gone", requiredNodes: 2))
+            .OrderBy(node => node.SelfAddress, Member.AddressOrdering)
+            .ToArray();
         var (gone, other) = (nodes[2].SelfAddress, nodes[1]);
         await nodes[2].System.Terminate();
 
         // The other node answers as if it had just heard of the cluster.
-        ServiceDirectory.For(other.System).Register(new Lookup("gone"), new ServiceDiscovery.ResolvedTarget(other.SelfAddress.Host, other.SelfAddress.Port));
+        ServiceDirectory.For(other.System)
+            .Register(new Lookup("gone"), new ServiceDiscovery.ResolvedTarget(other.SelfAddress.Host, other.SelfAddress.Port));
         other.System.ActorOf(Props.Create<BootstrapActor>(TimeProvider.System), BootstrapActor.Name).Tell(new KnownNodes([gone], []));
 
         var waiting = ClusterBootstrap.Start(nodes[0].System);
-        await Poll.UntilAsync(() => waiting.Obstacle?.StartsWith($"{gone} does not answer", StringComparison.Ordinal) == true, "it finds out that nobody is there");
+        await Poll.UntilAsync(
+            () => waiting.Obstacle?.StartsWith($"{gone} does not answer", StringComparison.Ordinal) == true,
+            "it finds out that nobody is there");
     }
 
     [Fact]
@@ -76,7 +85,9 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
             var nodes = Enumerable.Range(0, 5).Select(i => (i < 3 ? network : rest).StartNode("parts", requiredNodes: 3)).ToList();
             var started = nodes.ConvertAll(node => ClusterBootstrap.Start(node.System));
             await ShouldBeOneClusterAsync(nodes[..3]);
-            await Poll.UntilAsync(() => started[3..].TrueForAll(node => node.Obstacle?.EndsWith("and sees 2.", StringComparison.Ordinal) == true), "the others wait");
+            await Poll.UntilAsync(
+                () => started[3..].TrueForAll(node => node.Obstacle?.EndsWith("and sees 2.", StringComparison.Ordinal) == true),
+                "the others wait");
 
             await rest.MergeAsync(network);
             await ShouldBeOneClusterAsync(nodes);
@@ -95,9 +106,13 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
             await node.JoinAsync(node.SelfAddress).WaitAsync(Poll.Timeout);
 
         ClusterBootstrap.Start(nodes[0].System);
-        await Poll.UntilAsync(async () => (await Akka.Discovery.Discovery.Get(nodes[1].System).Default.Lookup("cut", Poll.Timeout)).Addresses.Count == 1, "it is registered");
+        await Poll.UntilAsync(
+            async () => (await Akka.Discovery.Discovery.Get(nodes[1].System).Default.Lookup("cut", Poll.Timeout)).Addresses.Count == 1,
+            "it is registered");
         var other = ClusterBootstrap.Start(nodes[1].System);
-        await Poll.UntilAsync(() => other.Obstacle?.StartsWith($"{nodes[0].SelfAddress} is in another cluster", StringComparison.Ordinal) == true, "it tells of the first");
+        await Poll.UntilAsync(
+            () => other.Obstacle?.StartsWith($"{nodes[0].SelfAddress} is in another cluster", StringComparison.Ordinal) == true,
+            "it tells of the first");
     }
 
     [Fact]
@@ -129,7 +144,8 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
     [InlineData("akka.actor.provider = remote", "akka.actor.provider = cluster")]
     public void A_node_that_cannot_find_its_cluster_safely_should_be_refused(string setting, string reason)
     {
-        var system = network.Start($"akka {{ actor.provider = cluster, remote.dot-netty.tcp {{ hostname = 127.0.0.1, port = 0 }} }}\n{setting}");
+        var system = network.Start(
+            $"akka {{ actor.provider = cluster, remote.dot-netty.tcp {{ hostname = 127.0.0.1, port = 0 }} }}\n{setting}");
         Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => ClusterBootstrap.Start(system)).Message);
     }
 
@@ -157,7 +173,8 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
         foreach (var node in nodes)
         {
             await Poll.UntilAsync(
-                () => all.SetEquals(node.State.Members.Where(member => member.Status == MemberStatus.Up).Select(member => member.Address)), $"{node.SelfAddress} is in a cluster with all others");
+                () => all.SetEquals(node.State.Members.Where(member => member.Status == MemberStatus.Up).Select(member => member.Address)),
+                $"{node.SelfAddress} is in a cluster with all others");
         }
     }
 

@@ -18,7 +18,9 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
         var instances = Enumerable.Range(1, Instances).Select(port => new ResolvedTarget("10.0.0.5", port)).ToArray();
         await Task.WhenAll(instances.Select((instance, i) => RegisterAsync(systems[i % 3], new Lookup("many"), instance)));
         foreach (var system in systems)
-            await Poll.UntilAsync(async () => (await FindAsync(system, new Lookup("many"))).SequenceEqual(instances.Select(instance => instance.Port)), "it finds all");
+            await Poll.UntilAsync(
+                async () => (await FindAsync(system, new Lookup("many"))).SequenceEqual(instances.Select(instance => instance.Port)),
+                "it finds all");
     }
 
     [Fact]
@@ -62,7 +64,8 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
         var system = network.Start();
         await RegisterAsync(system, new Lookup("crashing"), new ResolvedTarget("10.0.0.5", 1));
         var directory = ServiceDirectory.For(system);
-        var slots = await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Slots).Select(slot => directory.FindAsync(directory.Keys.SlotOf(new Lookup("crashing"), slot), default)));
+        var slots = await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Slots).Select(slot =>
+            directory.FindAsync(directory.Keys.SlotOf(new Lookup("crashing"), slot), default)));
         var claim = Assert.Single(slots.SelectMany(slot => slot.Claims));
         Assert.True(claim.Until <= DateTimeOffset.UtcNow.AddSeconds(90), $"{claim.Until}");
     }
@@ -100,7 +103,8 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     [Fact]
     public async Task A_lookup_should_not_take_longer_than_it_may()
     {
-        var late = await Assert.ThrowsAsync<TimeoutException>(() => Akka.Discovery.Discovery.Get(network.Start()).Default.Lookup("late", TimeSpan.Zero));
+        var late = await Assert.ThrowsAsync<TimeoutException>(() =>
+            Akka.Discovery.Discovery.Get(network.Start()).Default.Lookup("late", TimeSpan.Zero));
         Assert.Contains("who offers late", late.Message);
     }
 
@@ -122,7 +126,10 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     [InlineData("bootstrap.required-nodes = 33", "1 to 32")]
     [InlineData("secret = short", "at least 16")]
     public void A_wrong_setting_should_be_refused_with_what_is_allowed(string setting, string allowed) =>
-        Assert.Contains(allowed, Assert.Throws<HyperTokenConfigurationException>(() => ServiceDirectory.For(network.Start($"akka.discovery.hypertoken.{setting}"))).Message);
+        Assert.Contains(
+            allowed,
+            Assert.Throws<HyperTokenConfigurationException>(() =>
+                ServiceDirectory.For(network.Start($"akka.discovery.hypertoken.{setting}"))).Message);
 
     [Fact]
     public void An_instance_that_others_could_not_reach_should_be_refused()

@@ -20,10 +20,13 @@ public sealed class HostingTests(Network network) : IClassFixture<Network>
         const string Secret = """a+secret"with\<all>""";
         using var service = BuildService(akka => akka
             .WithHyperTokenDiscovery(new DiscoveryOptions { Listen = "127.0.0.1:0", Seeds = [network.Address], Secret = Secret })
-            .WithHyperTokenBootstrap(new BootstrapOptions { Service = "hosted", RequiredNodes = 1, StableFor = TimeSpan.FromMilliseconds(100) }));
+            .WithHyperTokenBootstrap(
+                new BootstrapOptions { Service = "hosted", RequiredNodes = 1, StableFor = TimeSpan.FromMilliseconds(100) }));
         await service.StartAsync();
         var health = service.Services.GetRequiredService<HealthCheckService>();
-        await Poll.UntilAsync(async () => (await health.CheckHealthAsync(check => check.Name == "hypertoken-bootstrap")).Status == HealthStatus.Healthy, "it is ready");
+        await Poll.UntilAsync(
+            async () => (await health.CheckHealthAsync(check => check.Name == "hypertoken-bootstrap")).Status == HealthStatus.Healthy,
+            "it is ready");
 
         var system = service.Services.GetRequiredService<ActorSystem>();
         var found = await Akka.Discovery.Discovery.Get(system).Default.Lookup("hosted", Poll.Timeout);
@@ -35,7 +38,8 @@ public sealed class HostingTests(Network network) : IClassFixture<Network>
     [Fact]
     public async Task A_service_that_stops_should_no_longer_be_found_while_its_last_requests_still_find_others()
     {
-        using var service = BuildService(akka => akka.WithHyperTokenDiscovery(new DiscoveryOptions { Listen = "127.0.0.1:0", Seeds = [network.Address] }));
+        using var service = BuildService(akka =>
+            akka.WithHyperTokenDiscovery(new DiscoveryOptions { Listen = "127.0.0.1:0", Seeds = [network.Address] }));
         await service.StartAsync();
         var system = service.Services.GetRequiredService<ActorSystem>();
         Assert.False(system.Settings.Config.GetBoolean("akka.coordinated-shutdown.run-by-clr-shutdown-hook"));

@@ -49,7 +49,8 @@ public sealed class ServiceKeysTests : IDisposable
     public void Names_should_not_run_into_each_other()
     {
         Lookup[] services = [new("ab"), new("a", "b"), new("a", null, "b"), new("a", "b", "c"), new("a", "bc")];
-        var keys = services.SelectMany(service => Enumerable.Range(0, ServiceKeys.Slots).Select(slot => Convert.ToHexString(_keys.SlotOf(service, slot))));
+        var keys = services.SelectMany(service =>
+            Enumerable.Range(0, ServiceKeys.Slots).Select(slot => Convert.ToHexString(_keys.SlotOf(service, slot))));
         Assert.Equal(services.Length * ServiceKeys.Slots, keys.Distinct().Count());
     }
 

@@ -34,7 +34,8 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
             await to.SendAsync(Visitor.Say, name);
 
         foreach (var visitor in (Visitor[])[a, b, c, d])
-            Assert.Equal(ways.Where(way => way.Receivers.Contains(visitor)).Select(way => way.Name), await visitor.TakeReceivedAsync(Nodes[0]));
+            Assert.Equal(
+                ways.Where(way => way.Receivers.Contains(visitor)).Select(way => way.Name), await visitor.TakeReceivedAsync(Nodes[0]));
     }
 
     [Fact]

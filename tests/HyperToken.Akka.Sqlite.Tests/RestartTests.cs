@@ -16,7 +16,8 @@ public sealed class RestartTests : IDisposable
     {
         using var alice = KeyPair.Generate();
         var keys = Enumerable.Range(0, 50).Select(coin => $"coin {coin}").ToArray();
-        await InNetworkAsync(peers => Task.WhenAll(keys.Select(key => peers[0].ClaimAsync(key, "to Bob"u8.ToArray(), DateTimeOffset.UtcNow.AddDays(1), alice))));
+        await InNetworkAsync(peers =>
+            Task.WhenAll(keys.Select(key => peers[0].ClaimAsync(key, "to Bob"u8.ToArray(), DateTimeOffset.UtcNow.AddDays(1), alice))));
         await InNetworkAsync(async peers =>
         {
             foreach (var key in keys)
@@ -34,7 +35,8 @@ public sealed class RestartTests : IDisposable
         const int Starts = 10;
         using var alice = KeyPair.Generate();
         for (var start = 0; start < Starts; start++)
-            await InNetworkAsync(peers => peers[0].ClaimAsync($"coin {start}", "to Bob"u8.ToArray(), DateTimeOffset.UtcNow.AddDays(1), alice), count: 1);
+            await InNetworkAsync(
+                peers => peers[0].ClaimAsync($"coin {start}", "to Bob"u8.ToArray(), DateTimeOffset.UtcNow.AddDays(1), alice), count: 1);
 
         await InNetworkAsync(
             async peers =>
@@ -49,8 +51,9 @@ public sealed class RestartTests : IDisposable
 
     private async Task InNetworkAsync(Func<HyperTokenPeer[], Task> act, int count = Peers)
     {
-        var system = ActorSystem.Create("test", ConfigurationFactory.ParseString($"""hypertoken.claims.file = "{_path.Replace('\\', '/')}", akka.loglevel = WARNING""")
-            .WithFallback(LongTimeouts.Queries));
+        var system = ActorSystem.Create(
+            "test", ConfigurationFactory.ParseString($"""hypertoken.claims.file = "{_path.Replace('\\', '/')}", akka.loglevel = WARNING""")
+                .WithFallback(LongTimeouts.Queries));
         var peers = new HyperTokenPeer[count];
         for (var i = 0; i < count; i++)
         {

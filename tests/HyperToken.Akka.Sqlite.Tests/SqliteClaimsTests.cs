@@ -44,7 +44,8 @@ public sealed class SqliteClaimsTests : IDisposable
         new SqliteClaims(Path("claims")).Dispose();
         using var database = Database("claims");
         using var command = database.CreateCommand();
-        command.CommandText = "SELECT (SELECT application_id FROM pragma_application_id) || ' ' || (SELECT user_version FROM pragma_user_version) || ' ' || (SELECT group_concat(name) FROM pragma_table_info('claims'))";
+        command.CommandText = "SELECT (SELECT application_id FROM pragma_application_id) || ' ' || (SELECT user_version FROM "
+            + "pragma_user_version) || ' ' || (SELECT group_concat(name) FROM pragma_table_info('claims'))";
         Assert.Equal("1213490028 1 peer,key,until,claim", command.ExecuteScalar());
     }
 
@@ -88,7 +89,8 @@ public sealed class SqliteClaimsTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private static Claim Claimed(string key, byte value, int days = 1) => Claim.Sign(Alice, Claim.KeyOf(key), [value], DateTimeOffset.UtcNow.AddDays(days));
+    private static Claim Claimed(string key, byte value, int days = 1) =>
+        Claim.Sign(Alice, Claim.KeyOf(key), [value], DateTimeOffset.UtcNow.AddDays(days));
 
     private static StoredKey Kept(PeerId peer, params Claim[] claims) => new(peer, claims[0].Key, claims);
 

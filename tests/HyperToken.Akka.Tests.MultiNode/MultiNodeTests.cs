@@ -5,8 +5,11 @@ namespace HyperToken.MultiNode;
 /// <summary>Runs every spec for <c>dotnet test</c>. Use <see cref="Program"/> to run a single one.</summary>
 public sealed class MultiNodeTests
 {
-    /// <summary>xUnit runs the rows of a theory one after the other. So the first row runs all specs side by side, and each row reports one.</summary>
-    private static readonly Lazy<Task<IReadOnlyCollection<SpecResult>>> Results = new(() => new SpecRunner().RunAsync(SpecRunner.Specs, TextWriter.Null));
+    /// <summary>
+    /// xUnit runs the rows of a theory one after the other. So the first row runs all specs side by side, and each row reports one.
+    /// </summary>
+    private static readonly Lazy<Task<IReadOnlyCollection<SpecResult>>> Results = new(() =>
+        new SpecRunner().RunAsync(SpecRunner.Specs, TextWriter.Null));
 
     public static TheoryData<string> Specs => [.. SpecRunner.Specs.Select(spec => spec.Name)];
 

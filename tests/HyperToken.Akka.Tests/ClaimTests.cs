@@ -30,8 +30,11 @@ public sealed class ClaimTests : LiveTestKit
         Assert.True((await peers[6].ClaimAsync("coin 1", "to Carol"u8.ToArray(), Until, alice)).IsConflict);
         foreach (var probe in probes)
         {
-            var told = (ClaimsContradicted)await probe.FishForMessageAsync(notification => notification is ClaimsContradicted or MessageReceived, WaitTimeout);
-            Assert.Equal(["to Bob", "to Carol"], new[] { told.First, told.Second }.Select(claim => System.Text.Encoding.UTF8.GetString(claim.Value.Span)).Order());
+            var told = (ClaimsContradicted)await probe.FishForMessageAsync(
+                notification => notification is ClaimsContradicted or MessageReceived, WaitTimeout);
+            Assert.Equal(
+                ["to Bob", "to Carol"],
+                new[] { told.First, told.Second }.Select(claim => System.Text.Encoding.UTF8.GetString(claim.Value.Span)).Order());
         }
     }
 
@@ -63,7 +66,8 @@ public sealed class ClaimTests : LiveTestKit
         await Assert.ThrowsAsync<ArgumentException>(() => peer.ClaimAsync("coin 1", new byte[1], Until));
         await Assert.ThrowsAsync<ArgumentException>(() => peer.ClaimAsync("coin 1", new byte[4097], Until, alice));
         await Assert.ThrowsAsync<ArgumentException>(() => peer.ClaimAsync("coin 1", new byte[1], DateTimeOffset.UtcNow.AddDays(-1), alice));
-        await Assert.ThrowsAsync<ArgumentException>(() => peer.ClaimAsync("coin 1", new byte[1], DateTimeOffset.UtcNow.AddDays(400), alice));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            peer.ClaimAsync("coin 1", new byte[1], DateTimeOffset.UtcNow.AddDays(400), alice));
         Assert.Equal(1, (await peer.ClaimAsync("coin 1", new byte[1], Until, alice)).Keepers);
     }
 }

@@ -15,7 +15,8 @@ public abstract class HostSystemTests(string hocon) : LiveTestKit(hocon)
         {
             // Only the first peer is to elect itself, however long the others wait for its answer.
             var delay = i == 0 ? "100 ms" : "20 s";
-            var settings = SystemSettingsWith($"hypertoken {{ strategy = {strategy}, supernode {{ preset = quick, election-delay = {delay} }} }}");
+            var settings = SystemSettingsWith(
+                $"hypertoken {{ strategy = {strategy}, supernode {{ preset = quick, election-delay = {delay} }} }}");
             peers[i] = await StartPeerAsync(i, settings: settings);
             await peers[i].JoinAsync(i == 0 ? [] : [peers[0].Contact]);
         }
@@ -31,7 +32,9 @@ public abstract class HostSystemTests(string hocon) : LiveTestKit(hocon)
     }
 }
 
-/// <summary>Akka.NET verifies that messages and the arguments of actors can be serialized. Those of peers never leave the process.</summary>
+/// <summary>
+/// Akka.NET verifies that messages and the arguments of actors can be serialized. Those of peers never leave the process.
+/// </summary>
 public sealed class VerifyingSystemTests() : HostSystemTests("akka.actor { serialize-messages = on, serialize-creators = on }");
 
 /// <summary>The system can talk to others by Akka.Remote.</summary>

@@ -66,7 +66,8 @@ public sealed class KeyFileTests : IDisposable
             return;
 
         var warnings = new List<string>();
-        Assert.Contains("does not hold a peer's key", Assert.Throws<KeyFileException>(() => KeyFile.LoadOrCreate(mounted, warnings.Add)).Message);
+        Assert.Contains(
+            "does not hold a peer's key", Assert.Throws<KeyFileException>(() => KeyFile.LoadOrCreate(mounted, warnings.Add)).Message);
         Assert.Contains($"other users of this machine can read the key file {mounted}", Assert.Single(warnings));
     }
 
@@ -85,5 +86,7 @@ public sealed class KeyFileTests : IDisposable
 
     [Fact]
     public void A_folder_that_is_not_there_should_be_told() =>
-        Assert.Contains("cannot be used", Assert.Throws<KeyFileException>(() => KeyFile.LoadOrCreate(Path.Combine(_folder, "none", "peer.key"))).Message);
+        Assert.Contains(
+            "cannot be used",
+            Assert.Throws<KeyFileException>(() => KeyFile.LoadOrCreate(Path.Combine(_folder, "none", "peer.key"))).Message);
 }

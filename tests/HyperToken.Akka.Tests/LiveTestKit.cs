@@ -19,7 +19,9 @@ public abstract class LiveTestKit : TestKit
         hypertoken { kademlia.query-give-up = 10 s, kademlia.ping-timeout = 10 s, route.timeout = 20 s }
         """;
 
-    /// <summary>Two tests run for each core, and each blocks threads of the pool at times. The actors of the others need threads meanwhile.</summary>
+    /// <summary>
+    /// Two tests run for each core, and each blocks threads of the pool at times. The actors of the others need threads meanwhile.
+    /// </summary>
     static LiveTestKit() => ThreadPool.SetMinThreads(PoolThreads, PoolThreads);
 
     protected LiveTestKit(string? hocon = null)

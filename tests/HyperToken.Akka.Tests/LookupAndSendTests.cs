@@ -25,7 +25,8 @@ public sealed class LookupAndSendTests : LiveTestKit
         await peers[40].SubscribeAsync(probe.Ref);
 
         Assert.Equal(SendOutcome.Delivered, await peers[3].SendAsync(peers[40].Id, "note", new byte[] { 1, 2 }));
-        var message = (Peers.MessageReceived)await probe.FishForMessageAsync(notification => notification is Peers.MessageReceived, WaitTimeout);
+        var message = (Peers.MessageReceived)await probe.FishForMessageAsync(
+            notification => notification is Peers.MessageReceived, WaitTimeout);
         Assert.Equal((peers[3].Id, "note"), (message.Body.Origin, message.Body.Type));
         Assert.Equal(new byte[] { 1, 2 }, message.Body.Payload.ToArray());
 

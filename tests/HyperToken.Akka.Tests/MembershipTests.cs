@@ -35,7 +35,8 @@ public sealed class MembershipTests : LiveTestKit
         await peers[9].LeaveAsync();
 
         await probe.FishForMessageAsync(
-            notification => notification is MembershipChanged { Change: MembershipChange.ContactEvicted } change && change.Contact.Id == peers[9].Id,
+            notification => notification is MembershipChanged { Change: MembershipChange.ContactEvicted } change
+                && change.Contact.Id == peers[9].Id,
             WaitTimeout);
     }
 

@@ -34,7 +34,8 @@ internal static class Comparison
         var builds = new[] { checkout, OwnCheckout() };
         foreach (var build in builds)
         {
-            if (Find(build, "HyperToken.Node", "hypertoken.dll") is null || Find(build, "HyperToken.Benchmarks", "HyperToken.Benchmarks.dll") is null)
+            if (Find(build, "HyperToken.Node", "hypertoken.dll") is null
+                || Find(build, "HyperToken.Benchmarks", "HyperToken.Benchmarks.dll") is null)
                 return Fail($"{build}: first, dotnet build HyperToken.Akka.sln -c Release");
         }
 
@@ -52,7 +53,8 @@ internal static class Comparison
 
     private static void Print(List<double[]>[] results, int rounds)
     {
-        Console.WriteLine($"Medians of {rounds} rounds, {Environment.ProcessorCount} cores. A speed above 1 means that this build is the better one.");
+        Console.WriteLine(
+            $"Medians of {rounds} rounds, {Environment.ProcessorCount} cores. A speed above 1 means that this build is the better one.");
         Console.WriteLine();
         Console.WriteLine("| figure | other build | this build | speed | lowest to highest |");
         Console.WriteLine("| --- | --: | --: | --: | --: |");
@@ -62,7 +64,8 @@ internal static class Comparison
             var (other, own) = (results[0].Select(figures => figures[i]).ToArray(), results[1].Select(figures => figures[i]).ToArray());
             var ratios = other.Zip(own, (theirs, ours) => moreIsBetter ? ours / theirs : theirs / ours).ToArray();
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"| {name} | {Ratio.MedianOf(other):#,0.##} | {Ratio.MedianOf(own):#,0.##} | {Ratio.MedianOf(ratios):0.00} | {ratios.Min():0.00} to {ratios.Max():0.00} |"));
+                $"| {name} | {Ratio.MedianOf(other):#,0.##} | {Ratio.MedianOf(own):#,0.##} | {Ratio.MedianOf(ratios):0.00} | "
+                + $"{ratios.Min():0.00} to {ratios.Max():0.00} |"));
         }
     }
 
@@ -98,11 +101,13 @@ internal static class Comparison
 
     private static async Task<double[]> LiveAsync(string build)
     {
-        using var process = Start(Find(build, "HyperToken.Benchmarks", "HyperToken.Benchmarks.dll")!, "live", "--json", "--seconds", "20", "--warm-up", "20");
+        using var process = Start(
+            Find(build, "HyperToken.Benchmarks", "HyperToken.Benchmarks.dll")!, "live", "--json", "--seconds", "20", "--warm-up", "20");
         process.StandardInput.Close();
         using var json = JsonDocument.Parse(await process.StandardOutput.ReadToEndAsync());
         await EndAsync(process);
-        return [.. new[] { "deliveriesPerSecond", "cpuMicrosPerDelivery", "liveMiBAfter" }.Select(name => json.RootElement.GetProperty(name).GetDouble())];
+        return [.. new[] { "deliveriesPerSecond", "cpuMicrosPerDelivery", "liveMiBAfter" }.Select(name =>
+            json.RootElement.GetProperty(name).GetDouble())];
     }
 
     public static Process Start(string program, params string[] arguments)
@@ -130,7 +135,8 @@ internal static class Comparison
             .Select(folder => new DirectoryInfo(Path.Combine(checkout, folder, project, "bin")))
             .Where(folder => folder.Exists)
             .SelectMany(folder => folder.EnumerateFiles(file, SearchOption.AllDirectories))
-            .FirstOrDefault(found => found.FullName.Contains($"{Path.DirectorySeparatorChar}Release{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
+            .FirstOrDefault(found =>
+                found.FullName.Contains($"{Path.DirectorySeparatorChar}Release{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
             ?.FullName;
 
     /// <summary>The checkout that this program was built from.</summary>

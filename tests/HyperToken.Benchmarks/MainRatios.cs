@@ -89,9 +89,12 @@ internal static class MainRatios
         ];
     }
 
-    private static ValueTask<double[]> SteadyAsync(string checkout) => SteadyRun.MeasureAsync(ProgramOf(checkout)!, signatures: "on", count: 5, rate: 1_000, seconds: 5)
-        .Select(result => result.Missing == 0 ? result.Micros : throw new InvalidOperationException($"{checkout} has lost {result.Missing} deliveries."))
-        .ToArrayAsync();
+    private static ValueTask<double[]> SteadyAsync(string checkout) =>
+        SteadyRun.MeasureAsync(ProgramOf(checkout)!, signatures: "on", count: 5, rate: 1_000, seconds: 5)
+            .Select(result => result.Missing == 0
+                ? result.Micros
+                : throw new InvalidOperationException($"{checkout} has lost {result.Missing} deliveries."))
+            .ToArrayAsync();
 
     /// <summary>
     /// The last load counts, because the others also compile the code. With 256 calls at once, bb3fb8d refuses some as busy. The program
@@ -99,10 +102,12 @@ internal static class MainRatios
     /// </summary>
     private static async Task<double> OverloadAsync(string checkout)
     {
-        using var process = Comparison.Start(BenchmarksOf(checkout)!, "overload", "--json", "--rounds", "1", "--messages", "300", "--calls", "16,16,16");
+        using var process = Comparison.Start(
+            BenchmarksOf(checkout)!, "overload", "--json", "--rounds", "1", "--messages", "300", "--calls", "16,16,16");
         var json = await process.StandardOutput.ReadToEndAsync();
         await Comparison.EndAsync(process);
-        return JsonSerializer.Deserialize<OverloadResult[]>(json, JsonSerializerOptions.Web)!.Last(result => result.Name == "HyperToken, 16").DeliveriesPerSecond;
+        return JsonSerializer.Deserialize<OverloadResult[]>(json, JsonSerializerOptions.Web)!.Last(result =>
+            result.Name == "HyperToken, 16").DeliveriesPerSecond;
     }
 
     private static bool IsBuilt(string checkout) => ProgramOf(checkout) is not null && BenchmarksOf(checkout) is not null;

@@ -8,13 +8,16 @@ namespace HyperToken.Browser.Tests;
 /// </summary>
 public sealed class Browser : IAsyncLifetime
 {
-    /// <summary>The firewall lets these through when it blocks direct paths: coturn listens at the first, and relays at the others.</summary>
+    /// <summary>
+    /// The firewall lets these through when it blocks direct paths: coturn listens at the first, and relays at the others.
+    /// </summary>
     internal const int TurnPort = 3478;
     internal const int LastTurnPort = 3578;
 
     private static readonly string[] ChromiumOptions =
     [
-        "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
+        "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+        "--disable-component-update",
         "--disable-sync", "--allow-loopback-in-peer-connection",
     ];
 
@@ -37,14 +40,18 @@ public sealed class Browser : IAsyncLifetime
     /// <summary>The words to put before a command, so that it runs on the browser's machine.</summary>
     internal string[] Machine => _machine!.On(0);
 
-    /// <summary>The address of the browser's machine. Pages have no other, because browsers do not tell their peers of loopback addresses.</summary>
+    /// <summary>
+    /// The address of the browser's machine. Pages have no other, because browsers do not tell their peers of loopback addresses.
+    /// </summary>
     internal static string Address => Machines.AddressOf(0);
 
     private static string Program => IsFirefox ? "firefox-esr" : "chromium";
 
     /// <summary>Finds a program; null where it is not installed.</summary>
     internal static string? Find(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder, program))
+            .FirstOrDefault(File.Exists);
 
     /// <summary>Also called where all tests are skipped.</summary>
     public async Task InitializeAsync()

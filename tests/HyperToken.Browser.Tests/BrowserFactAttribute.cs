@@ -1,6 +1,8 @@
 namespace HyperToken.Browser.Tests;
 
-/// <summary>A test with a real browser. It is skipped where there is none, unless the environment variable <c>HYPERTOKEN_REQUIRE_BROWSER</c> is 1.</summary>
+/// <summary>
+/// A test with a real browser. It is skipped where there is none, unless the environment variable <c>HYPERTOKEN_REQUIRE_BROWSER</c> is 1.
+/// </summary>
 public sealed class BrowserFactAttribute : FactAttribute
 {
     public BrowserFactAttribute() => Skip = IsRequired ? null : Browser.SkipReason;

@@ -69,7 +69,10 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
 
     /// <summary>Waits until the page lists so many others, each as another animal.</summary>
     private static Task SeesOthersAsync(IPage page, int count) => Poll.UntilAsync(
-        async () => await page.EvaluateAsync<int>("new Set([...document.querySelectorAll('li')].map(row => row.firstChild.data).filter(animal => animal !== '…')).size") == count + 1,
+        async () =>
+            await page.EvaluateAsync<int>(
+                "new Set([...document.querySelectorAll('li')].map(row => row.firstChild.data).filter(animal => animal !== '…')).size")
+                == count + 1,
         () => $"the page does not show {count} others");
 
     /// <summary>Draws a line from left to right, and does not lift the pen.</summary>

@@ -128,6 +128,8 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
         await HearAsync(more: 0);
 
         async Task HearAsync(int more) =>
-            await Task.WhenAll(first.UntilReceivedAsync(second, await second.SentCountAsync() + more), second.UntilReceivedAsync(first, await first.SentCountAsync() + more));
+            await Task.WhenAll(
+                first.UntilReceivedAsync(second, await second.SentCountAsync() + more),
+                second.UntilReceivedAsync(first, await first.SentCountAsync() + more));
     }
 }

@@ -1,6 +1,8 @@
 namespace HyperToken.Browser.Tests;
 
-/// <summary>Relays on the browser's machine that act as one. They have the usual settings, also the limit for messages of a client.</summary>
+/// <summary>
+/// Relays on the browser's machine that act as one. They have the usual settings, also the limit for messages of a client.
+/// </summary>
 /// <param name="browser">The browser whose pages use them.</param>
 /// <param name="address">Where they listen.</param>
 internal sealed class Relays(Browser browser, string address) : IDisposable
@@ -20,7 +22,8 @@ internal sealed class Relays(Browser browser, string address) : IDisposable
         }
 
         // Pages are told of other relays when they connect.
-        await Poll.UntilAsync(() => _relays.TrueForAll(relay => relay.OtherRelays == _relays.Count - 1), () => "the relays do not know each other");
+        await Poll.UntilAsync(
+            () => _relays.TrueForAll(relay => relay.OtherRelays == _relays.Count - 1), () => "the relays do not know each other");
     }
 
     /// <summary>Opens two pages, at the first two relays and in one room, and waits until their messages take a path.</summary>

@@ -1,8 +1,8 @@
 namespace HyperToken.Browser.Tests;
 
 /// <summary>
-/// Pages in one room with a client that is not ours. They do not come from a loopback address: from elsewhere, pages without HTTPS may use fewer
-/// functions of the browser.
+/// Pages in one room with a client that is not ours. They do not come from a loopback address: from elsewhere, pages without HTTPS may use
+/// fewer functions of the browser.
 /// </summary>
 public sealed class RoomTests(Browser browser) : PageTests(browser, Browser.Address)
 {
@@ -21,7 +21,8 @@ public sealed class RoomTests(Browser browser) : PageTests(browser, Browser.Addr
         Visitor[] all = [first, second, original];
         await Task.WhenAll(all.Select(visitor => visitor.CountAsync(Messages)));
 
-        await Task.WhenAll(all.SelectMany(hearer => all.Where(speaker => speaker != hearer).Select(speaker => hearer.UntilReceivedAsync(speaker, Messages))));
+        await Task.WhenAll(all.SelectMany(hearer =>
+            all.Where(speaker => speaker != hearer).Select(speaker => hearer.UntilReceivedAsync(speaker, Messages))));
 
         // The original client hears nothing of what pages tell each other, and the pages do not show its offers to the application.
         Assert.Empty(await original.ReceivedAsync());

@@ -14,7 +14,9 @@ internal sealed class TurnServer : IDisposable
     public TurnServer(Browser browser)
     {
         SettingsOfRelays = Path.Combine(_folder, "relay.conf");
-        File.WriteAllText(SettingsOfRelays, $$"""hypertoken.relay.ice { servers = ["turn:{{Browser.Address}}:{{Browser.TurnPort}}"], turn-secret = "{{Secret}}" }""");
+        File.WriteAllText(
+            SettingsOfRelays,
+            $$"""hypertoken.relay.ice { servers = ["turn:{{Browser.Address}}:{{Browser.TurnPort}}"], turn-secret = "{{Secret}}" }""");
         string[] command =
         [
             .. browser.Machine, "turnserver", "-n", "--no-cli", "--no-tls", "--no-dtls", "--realm", "hypertoken",
@@ -23,7 +25,8 @@ internal sealed class TurnServer : IDisposable
             "--relay-ip", Browser.Address, "--min-port", $"{Browser.TurnPort + 1}", "--max-port", $"{Browser.LastTurnPort}",
             "--use-auth-secret", "--static-auth-secret", Secret,
         ];
-        _process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        _process = Process.Start(
+            new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         _process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data);
         _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
         _process.BeginOutputReadLine();

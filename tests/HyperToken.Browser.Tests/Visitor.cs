@@ -43,7 +43,8 @@ internal sealed class Visitor
         // The browser lets a page connect to this machine only if the page itself came from here. Any page of the relay will do.
         var page = await browser.OpenAsync(relay, "/health");
         foreach (var script in (string[])["visitor.js", "original.js"])
-            await page.RouteAsync($"**/{script}", route => route.FulfillAsync(new() { ContentType = "text/javascript", Body = Read(script) }));
+            await page.RouteAsync(
+                $"**/{script}", route => route.FulfillAsync(new() { ContentType = "text/javascript", Body = Read(script) }));
 
         var visitor = new Visitor(page);
         await page.EvaluateAsync("async () => { window.visitor = await import('/visitor.js'); }");

@@ -28,7 +28,8 @@ public sealed class ClaimFileTests(ITestOutputHelper output) : IDisposable
             async Task MakeClaimsAsync()
             {
                 while (!_nodes[0].HasExited)
-                    await author.ClaimAsync($"coin {Interlocked.Increment(ref made)}", "to Bob"u8.ToArray(), DateTimeOffset.UtcNow.AddDays(1));
+                    await author.ClaimAsync(
+                        $"coin {Interlocked.Increment(ref made)}", "to Bob"u8.ToArray(), DateTimeOffset.UtcNow.AddDays(1));
             }
 
             var making = Task.WhenAll(Enumerable.Range(0, 10).Select(_ => MakeClaimsAsync()));
@@ -65,7 +66,8 @@ public sealed class ClaimFileTests(ITestOutputHelper output) : IDisposable
     private async Task StartAsync()
     {
         _nodes = [.. Enumerable.Range(0, Nodes).Select(node => NodeProcess.Start(
-            "peer", "--listen", $"127.0.0.1:{_firstPort + node}", "--join", $"127.0.0.1:{_firstPort}", "--key", PathOf($"{node}.key"), "--claims", PathOf($"{node}.db")))];
+            "peer", "--listen", $"127.0.0.1:{_firstPort + node}", "--join", $"127.0.0.1:{_firstPort}", "--key", PathOf($"{node}.key"),
+            "--claims", PathOf($"{node}.db")))];
         await Task.WhenAll(_nodes.Select(node => node.ReadyAsync()));
         await Task.WhenAll(_nodes[1..].Select(node => node.JoinedAsync()));
     }

@@ -15,7 +15,8 @@ public sealed class FaultTests : IDisposable
         _machines.Split(first: 4);
         var lines = await SayAsync();
         await HeardAsync(lines, static (speaker, hearer) => speaker < 4 == hearer < 4);
-        Assert.DoesNotContain(AllPairs(), pair => pair.Speaker < 4 != pair.Hearer < 4 && _peers[pair.Hearer].TimesReceived(lines[pair.Speaker]) > 0);
+        Assert.DoesNotContain(
+            AllPairs(), pair => pair.Speaker < 4 != pair.Hearer < 4 && _peers[pair.Hearer].TimesReceived(lines[pair.Speaker]) > 0);
 
         _machines.Connect();
 
@@ -82,7 +83,9 @@ public sealed class FaultTests : IDisposable
 
         Task HaveAllAsync(NodeProcess[] hearers) => Poll.UntilAsync(
             () => hearers.All(peer => lines.All(line => peer.TimesReceived(line) > 0)),
-            () => $"they have heard {string.Join(", ", hearers.Select(peer => lines.Count(line => peer.TimesReceived(line) > 0)))} of {lines.Length}");
+            () =>
+                $"they have heard {string.Join(", ", hearers.Select(peer => lines.Count(line => peer.TimesReceived(line) > 0)))} of "
+                + $"{lines.Length}");
     }
 
     [MachinesFact]
@@ -102,12 +105,14 @@ public sealed class FaultTests : IDisposable
 
             // The replaced file may give back its space late, and then the next one would fit.
             var drive = new DriveInfo(disk);
-            await Poll.UntilAsync(() => drive.TotalSize - drive.TotalFreeSpace == Environment.SystemPageSize, () => "the disk holds more than the contacts");
+            await Poll.UntilAsync(
+                () => drive.TotalSize - drive.TotalFreeSpace == Environment.SystemPageSize, () => "the disk holds more than the contacts");
             FillUp(filler);
 
             for (var peer = 2; peer < Peers; peer++)
                 await StartAsync(peer);
-            await Poll.UntilAsync(() => _peers[0].Error.Contains("No space left", StringComparison.Ordinal), () => $"the log says '{_peers[0].Error}'");
+            await Poll.UntilAsync(
+                () => _peers[0].Error.Contains("No space left", StringComparison.Ordinal), () => $"the log says '{_peers[0].Error}'");
             Assert.Equal(before, File.ReadAllText(contacts));
             await HeardAsync(await SayAsync());
 
@@ -160,7 +165,8 @@ public sealed class FaultTests : IDisposable
     private async Task StartAsync(int peer, string[]? before = null, string[]? options = null)
     {
         string[] join = peer == 0 ? [] : ["--join", $"{Machines.AddressOf(0)}:4100"];
-        _peers[peer] = NodeProcess.StartOn([.. _machines.On(peer), .. before ?? []], ["peer", "--listen", $"{Machines.AddressOf(peer)}:4100", .. join, .. options ?? []]);
+        _peers[peer] = NodeProcess.StartOn(
+            [.. _machines.On(peer), .. before ?? []], ["peer", "--listen", $"{Machines.AddressOf(peer)}:4100", .. join, .. options ?? []]);
         await (peer == 0 ? _peers[0].ReadyAsync() : _peers[peer].JoinedAsync());
     }
 
@@ -192,8 +198,13 @@ public sealed class FaultTests : IDisposable
     /// <summary>Waits until the lines are heard, and checks that nobody has heard any line twice.</summary>
     private async Task HeardAsync(string[] lines, Func<int, int, bool>? isExpected = null)
     {
-        var missing = AllPairs().Where(pair => isExpected?.Invoke(pair.Speaker, pair.Hearer) != false && _peers[pair.Hearer].TimesReceived(lines[pair.Speaker]) == 0);
-        await Poll.UntilAsync(() => !missing.Any(), () => $"in round {_round}, these have not heard those: {string.Join(", ", missing.Select(pair => $"{pair.Hearer} {pair.Speaker}"))}");
+        var missing = AllPairs().Where(pair =>
+            isExpected?.Invoke(pair.Speaker, pair.Hearer) != false && _peers[pair.Hearer].TimesReceived(lines[pair.Speaker]) == 0);
+        await Poll.UntilAsync(
+            () => !missing.Any(),
+            () =>
+                $"in round {_round}, these have not heard those: "
+                + $"{string.Join(", ", missing.Select(pair => $"{pair.Hearer} {pair.Speaker}"))}");
         Assert.All(_peers, peer => Assert.Empty(peer.Duplicates()));
     }
 }

@@ -22,9 +22,13 @@ internal sealed partial class LoadBalancer : IDisposable
     private LoadBalancer(string program, int port, string example)
     {
         _port = port;
-        var settings = ExamplePort().Replace(example, match => (port + int.Parse(match.ValueSpan, CultureInfo.InvariantCulture) - 3000).ToString(CultureInfo.InvariantCulture));
+        var settings = ExamplePort().Replace(
+            example,
+            match => (port + int.Parse(match.ValueSpan, CultureInfo.InvariantCulture) - 3000).ToString(CultureInfo.InvariantCulture));
         var file = Path.Combine(_folder, "settings");
-        File.WriteAllText(file, program == "nginx" ? $"daemon off; error_log stderr; pid {_folder}/pid; events {{}} http {{ access_log off; {settings} }}" : settings);
+        File.WriteAllText(file, program == "nginx"
+            ? $"daemon off; error_log stderr; pid {_folder}/pid; events {{}} http {{ access_log off; {settings} }}"
+            : settings);
         _process = Process.Start(program, program == "nginx" ? ["-c", file] : ["-db", "-f", file]);
     }
 

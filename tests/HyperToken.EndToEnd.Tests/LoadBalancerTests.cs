@@ -35,7 +35,8 @@ public sealed partial class LoadBalancerTests : IDisposable
         for (var relay = 0; relay < Relays; relay++)
         {
             string[] join = relay == 0 ? [] : ["--join", $"127.0.0.1:{PortOf(0)}"];
-            _relays[relay] = NodeProcess.Start(["relay", "--listen", $"127.0.0.1:{PortOf(relay)}", "--admin", $"127.0.0.1:{AdminPortOf(relay)}", .. join]);
+            _relays[relay] = NodeProcess.Start(
+                ["relay", "--listen", $"127.0.0.1:{PortOf(relay)}", "--admin", $"127.0.0.1:{AdminPortOf(relay)}", .. join]);
             await (relay == 0 ? _relays[0].ReadyAsync() : _relays[relay].JoinedAsync());
         }
 
@@ -66,7 +67,8 @@ public sealed partial class LoadBalancerTests : IDisposable
         {
             try
             {
-                _clients[number] = await RelayClient.ConnectAsync(new Uri($"ws://127.0.0.1:{_port}/?hypertoken-session=client-number-{number:00}"));
+                _clients[number] = await RelayClient.ConnectAsync(
+                    new Uri($"ws://127.0.0.1:{_port}/?hypertoken-session=client-number-{number:00}"));
                 await _clients[number].Ended;
             }
             catch (Exception failure) when (failure is WebSocketException or OperationCanceledException)

@@ -33,7 +33,9 @@ internal sealed class Machines : IDisposable
     }
 
     /// <summary>Why there can be none here; null if there can.</summary>
-    public static string? SkipReason { get; } = Try("nft", "--version") is { } missing ? $"no nftables: {missing}" : Try("ip", $"netns add ht-try{Environment.ProcessId}") is { } obstacle ? $"no network namespaces: {obstacle}" : Try("ip", $"netns del ht-try{Environment.ProcessId}");
+    public static string? SkipReason { get; } = Try("nft", "--version") is { } missing ? $"no nftables: {missing}"
+        : Try("ip", $"netns add ht-try{Environment.ProcessId}") is { } obstacle ? $"no network namespaces: {obstacle}"
+        : Try("ip", $"netns del ht-try{Environment.ProcessId}");
 
     /// <summary>The address of a machine.</summary>
     public static string AddressOf(int machine) => $"10.91.0.{machine + 1}";
@@ -58,7 +60,8 @@ internal sealed class Machines : IDisposable
     public void Unmute(int from, int to) => Ip($"-n {_name}-{from} route del blackhole {AddressOf(to)}");
 
     /// <summary>Lets only so much a second through to a machine.</summary>
-    public void SlowDown(int machine, int kilobits) => Ip($"netns exec {_name} tc qdisc replace dev port{machine} root tbf rate {kilobits}kbit burst 16kb latency 500ms");
+    public void SlowDown(int machine, int kilobits) =>
+        Ip($"netns exec {_name} tc qdisc replace dev port{machine} root tbf rate {kilobits}kbit burst 16kb latency 500ms");
 
     /// <summary>Loses a share of all packets.</summary>
     public void Lose(int percent)
@@ -90,7 +93,8 @@ internal sealed class Machines : IDisposable
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true })!;
+            using var process = Process.Start(
+                new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true })!;
             var error = process.StandardError.ReadToEnd();
             process.WaitForExit();
             return process.ExitCode == 0 ? null : error.Trim();
@@ -102,7 +106,10 @@ internal sealed class Machines : IDisposable
     }
 }
 
-/// <summary>A test on several <see cref="Machines"/>. It is skipped where there can be none, unless the environment variable <c>HYPERTOKEN_REQUIRE_NETNS</c> is 1.</summary>
+/// <summary>
+/// A test on several <see cref="Machines"/>. It is skipped where there can be none, unless the environment variable
+/// <c>HYPERTOKEN_REQUIRE_NETNS</c> is 1.
+/// </summary>
 public sealed class MachinesFactAttribute : FactAttribute
 {
     public MachinesFactAttribute()

@@ -45,7 +45,8 @@ internal sealed class NodeProcess : IDisposable
     public int TimesReceived(string line) => _received.GetValueOrDefault(line);
 
     /// <summary>Lines it has reported more than once.</summary>
-    public IEnumerable<string> Duplicates() => _received.Where(received => received.Value > 1).Select(received => $"{received.Key}: {received.Value} times");
+    public IEnumerable<string> Duplicates() =>
+        _received.Where(received => received.Value > 1).Select(received => $"{received.Key}: {received.Value} times");
 
     /// <summary>Says a line to all, as somebody who types it.</summary>
     public Task BroadcastAsync(string line) => _process.StandardInput.WriteLineAsync(line);

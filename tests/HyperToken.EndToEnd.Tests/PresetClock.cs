@@ -12,10 +12,13 @@ internal sealed class PresetClock : IDisposable
 
     /// <summary>The library that does it; null where it is not installed.</summary>
     public static string? Library { get; } =
-        Directory.GetDirectories("/usr/lib", "*-linux-gnu*").Select(folder => $"{folder}/faketime/libfaketimeMT.so.1").FirstOrDefault(File.Exists);
+        Directory.GetDirectories("/usr/lib", "*-linux-gnu*")
+            .Select(folder => $"{folder}/faketime/libfaketimeMT.so.1")
+            .FirstOrDefault(File.Exists);
 
     /// <summary>The words to put before the process's command.</summary>
-    public string[] CommandPrefix => ["env", $"LD_PRELOAD={Library}", $"FAKETIME_TIMESTAMP_FILE={_file}", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"];
+    public string[] CommandPrefix =>
+        ["env", $"LD_PRELOAD={Library}", $"FAKETIME_TIMESTAMP_FILE={_file}", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"];
 
     /// <summary>Returns the words for a process whose clock is off by a fixed time. There are none without the library.</summary>
     public static string[] CommandPrefixFor(TimeSpan offset) => offset == TimeSpan.Zero || Library is null

@@ -43,14 +43,16 @@ internal sealed class RelayClient : IDisposable
     public int ReceivedFrom(RelayClient other) => _received.Keys.Count(entry => entry.From == other.Id);
 
     /// <summary>What it has heard more than once.</summary>
-    public IEnumerable<string> Duplicates() => _received.Where(entry => entry.Value > 1).Select(entry => $"{entry.Key}: {entry.Value} times");
+    public IEnumerable<string> Duplicates() =>
+        _received.Where(entry => entry.Value > 1).Select(entry => $"{entry.Key}: {entry.Value} times");
 
     /// <summary>Says so many further numbers to all.</summary>
     public async Task CountAsync(int numbers)
     {
         using var limit = new CancellationTokenSource(Poll.Timeout);
         for (var i = 0; i < numbers; i++)
-            await _socket.SendAsync(Encoding.UTF8.GetBytes($$"""{"type":"count","n":{{_sentCount++}}}"""), WebSocketMessageType.Text, true, limit.Token);
+            await _socket.SendAsync(
+                Encoding.UTF8.GetBytes($$"""{"type":"count","n":{{_sentCount++}}}"""), WebSocketMessageType.Text, true, limit.Token);
     }
 
     public void Dispose() => _socket.Dispose();
@@ -94,7 +96,8 @@ internal sealed class RelayClient : IDisposable
                 _others[message.GetProperty("peerId").GetString()!] = false;
                 break;
             case "count":
-                _received.AddOrUpdate((message.GetProperty("fromPeerId").GetString()!, message.GetProperty("n").GetInt32()), 1, (_, times) => times + 1);
+                _received.AddOrUpdate(
+                    (message.GetProperty("fromPeerId").GetString()!, message.GetProperty("n").GetInt32()), 1, (_, times) => times + 1);
                 break;
         }
     }

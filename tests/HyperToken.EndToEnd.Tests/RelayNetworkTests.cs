@@ -24,7 +24,8 @@ public sealed class RelayNetworkTests : IDisposable
         await Task.WhenAll(all.Select(client => client.CountAsync(MessagesPerClient)));
         await HeardAllAsync(all);
         await Poll.UntilAsync(
-            () => peers.All(peer => peer.Messages == all.Sum(client => client.SentCount)), () => $"peers have heard {string.Join(", ", peers.Select(peer => peer.Messages))}");
+            () => peers.All(peer => peer.Messages == all.Sum(client => client.SentCount)),
+            () => $"peers have heard {string.Join(", ", peers.Select(peer => peer.Messages))}");
 
         RelayClient[] survivors = [.. clients[0], .. clients[1]];
         var counting = Task.WhenAll(all.Select(client => CountWhileItLastsAsync(client, survivors)));
@@ -47,7 +48,8 @@ public sealed class RelayNetworkTests : IDisposable
         {
             await client.CountAsync(MessagesPerClient);
         }
-        catch (Exception lost) when (lost is System.Net.WebSockets.WebSocketException or OperationCanceledException && !survivors.Contains(client))
+        catch (Exception lost)
+            when (lost is System.Net.WebSockets.WebSocketException or OperationCanceledException && !survivors.Contains(client))
         {
             // Its relay was killed.
         }
@@ -61,7 +63,9 @@ public sealed class RelayNetworkTests : IDisposable
 
     private static Task AllAsync(RelayClient[] clients, Func<RelayClient, RelayClient, bool> holds, string what) => Poll.UntilAsync(
         () => clients.All(one => clients.All(other => one == other || holds(one, other))),
-        () => $"{clients.Sum(one => clients.Count(other => one != other && holds(one, other)))} of {clients.Length * (clients.Length - 1)} pairs {what}");
+        () =>
+            $"{clients.Sum(one => clients.Count(other => one != other && holds(one, other)))} of {clients.Length * (clients.Length - 1)} "
+            + $"pairs {what}");
 
     private async Task<NodeProcess[]> StartRelaysAsync()
     {

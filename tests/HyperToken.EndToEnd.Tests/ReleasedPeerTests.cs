@@ -90,7 +90,9 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await GreetAsync();
         await AllSayAsync(count: 50);
         Assert.Equal(["webSocket tls1.3"], await CarriersAsync(leaf));
-        Assert.Equal(["tcp tls1.3", "tcp tls1.3", "webSocket none", "webSocket none"], (await CarriersAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")));
+        Assert.Equal(
+            ["tcp tls1.3", "tcp tls1.3", "webSocket none", "webSocket none"],
+            (await CarriersAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")));
 
         goingBack.Dispose();
         _peers.Remove(goingBack);
@@ -107,9 +109,11 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     public async Task Signatures_of_packs_should_hold_along_a_chain_through_a_released_peer()
     {
         var forwarder = Start(Today, [.. Listen, .. RequireSignatures()]);
-        var released = Start(ReleasedPrograms.BeforePacks, [.. Listen, .. RequireSignatures(), "--join", await ReportedAsync(forwarder, "address")]);
+        var released = Start(
+            ReleasedPrograms.BeforePacks, [.. Listen, .. RequireSignatures(), "--join", await ReportedAsync(forwarder, "address")]);
         await released.JoinedAsync();
-        var last = Start(Today, ["--leaf", .. RequireSignatures(await OnlyLinkToAsync(released)), "--join", await ReportedAsync(released, "address")]);
+        var last = Start(
+            Today, ["--leaf", .. RequireSignatures(await OnlyLinkToAsync(released)), "--join", await ReportedAsync(released, "address")]);
         await last.JoinedAsync();
         await GreetAsync();
 
@@ -135,7 +139,8 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await AllSayAsync(count: 200);
 
         await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
-        await Poll.UntilAsync(async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
+        await Poll.UntilAsync(
+            async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
 
         string[] Member(int number) => [.. Listen, "--cluster", $"127.0.0.1:{port + number}", "--cluster-seed", $"127.0.0.1:{port}"];
     }
@@ -144,17 +149,23 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     public async Task A_selective_topic_should_be_broadcast_for_a_released_peer_and_arrive_once_behind_it()
     {
         var released = Start(ReleasedPrograms.BeforePacks, Listen);
-        using var system = ActorSystem.Create("leaves", $"{await OnlyLinkToAsync(released)}\nhypertoken.link.handshake-timeout = 30 s\nakka.loglevel = WARNING");
-        var publisher = await JoinAsync(HyperTokenSettings.Create(ConfigurationFactory.ParseString("hypertoken.topics.selective = [tea]").WithFallback(system.Settings.Config)));
+        using var system = ActorSystem.Create(
+            "leaves", $"{await OnlyLinkToAsync(released)}\nhypertoken.link.handshake-timeout = 30 s\nakka.loglevel = WARNING");
+        var publisher = await JoinAsync(HyperTokenSettings.Create(
+            ConfigurationFactory.ParseString("hypertoken.topics.selective = [tea]").WithFallback(system.Settings.Config)));
         var subscriber = await JoinAsync(settings: null);
-        var (subscribed, heard) = subscriber.AsSource<int>("tea", 100, OverflowStrategy.Fail).Take(20).ToMaterialized(Sink.Seq<int>(), Keep.Both).Run(system);
+        var (subscribed, heard) = subscriber.AsSource<int>("tea", 100, OverflowStrategy.Fail)
+            .Take(20)
+            .ToMaterialized(Sink.Seq<int>(), Keep.Both)
+            .Run(system);
         await subscribed;
 
         for (var number = 0; number < 20; number++)
             await publisher.PublishAsync("tea", number);
 
         Assert.Equal(Enumerable.Range(0, 20), await heard.WaitAsync(Poll.Timeout));
-        await Poll.UntilAsync(async () => await CounterAsync(released, "payload_received") >= 20, () => "the released peer lacks broadcasts");
+        await Poll.UntilAsync(
+            async () => await CounterAsync(released, "payload_received") >= 20, () => "the released peer lacks broadcasts");
         await system.Terminate();
 
         async Task<HyperTokenTopics> JoinAsync(HyperTokenSettings? settings)
@@ -177,14 +188,17 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private static async Task<string> ReportedAsync(NodeProcess peer, string field) => (await peer.ReadyAsync()).GetProperty(field).GetString()!;
+    private static async Task<string> ReportedAsync(NodeProcess peer, string field) =>
+        (await peer.ReadyAsync()).GetProperty(field).GetString()!;
 
-    private static async Task<string> OnlyLinkToAsync(NodeProcess peer) => $"hypertoken.allowed-peers = [\"{await ReportedAsync(peer, "id")}\"]";
+    private static async Task<string> OnlyLinkToAsync(NodeProcess peer) =>
+        $"hypertoken.allowed-peers = [\"{await ReportedAsync(peer, "id")}\"]";
 
     private static Task HeardAsync(string[] lines, IEnumerable<NodeProcess> hearers)
     {
         var missing = hearers.Select(peer => lines.Count(line => peer.TimesReceived(line) == 0));
-        return Poll.UntilAsync(() => missing.Sum() == 0, () => $"of {lines[0]} to {lines[^1]}, the peers lack {string.Join(", ", missing)}");
+        return Poll.UntilAsync(
+            () => missing.Sum() == 0, () => $"of {lines[0]} to {lines[^1]}, the peers lack {string.Join(", ", missing)}");
     }
 
     private NodeProcess Start(string program, string[] options)
@@ -235,7 +249,8 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         // Without packs, each line would have a frame and a signature of its own.
         var frames = Assert.Single(await LinksAsync(through), link => link.Id == origin.Id.ToString()).FramesIn;
         var signatures = await CounterAsync(released, "signature_checked");
-        output.WriteLine($"{Burst} lines: the new peer has read {frames} frames, and the released peer has checked {signatures} signatures.");
+        output.WriteLine(
+            $"{Burst} lines: the new peer has read {frames} frames, and the released peer has checked {signatures} signatures.");
         Assert.InRange(frames, 1, Burst / 2);
         Assert.InRange(signatures, 1, Burst / 2);
         await system.Terminate();
@@ -266,7 +281,8 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     private async Task<IReadOnlyList<LinkView>> LinksAsync(NodeProcess peer) =>
         JsonSerializer.Deserialize<LinksView>(await InspectAsync(peer, "admin/links"), JsonSerializerOptions.Web)!.Links;
 
-    private async Task<string[]> CarriersAsync(NodeProcess peer) => [.. (await LinksAsync(peer)).Select(link => $"{link.Transport} {link.Encryption}").Order(StringComparer.Ordinal)];
+    private async Task<string[]> CarriersAsync(NodeProcess peer) =>
+        [.. (await LinksAsync(peer)).Select(link => $"{link.Transport} {link.Encryption}").Order(StringComparer.Ordinal)];
 
     private async Task<long> CounterAsync(NodeProcess peer, string name)
     {

@@ -3,7 +3,9 @@ using Xunit.Abstractions;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Three relays and five peers that are killed and started again with the same commands. Each of them has one bootstrap address or none.</summary>
+/// <summary>
+/// Three relays and five peers that are killed and started again with the same commands. Each of them has one bootstrap address or none.
+/// </summary>
 public sealed class RestartTests(ITestOutputHelper output) : IDisposable
 {
     private const int Relays = 3;
@@ -34,8 +36,11 @@ public sealed class RestartTests(ITestOutputHelper output) : IDisposable
             await Task.WhenAll(peers.Zip(lines, (peer, line) => peer.BroadcastAsync(line)));
 
             await Poll.UntilAsync(
-                () => peers.Index().All(peer => lines.Index().All(line => line.Index == peer.Index || peer.Item.TimesReceived(line.Item) > 0)),
-                () => $"in round {round}, peers have heard {string.Join(", ", peers.Select(peer => lines.Count(line => peer.TimesReceived(line) > 0)))} of {Peers - 1} lines");
+                () => peers.Index().All(peer =>
+                    lines.Index().All(line => line.Index == peer.Index || peer.Item.TimesReceived(line.Item) > 0)),
+                () =>
+                    $"in round {round}, peers have heard "
+                    + $"{string.Join(", ", peers.Select(peer => lines.Count(line => peer.TimesReceived(line) > 0)))} of {Peers - 1} lines");
             output.WriteLine($"Round {round}: {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s");
         }
 
@@ -56,6 +61,8 @@ public sealed class RestartTests(ITestOutputHelper output) : IDisposable
         "--listen",
         $"127.0.0.1:{_firstPort + node}",
         .. node == 0 ? Array.Empty<string>() : ["--join", $"ws://127.0.0.1:{_firstPort + (node < Relays ? 0 : node % Relays)}"],
-        .. hasFiles ? ["--key", Path.Combine(_folder, $"{node}.pem"), "--contacts", Path.Combine(_folder, $"{node}.txt")] : Array.Empty<string>(),
+        .. hasFiles
+            ? ["--key", Path.Combine(_folder, $"{node}.pem"), "--contacts", Path.Combine(_folder, $"{node}.txt")]
+            : Array.Empty<string>(),
     ];
 }

@@ -16,7 +16,10 @@ public sealed partial class ShopTests : IDisposable
 
     public ShopTests()
     {
-        _shop = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Shop.dll"), $"{_port}"]) { RedirectStandardOutput = true })!;
+        _shop = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Shop.dll"), $"{_port}"])
+        {
+            RedirectStandardOutput = true,
+        })!;
         _shop.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
         _shop.BeginOutputReadLine();
     }
@@ -109,7 +112,8 @@ public sealed partial class ShopTests : IDisposable
         var ordering = Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Assert.ThrowsAsync<HttpRequestException>(OrderForEverAsync)));
         await Poll.UntilAsync(() => accepted.Count >= 20, () => $"{accepted.Count} orders were accepted");
 
-        using var terminate = Process.Start("kill", ["-TERM", _lines.First(line => line.StartsWith("node 2 is process", StringComparison.Ordinal)).Split(' ')[^1]]);
+        using var terminate = Process.Start(
+            "kill", ["-TERM", _lines.First(line => line.StartsWith("node 2 is process", StringComparison.Ordinal)).Split(' ')[^1]]);
         await ordering.WaitAsync(Poll.Timeout);
         foreach (var article in accepted)
             await PrintsAsync($"node 1 hears: {article} was ordered");
@@ -140,7 +144,8 @@ public sealed partial class ShopTests : IDisposable
     private static partial Regex CurlCommand();
 
     private Task PrintsAsync(string text) => Poll.UntilAsync(
-        () => _lines.Any(line => line.StartsWith(text, StringComparison.Ordinal)), () => $"'{text}' is missing in\n{string.Join('\n', _lines)}");
+        () => _lines.Any(line => line.StartsWith(text, StringComparison.Ordinal)),
+        () => $"'{text}' is missing in\n{string.Join('\n', _lines)}");
 
     /// <summary>Waits for all texts, in any order: messages of different processes can overtake each other.</summary>
     private static async Task HearsAsync(ClientWebSocket browser, params string[] texts)

@@ -100,7 +100,9 @@ public sealed class BroadcastTrackerTests
     {
         var tracker = new BroadcastTracker(maxDeliveries: 20);
         tracker.Observe(9);
-        var broadcasts = Enumerable.Range(1, 4).Select(sequence => tracker.FindOrAdd((Body with { Sequence = (ulong)sequence }).Id)).ToArray();
+        var broadcasts = Enumerable.Range(1, 4)
+            .Select(sequence => tracker.FindOrAdd((Body with { Sequence = (ulong)sequence }).Id))
+            .ToArray();
         tracker.OnReported(broadcasts[1]);
         Assert.Equal(4, tracker.Count);
 

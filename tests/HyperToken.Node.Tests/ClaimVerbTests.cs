@@ -30,8 +30,11 @@ public sealed class ClaimVerbTests
         Assert.Equal((4, ""), await AskAsync("find", "coin17", "--join", $"{first.Endpoint}"));
         Assert.Equal((0, "to Bob"), await AskAsync("claim", "coin17", "to Bob", "--join", $"{first.Endpoint}", "--key-file", alice));
         Assert.Equal((0, "to Bob"), await AskAsync("find", "coin17", "--join", $"{second.Endpoint}"));
-        Assert.Equal((0, "to Bob"), await AskAsync("claim", "coin17", "to Bob", "--join", $"{second.Endpoint}", "--key-file", alice, "--until", "90d"));
-        Assert.Equal((3, "to Carol, to Bob"), await AskAsync("claim", "coin17", "to Carol", "--join", $"{second.Endpoint}", "--key-file", alice));
+        Assert.Equal(
+            (0, "to Bob"),
+            await AskAsync("claim", "coin17", "to Bob", "--join", $"{second.Endpoint}", "--key-file", alice, "--until", "90d"));
+        Assert.Equal(
+            (3, "to Carol, to Bob"), await AskAsync("claim", "coin17", "to Carol", "--join", $"{second.Endpoint}", "--key-file", alice));
         Assert.Equal(3, (await AskAsync("find", "coin17", "--join", $"{first.Endpoint}")).ExitCode);
     }
 
@@ -70,7 +73,8 @@ public sealed class ClaimVerbTests
         using var output = new CapturedText();
         using var error = new CapturedText();
 
-        Assert.Equal(1, await HyperTokenCommandLine.RunAsync([.. arguments, "--join", $"127.0.0.1:{Ports.Free()}", "--json"], output, error));
+        Assert.Equal(
+            1, await HyperTokenCommandLine.RunAsync([.. arguments, "--join", $"127.0.0.1:{Ports.Free()}", "--json"], output, error));
         Assert.Empty(output.ToString());
         Assert.StartsWith("hypertoken: the network cannot be joined: ", Assert.Single(error.ToString().Trim().Split('\n')));
     }
@@ -79,7 +83,8 @@ public sealed class ClaimVerbTests
     public async Task Arguments_that_cannot_be_claimed_should_be_refused()
     {
         Assert.Contains("KEY is empty", await RefusalOfAsync("", "to Bob"));
-        Assert.Contains("VALUE has 4098 bytes; allowed: at most 4096", await RefusalOfAsync("coin17", new string('ü', (Claim.MaxValueLength / 2) + 1)));
+        Assert.Contains(
+            "VALUE has 4098 bytes; allowed: at most 4096", await RefusalOfAsync("coin17", new string('ü', (Claim.MaxValueLength / 2) + 1)));
     }
 
     [Theory]
@@ -126,7 +131,8 @@ public sealed class ClaimVerbTests
 
     private static async Task<HyperTokenPeer> StartPeerAsync(ActorSystem system, OverlayListener listener)
     {
-        var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Address = $"ws://{listener.Endpoint}{OverlayListener.Path}" });
+        var peer = await system.HyperToken()
+            .StartPeerAsync(new PeerOptions { Address = $"ws://{listener.Endpoint}{OverlayListener.Path}" });
         listener.Serve(peer);
         return peer;
     }
@@ -144,5 +150,6 @@ public sealed class ClaimVerbTests
         return (exitCode, string.Join(", ", answer.RootElement.GetProperty("values").EnumerateArray().Select(value => value.GetString())));
     }
 
-    private static Task<string> RefusalOfAsync(string key, string value) => Verb.RefusalOfAsync("claim", key, value, "--join", "127.0.0.1:1");
+    private static Task<string> RefusalOfAsync(string key, string value) =>
+        Verb.RefusalOfAsync("claim", key, value, "--join", "127.0.0.1:1");
 }

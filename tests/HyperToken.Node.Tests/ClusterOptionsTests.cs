@@ -18,7 +18,8 @@ public sealed class ClusterOptionsTests : IDisposable
         var (first, second) = ($"shop@127.0.0.1:{Ports.Free()}", $"127.0.0.1:{Ports.Free()}");
         using var one = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", first);
         await one.ShowsAsync("listens at");
-        using var other = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", second, "--cluster-seed", first);
+        using var other = NodeProcess.Start(
+            "peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", second, "--cluster-seed", first);
         await other.ShowsAsync($"joined through akka.ssl.tcp://{first}");
         await one.LogsAsync("after a restart it begins a second cluster");
         Assert.DoesNotContain("second cluster", other.Error, StringComparison.Ordinal);

@@ -32,18 +32,26 @@ public sealed class ConfigFileTests
 
     [Theory]
     [InlineData("strategy = naive", "strategy has no effect where it stands; it belongs at hypertoken.strategy.")]
-    [InlineData("hypertokens { strategy = naive }", "hypertokens.strategy has no effect where it stands; it belongs at hypertoken.strategy.")]
-    [InlineData("Hyper-Token.kademlia { k = 8 }", "Hyper-Token.kademlia.k has no effect where it stands; it belongs at hypertoken.kademlia.k.")]
+    [InlineData(
+        "hypertokens { strategy = naive }", "hypertokens.strategy has no effect where it stands; it belongs at hypertoken.strategy.")]
+    [InlineData(
+        "Hyper-Token.kademlia { k = 8 }", "Hyper-Token.kademlia.k has no effect where it stands; it belongs at hypertoken.kademlia.k.")]
     [InlineData("kademlia.k = 8", "kademlia.k has no effect where it stands; it belongs at hypertoken.kademlia.k.")]
     [InlineData("k = 8", "k has no effect where it stands; it belongs at hypertoken.kademlia.k.")]
     [InlineData("relay { rooms = off }", "relay.rooms has no effect where it stands; it belongs at hypertoken.relay.rooms.")]
     [InlineData("aka.loglevel = DEBUG", "aka.loglevel has no effect where it stands; it belongs at akka.loglevel.")]
-    [InlineData("akka.loglevel = ${LEVEL}", "is not HOCON: ${LEVEL} is neither in the file nor in the environment; write ${?LEVEL} if it may be missing.")]
+    [InlineData(
+        "akka.loglevel = ${LEVEL}",
+        "is not HOCON: ${LEVEL} is neither in the file nor in the environment; write ${?LEVEL} if it may be missing.")]
     [InlineData("a = ${b}\nb = ${a}", "is not HOCON: a ${…} in it refers to itself.")]
     [InlineData("strategy naive", "is not HOCON: line 1 has no value; settings look like NAME = VALUE")]
     [InlineData("ws://127.0.0.1:4300/overlay", "is not HOCON: ")]
-    [InlineData("hypertoken {\nkademlia { k = 8 } } }\nhypertoken.links = pipe", "is not HOCON: line 2 closes more than was opened, so nothing after it would count.")]
-    [InlineData("{ hypertoken.strategy = naive }\nhypertoken.links = pipe", "is not HOCON: line 1 closes more than was opened, so nothing after it would count.")]
+    [InlineData(
+        "hypertoken {\nkademlia { k = 8 } } }\nhypertoken.links = pipe",
+        "is not HOCON: line 2 closes more than was opened, so nothing after it would count.")]
+    [InlineData(
+        "{ hypertoken.strategy = naive }\nhypertoken.links = pipe",
+        "is not HOCON: line 1 closes more than was opened, so nothing after it would count.")]
     [InlineData("include \"other.conf\"", "is not HOCON: it includes another file, which is not supported.")]
     public void A_file_that_does_not_do_what_it_says_should_be_refused_with_the_remedy(string hocon, string said) =>
         Assert.Contains(said, Assert.Throws<UsageException>(() => Read(hocon)).Message);
@@ -61,7 +69,9 @@ public sealed class ConfigFileTests
     public void The_settings_of_Akka_and_our_own_should_have_no_mistake()
     {
         var files = new[] { typeof(Config).Assembly, typeof(global::Akka.Remote.RemoteSettings).Assembly, typeof(HyperTokenPeer).Assembly }
-            .SelectMany(assembly => assembly.GetManifestResourceNames().Where(name => name.EndsWith(".conf", StringComparison.Ordinal)).Select(assembly.GetManifestResourceStream))
+            .SelectMany(assembly => assembly.GetManifestResourceNames()
+            .Where(name => name.EndsWith(".conf", StringComparison.Ordinal))
+            .Select(assembly.GetManifestResourceStream))
             .ToList();
 
         Assert.NotEmpty(files);

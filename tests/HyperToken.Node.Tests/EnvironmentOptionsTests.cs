@@ -41,7 +41,8 @@ public sealed class EnvironmentOptionsTests
     public async Task Variables_that_need_each_other_should_both_be_used()
     {
         using var token = new TemporaryFile("short");
-        var environment = new Dictionary<string, string> { ["HYPERTOKEN_ADMIN"] = "0.0.0.0:0", ["HYPERTOKEN_ADMIN_TOKEN_FILE"] = token.Path };
+        var environment =
+            new Dictionary<string, string> { ["HYPERTOKEN_ADMIN"] = "0.0.0.0:0", ["HYPERTOKEN_ADMIN_TOKEN_FILE"] = token.Path };
         using var peer = NodeProcess.StartWith(environment, "peer", "--listen", "127.0.0.1:0");
 
         Assert.Equal(2, await peer.ExitAsync());

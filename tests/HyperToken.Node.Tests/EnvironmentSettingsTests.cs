@@ -27,7 +27,8 @@ public sealed class EnvironmentSettingsTests
     [InlineData("[https://a.example, https://b.example]", "https://a.example https://b.example")]
     [InlineData("[]", "")]
     public void A_list_may_be_written_as_in_a_file_without_quotes_or_as_its_only_entry(string value, string origins) =>
-        Assert.Equal(origins, string.Join(' ', ClientSettings.Create(Read(("HYPERTOKEN__RELAY__ALLOWED_ORIGINS", value)).Config).AllowedOrigins));
+        Assert.Equal(
+            origins, string.Join(' ', ClientSettings.Create(Read(("HYPERTOKEN__RELAY__ALLOWED_ORIGINS", value)).Config).AllowedOrigins));
 
     [Theory]
     [InlineData("a = \"b\" # \\ ${c} { [")]
@@ -43,14 +44,18 @@ public sealed class EnvironmentSettingsTests
     {
         var settings = Read((name, value));
 
-        Assert.StartsWith(said, settings.Explain(Assert.Throws<HyperTokenConfigurationException>(() => HyperTokenSettings.Create(settings.Config))));
+        Assert.StartsWith(
+            said, settings.Explain(Assert.Throws<HyperTokenConfigurationException>(() => HyperTokenSettings.Create(settings.Config))));
     }
 
     [Fact]
     public void A_variable_for_a_section_and_two_for_one_setting_should_be_refused()
     {
-        Assert.StartsWith("HYPERTOKEN__KADEMLIA names a section; ", Assert.Throws<UsageException>(() => Read(("HYPERTOKEN__KADEMLIA", "8"))).Message);
-        Assert.Equal("HYPERTOKEN__LINKS__X is no setting; HYPERTOKEN__LINKS is one by itself.", Assert.Throws<UsageException>(() => Read(("HYPERTOKEN__LINKS__X", "8"))).Message);
+        Assert.StartsWith(
+            "HYPERTOKEN__KADEMLIA names a section; ", Assert.Throws<UsageException>(() => Read(("HYPERTOKEN__KADEMLIA", "8"))).Message);
+        Assert.Equal(
+            "HYPERTOKEN__LINKS__X is no setting; HYPERTOKEN__LINKS is one by itself.",
+            Assert.Throws<UsageException>(() => Read(("HYPERTOKEN__LINKS__X", "8"))).Message);
         Assert.StartsWith(
             "hypertoken__links and HYPERTOKEN__LINKS mean the same setting; ",
             Assert.Throws<UsageException>(() => Read(("HYPERTOKEN__LINKS", "pipe"), ("hypertoken__links", "direct"))).Message);

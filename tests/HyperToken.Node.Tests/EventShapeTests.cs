@@ -22,7 +22,8 @@ public sealed class EventShapeTests
         { "links", "index id waitingBroadcasts dropped links:[{id framesIn framesOut bytesIn bytesOut queued queuedBytes dropped}]" },
         {
             "roles",
-            "roles:{supernodes candidates leaves primaryLeaves:{min avg max} standbyLeaves:{min avg max} leavesBySupernodes:{2 3} estimatedPeers:{min avg max}}"
+            "roles:{supernodes candidates leaves primaryLeaves:{min avg max} standbyLeaves:{min avg max} leavesBySupernodes:{2 3} "
+            + "estimatedPeers:{min avg max}}"
         },
         { "role", "index id role score estimatedPeers supernodes:[] primaryLeaves:[] standbyLeaves:[]" },
         { "lookup", "lookups found foundRate queries rounds failures latencyMs:{p50 p99 max} seconds" },
@@ -35,19 +36,31 @@ public sealed class EventShapeTests
         {
             "stats",
             "peers connections:{min avg max} contacts:{min avg max} broadcasts:{broadcasts deliveryRate copiesPerPeer deliveriesPerSecond} "
-            + "counters:{published delivered largeGivenUp expired tooOld unknownPlan payloadsSent payloadsReceived duplicates payloadsLost framesReceived refused unmatchedReplies "
-            + "contactsRefused contactsCrowded streamsRefused gapsGivenUp repaired served servesRefused forgottenEarly digestsSent digestsReceived digestsRefused digestsDropped "
-            + "fetchesSent fetchesReceived fetchesRefused signatureChecks messagesForged unsignedRefused timeouts offersSent servesSent regionsSkipped regionsGivenUp regionsNotServed lateAnswers announcementsDropped "
-            + "handInsGivenUp routesRelayed routesRefused routesHandedOver strategyChanges lookups locates locatesRefused recordsStored recordsRefused recordsExpired "
-            + "recordsDisplaced recordsPublished recordsRejected storesFailed claimsKept claimsRefused claimsEnded claimsDisplaced claimsRejected "
-            + "claimQueriesRefused claimDigestsSent claimDigestsDropped claimConflicts claimConflictsUntold} links:{framesIn framesOut bytesIn bytesOut dropped queued waitingBroadcasts} frameErrors memoryMiB gcPauseSeconds"
+            + "counters:{published delivered largeGivenUp expired tooOld unknownPlan payloadsSent payloadsReceived duplicates payloadsLost "
+            + "framesReceived refused unmatchedReplies "
+            + "contactsRefused contactsCrowded streamsRefused gapsGivenUp repaired served servesRefused forgottenEarly digestsSent "
+            + "digestsReceived digestsRefused digestsDropped "
+            + "fetchesSent fetchesReceived fetchesRefused signatureChecks messagesForged unsignedRefused timeouts offersSent servesSent "
+            + "regionsSkipped regionsGivenUp regionsNotServed lateAnswers announcementsDropped "
+            + "handInsGivenUp routesRelayed routesRefused routesHandedOver strategyChanges lookups locates locatesRefused recordsStored "
+            + "recordsRefused recordsExpired "
+            + "recordsDisplaced recordsPublished recordsRejected storesFailed claimsKept claimsRefused claimsEnded claimsDisplaced "
+            + "claimsRejected "
+            + "claimQueriesRefused claimDigestsSent claimDigestsDropped claimConflicts claimConflictsUntold} links:{framesIn framesOut "
+            + "bytesIn bytesOut dropped queued waitingBroadcasts} frameErrors memoryMiB gcPauseSeconds"
         },
         { "help", "commands:[{usage does}]" },
         { "quit", "" },
     };
 
     private static RoleSums Roles { get; } = new(
-        2, 1, 4, new MinAvgMax(1, 2, 3), new MinAvgMax(2, 4, 6), new SortedDictionary<int, int> { [2] = 1, [3] = 3 }, new MinAvgMax(4, 5, 6));
+        2,
+        1,
+        4,
+        new MinAvgMax(1, 2, 3),
+        new MinAvgMax(2, 4, 6),
+        new SortedDictionary<int, int> { [2] = 1, [3] = 3 },
+        new MinAvgMax(4, 5, 6));
 
     private static ProgramEvent[] Examples { get; } =
     [
@@ -68,7 +81,8 @@ public sealed class EventShapeTests
         new SpawnEvent(3, 3, 10, 0.5),
         new MaintainEvent(10, 90, 3, 4, 20, 0.5),
         new StatsEvent(
-            10, new MinAvgMax(1, 2, 3), new MinAvgMax(1, 2, 3), new BroadcastSums(1, 1, 1, 1), PeerCounterInstrument.Sum([new PeerCounters()]), new LinkSums(1, 2, 3, 4, 5, 6, 7), 0, 100, 0.1),
+            10, new MinAvgMax(1, 2, 3), new MinAvgMax(1, 2, 3), new BroadcastSums(1, 1, 1, 1),
+            PeerCounterInstrument.Sum([new PeerCounters()]), new LinkSums(1, 2, 3, 4, 5, 6, 7), 0, 100, 0.1),
         new HelpEvent([new HelpLine("/quit", "ends the run")]),
         new QuitEvent(),
     ];
@@ -102,7 +116,12 @@ public sealed class EventShapeTests
             var roles = document.RootElement.GetProperty("roles");
             Assert.Equal(2, roles.GetProperty("supernodes").GetInt32());
             Assert.Equal(3, roles.GetProperty("leavesBySupernodes").GetProperty("3").GetInt32());
-            Assert.Contains(programEvent.ToLines(), line => line.Contains("2 supernodes with 1/2.0/3 primary and 2/4.0/6 standby leaves each (min/avg/max), 4 leaves, 1 of them candidates; supernodes per leaf: 3 for 3, 2 for 1", StringComparison.Ordinal));
+            Assert.Contains(
+                programEvent.ToLines(),
+                line => line.Contains(
+                    "2 supernodes with 1/2.0/3 primary and 2/4.0/6 standby leaves each (min/avg/max), 4 leaves, 1 of them candidates; "
+                    + "supernodes per leaf: 3 for 3, 2 for 1",
+                    StringComparison.Ordinal));
         }
 
         Assert.Contains(withRoles[0].ToLines(), line => line.EndsWith("preset quick, settled after 2.5 s", StringComparison.Ordinal));

@@ -41,7 +41,8 @@ public sealed class ExecutableTests
     {
         using var config = new TemporaryFile(LongTimeouts.Queries);
         using var node = await NodeProcess.RunAsync(
-            ["/lookup random 100", "/kill 30%", "/maintain", "/lookup random 100", "hello"], [.. Json, "--peers", "40", "--config", config.Path]);
+            ["/lookup random 100", "/kill 30%", "/maintain", "/lookup random 100", "hello"],
+            [.. Json, "--peers", "40", "--config", config.Path]);
 
         Assert.Equal(0, node.ExitCode);
         var events = node.Events;
@@ -79,7 +80,8 @@ public sealed class ExecutableTests
     {
         using var config = new TemporaryFile(
             "hypertoken.broadcast { plan = epidemic, repair { active-for = 0 s, window-interval = 1 h } }");
-        using var node = await NodeProcess.RunAsync(["hello"], [.. Json, "--peers", "12", "--k", "2", "--ttl", "1", "--config", config.Path]);
+        using var node = await NodeProcess.RunAsync(
+            ["hello"], [.. Json, "--peers", "12", "--k", "2", "--ttl", "1", "--config", config.Path]);
 
         Assert.Equal(1, node.ExitCode);
         var broadcast = node.Events.Single(notification => Name(notification) == "broadcast");

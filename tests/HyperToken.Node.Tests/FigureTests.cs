@@ -41,7 +41,8 @@ public sealed class FigureTests
     [Fact]
     public void Figures_that_nothing_was_measured_for_should_read_as_a_dash()
     {
-        Assert.Equal("summary: – (nothing was broadcast)", Assert.Single(SummaryEvent.Of(BroadcastSums.Of(new BroadcastTotals())).ToLines()));
+        Assert.Equal(
+            "summary: – (nothing was broadcast)", Assert.Single(SummaryEvent.Of(BroadcastSums.Of(new BroadcastTotals())).ToLines()));
         Assert.Equal("–", Latency.Of([]).ToString());
     }
 

@@ -6,7 +6,9 @@ using HyperToken.Node.Peer;
 
 namespace HyperToken.Node.Tests;
 
-/// <summary>Containers rely on the verb <c>health</c>, the variable that says where to listen, and an address that others can reach.</summary>
+/// <summary>
+/// Containers rely on the verb <c>health</c>, the variable that says where to listen, and an address that others can reach.
+/// </summary>
 [Trait("Category", "Slow")]
 public sealed class HealthTests
 {
@@ -37,12 +39,14 @@ public sealed class HealthTests
             .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         using var certificateFile = new TemporaryFile(certificate.ExportCertificatePem());
         using var keyFile = new TemporaryFile(key.ExportPkcs8PrivateKeyPem());
-        using var relay = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--certificate", certificateFile.Path, "--certificate-key", keyFile.Path, "--json");
+        using var relay = NodeProcess.Start(
+            "relay", "--listen", "127.0.0.1:0", "--certificate", certificateFile.Path, "--certificate-key", keyFile.Path, "--json");
         await relay.ShowsAsync("\"event\":\"ready\"");
 
         // On a busy machine, the first TLS request of a process takes longer than the verb waits.
         var address = new Uri(relay.Events[0].GetProperty("clients").GetString()!).Authority;
-        using var http = new HttpClient(new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, shown, _, _) => certificate.Equals(shown) });
+        using var http = new HttpClient(
+            new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, shown, _, _) => certificate.Equals(shown) });
         await http.GetStringAsync($"https://{address}/health");
 
         Assert.Equal((0, ""), await AskAsync(address));

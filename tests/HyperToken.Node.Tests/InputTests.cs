@@ -59,9 +59,15 @@ public sealed class InputTests
         byte[] windows1252 = [.. "one\r\nGr"u8, 0xfc, 0xdf, .. "e\r\nthree\r\n"u8];
 
         Assert.Equal(
-            ["one", "line 2 of the input was not broadcast: it is not UTF-8. Save the text as UTF-8, or as UTF-16 with a byte-order mark.", "three"],
+            [
+                "one",
+                "line 2 of the input was not broadcast: it is not UTF-8. Save the text as UTF-8, or as UTF-16 with a byte-order mark.",
+                "three",
+            ],
             await ReadAllAsync(new LineReader(new MemoryStream(windows1252), Limit)));
-        Assert.StartsWith("line 1 of the input was not broadcast: it contains zero bytes. ", (await ReadAllAsync(new LineReader(new MemoryStream(Encoding.Unicode.GetBytes("abc")), Limit)))[0]);
+        Assert.StartsWith(
+            "line 1 of the input was not broadcast: it contains zero bytes. ",
+            (await ReadAllAsync(new LineReader(new MemoryStream(Encoding.Unicode.GetBytes("abc")), Limit)))[0]);
     }
 
     [Theory]
@@ -71,7 +77,13 @@ public sealed class InputTests
     {
         var read = await ReadAllAsync(new LineReader(new StringReader($"1234567\n{tooLong}\r\nnext"), maxBytes: 7));
 
-        Assert.Equal(["1234567", "line 2 of the input was not broadcast: it has more than 7 bytes, the limit that hypertoken.broadcast.max-payload sets.", "next"], read);
+        Assert.Equal(
+            [
+                "1234567",
+                "line 2 of the input was not broadcast: it has more than 7 bytes, the limit that hypertoken.broadcast.max-payload sets.",
+                "next",
+            ],
+            read);
     }
 
     [Fact]

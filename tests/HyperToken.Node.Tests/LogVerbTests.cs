@@ -52,7 +52,8 @@ public sealed class LogVerbTests : IDisposable
 
         using var config = new TemporaryFile(Setting);
         Assert.EndsWith("orders: tea", Assert.Single(await LinesAsync("--config", config.Path, "--topic", "orders", "--since", "1h")));
-        Assert.Contains("keeps no message since 2999-01-01T00:00:00.000Z", (await Verb.RunAsync("log", LogPath, "--since", "2999-01-01")).Error);
+        Assert.Contains(
+            "keeps no message since 2999-01-01T00:00:00.000Z", (await Verb.RunAsync("log", LogPath, "--since", "2999-01-01")).Error);
     }
 
     [Fact]
@@ -76,7 +77,8 @@ public sealed class LogVerbTests : IDisposable
         var peer = await StartAsync(system, "one");
         using var output = new WatchedWriter();
         using var stop = new CancellationTokenSource();
-        var run = new LogRun(topic: null, new EventWriter(output, isJson: false), output).RunAsync(LogPath, since: null, follows: true, stop.Token);
+        var run = new LogRun(topic: null, new EventWriter(output, isJson: false), output)
+            .RunAsync(LogPath, since: null, follows: true, stop.Token);
         await output.ShowsAsync("one");
         await peer.LeaveAsync();
         await peer.Log.Closed;
@@ -130,7 +132,8 @@ public sealed class LogVerbTests : IDisposable
         var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Address = $"ws://{listener.Endpoint}" });
         listener.Serve(peer);
         await peer.JoinAsync();
-        Assert.Equal(ExitCode.NoClaim, (await Verb.RunAsync("find", "coin17", $"--join={listener.Endpoint}", "--config", config.Path)).ExitCode);
+        Assert.Equal(
+            ExitCode.NoClaim, (await Verb.RunAsync("find", "coin17", $"--join={listener.Endpoint}", "--config", config.Path)).ExitCode);
         Assert.Empty(_folder.Files);
     }
 

@@ -27,7 +27,8 @@ internal sealed class NodeProcess : IDisposable
 
     /// <summary>The lines of standard error, without the progress that <c>up</c> reports when its start is slow.</summary>
     public string[] ErrorLines =>
-        [.. Error.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line => !line.StartsWith("joining: ", StringComparison.Ordinal))];
+        [.. Error.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line =>
+            !line.StartsWith("joining: ", StringComparison.Ordinal))];
 
     public StreamWriter Input => _process.StandardInput;
 
@@ -40,7 +41,8 @@ internal sealed class NodeProcess : IDisposable
     public static NodeProcess Start(params string[] arguments) => StartWith(new Dictionary<string, string>(), arguments);
 
     /// <summary>With further environment variables.</summary>
-    public static NodeProcess StartWith(IReadOnlyDictionary<string, string> environment, params string[] arguments) => Launch(environment, [], arguments);
+    public static NodeProcess StartWith(IReadOnlyDictionary<string, string> environment, params string[] arguments) =>
+        Launch(environment, [], arguments);
 
     /// <summary>Through a script of bash, in which <c>"$@"</c> is the program with its arguments. For Linux only.</summary>
     public static NodeProcess StartInShell(string script, params string[] arguments) =>
@@ -97,7 +99,9 @@ internal sealed class NodeProcess : IDisposable
         }
         catch (TimeoutException late)
         {
-            throw new TimeoutException($"{late.Message}\nStandard error: {Error}\n{(_process.HasExited ? $"It has ended with {_process.ExitCode}." : "It runs.")}", late);
+            throw new TimeoutException(
+                $"{late.Message}\nStandard error: {Error}\n{(_process.HasExited ? $"It has ended with {_process.ExitCode}." : "It runs.")}",
+                late);
         }
     }
 

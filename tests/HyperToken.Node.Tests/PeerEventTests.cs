@@ -26,8 +26,11 @@ public sealed class PeerEventTests
         using var eve = KeyPair.Generate();
         var contradictionEvent = ContradictionEvent.Of(new ClaimsContradicted(Sign(alice, "to Bob"), Sign(eve, "to Carol")));
 
-        Assert.Equal($"CONTRADICTION about {Claim.KeyOf("coin17").ShortId}: \"to Bob\" by {alice.Id.ShortId} and \"to Carol\" by {eve.Id.ShortId}", Assert.Single(contradictionEvent.ToLines()));
-        Assert.Contains($"\"claims\":[{{\"value\":\"to Bob\",\"author\":\"{alice.Id}\"}},", contradictionEvent.ToJson(), StringComparison.Ordinal);
+        Assert.Equal(
+            $"CONTRADICTION about {Claim.KeyOf("coin17").ShortId}: \"to Bob\" by {alice.Id.ShortId} and \"to Carol\" by {eve.Id.ShortId}",
+            Assert.Single(contradictionEvent.ToLines()));
+        Assert.Contains(
+            $"\"claims\":[{{\"value\":\"to Bob\",\"author\":\"{alice.Id}\"}},", contradictionEvent.ToJson(), StringComparison.Ordinal);
     }
 
     private static Claim Sign(KeyPair author, string value) =>

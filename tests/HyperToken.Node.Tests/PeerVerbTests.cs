@@ -11,7 +11,8 @@ public sealed class PeerVerbTests
     public async Task A_peer_should_advertise_the_first_of_two_addresses_and_warn()
     {
         var listen = $"127.0.0.1:{Ports.Free()}";
-        using var peer = NodeProcess.Start("peer", "--listen", listen, "--json", "--advertise", $"ws://{listen}/first,ws://{listen}/second");
+        using var peer = NodeProcess.Start(
+            "peer", "--listen", listen, "--json", "--advertise", $"ws://{listen}/first,ws://{listen}/second");
 
         await peer.ShowsAsync("ready");
         await peer.LogsAsync("--advertise has several addresses");
@@ -66,7 +67,8 @@ public sealed class PeerVerbTests
         await first.ShowsAsync("\"event\":\"ready\"");
         using var second = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--join", Address(first));
         await second.ShowsAsync("joined through ");
-        using var sender = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--join", Address(first), "--send-file", film.Path, "--send-file", film.Path);
+        using var sender = NodeProcess.Start(
+            "peer", "--listen", "127.0.0.1:0", "--join", Address(first), "--send-file", film.Path, "--send-file", film.Path);
         var name = Path.GetFileName(film.Path);
         await sender.ShowsAsync($"sent {name}, 238 KB");
         await second.ShowsAsync($" sent {name}, 238 KB");
@@ -105,7 +107,8 @@ public sealed class PeerVerbTests
         var (first, second) = ($"127.0.0.1:{Ports.Free()}", $"127.0.0.1:{Ports.Free()}");
         using var one = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--cluster", first);
         await one.ShowsAsync("listens at");
-        using var other = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--cluster", second, "--cluster-seed", $"hypertoken@{first}");
+        using var other = NodeProcess.Start(
+            "peer", "--listen", "127.0.0.1:0", "--cluster", second, "--cluster-seed", $"hypertoken@{first}");
         await other.ShowsAsync("joined through akka.tcp://");
         await one.Input.WriteLineAsync("over Akka.Remote");
         await other.ShowsAsync("over Akka.Remote");
@@ -162,7 +165,9 @@ public sealed class PeerVerbTests
         using var second = await NodeProcess.RunAsync([], "peer", "--listen", taken);
 
         Assert.Equal(2, second.ExitCode);
-        Assert.StartsWith($"hypertoken: --listen {taken} cannot be used: ", Assert.Single(second.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
+        Assert.StartsWith(
+            $"hypertoken: --listen {taken} cannot be used: ",
+            Assert.Single(second.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
     }
 
     [UnixFact]

@@ -50,11 +50,20 @@ public sealed class RelayVerbTests
 
         // It waits for up to three heartbeats, and a busy machine needs more than three seconds.
         using var config = new TemporaryFile("hypertoken.relay.heartbeat-interval = 4 s");
-        using var second = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json", "--config", config.Path, "--join", first.Events[0].GetProperty("address").GetString()!);
+        using var second = NodeProcess.Start(
+            "relay",
+            "--listen",
+            "127.0.0.1:0",
+            "--json",
+            "--config",
+            config.Path,
+            "--join",
+            first.Events[0].GetProperty("address").GetString()!);
         await second.ShowsAsync("\"event\":\"ready\"");
 
         using var client = new ClientWebSocket { Options = { Proxy = null } };
-        await client.ConnectAsync(new Uri($"{second.Events[0].GetProperty("clients")}?hypertoken-session=a-long-secret-of-its-own"), default);
+        await client.ConnectAsync(
+            new Uri($"{second.Events[0].GetProperty("clients")}?hypertoken-session=a-long-secret-of-its-own"), default);
         var welcome = new byte[4096];
         var length = (await client.ReceiveAsync(welcome, default)).Count;
 
@@ -155,7 +164,8 @@ public sealed class RelayVerbTests
         using var first = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
         await first.ShowsAsync("\"event\":\"ready\"");
         var gone = $"ws://127.0.0.1:{Ports.Free()}";
-        using var second = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--join", first.Events[0].GetProperty("address").GetString()!, "--join", gone);
+        using var second = NodeProcess.Start(
+            "relay", "--listen", "127.0.0.1:0", "--join", first.Events[0].GetProperty("address").GetString()!, "--join", gone);
 
         await second.ShowsAsync($"joined, but: {gone}");
         Assert.DoesNotContain("not joined yet", second.Output.Split("joined through")[1]);
@@ -224,7 +234,9 @@ public sealed class RelayVerbTests
     {
         using var relay = await NodeProcess.RunAsync([], "relay", "--listen", "127.0.0.1:0", "--certificate", "none.pem");
         Assert.Equal(2, relay.ExitCode);
-        Assert.StartsWith("hypertoken: --certificate none.pem cannot be used: ", Assert.Single(relay.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
+        Assert.StartsWith(
+            "hypertoken: --certificate none.pem cannot be used: ",
+            Assert.Single(relay.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
     }
 
     /// <summary>Waits until the relay lets in another client. While it has little memory left, it refuses newcomers.</summary>
@@ -259,7 +271,8 @@ public sealed class RelayVerbTests
         while (true)
         {
             var received = await client.ReceiveAsync(buffer, default).WaitAsync(WaitTimeout);
-            if (received.MessageType == WebSocketMessageType.Close || (text != "" && Encoding.UTF8.GetString(buffer, 0, received.Count).Contains(text, StringComparison.Ordinal)))
+            if (received.MessageType == WebSocketMessageType.Close
+                || (text != "" && Encoding.UTF8.GetString(buffer, 0, received.Count).Contains(text, StringComparison.Ordinal)))
                 return;
         }
     }

@@ -59,7 +59,10 @@ public sealed class ReloadTests
 
         await File.WriteAllTextAsync(config.Path, "akka.loglevel = debug, hypertoken { relay.max-clients = 3, kademlia.k = 8 }");
         Assert.Equal(
-            ["reloaded: akka.loglevel, hypertoken.relay.client-token, hypertoken.relay.max-clients", "needs a restart: hypertoken.kademlia.k"],
+            [
+                "reloaded: akka.loglevel, hypertoken.relay.client-token, hypertoken.relay.max-clients",
+                "needs a restart: hypertoken.kademlia.k",
+            ],
             (await relay.AskAsync("reload")).Split('\n'));
         using var withNew = await ConnectAsync(New);
         using var withOld = await ConnectAsync(Old);
@@ -126,7 +129,8 @@ public sealed class ReloadTests
     {
         using RSA first = RSA.Create(2048), second = RSA.Create(2048);
         using var keys = new TemporaryFile(first.ExportSubjectPublicKeyInfoPem());
-        using var relay = await RunningNode.StartAsync("relay", "--jwt-key-file", keys.Path, "--jwt-issuer", "app", "--jwt-audience", "rooms");
+        using var relay = await RunningNode.StartAsync(
+            "relay", "--jwt-key-file", keys.Path, "--jwt-issuer", "app", "--jwt-audience", "rooms");
         Assert.Equal((true, false), (await AcceptsAsync(first), await AcceptsAsync(second)));
         Assert.Equal((false, false), (await AcceptsAsync(first, issuer: "other"), await AcceptsAsync(first, audience: "other")));
 

@@ -22,7 +22,12 @@ public sealed class RolesTests
         var ready = Assert.IsType<ReadyEvent>(events[0]);
         Assert.Equal(("quick", true), (ready.RoleStart!.Preset, ready.RoleStart.IsSettled));
         Assert.All(
-            [ready.Roles!, events.OfType<RolesEvent>().Single().Roles, events.OfType<StatsEvent>().Single().Roles!, events.OfType<SummaryEvent>().Single().Roles!],
+            [
+                ready.Roles!,
+                events.OfType<RolesEvent>().Single().Roles,
+                events.OfType<StatsEvent>().Single().Roles!,
+                events.OfType<SummaryEvent>().Single().Roles!,
+            ],
             roles =>
             {
                 Assert.InRange(roles.Supernodes, 4, 14);
@@ -33,7 +38,8 @@ public sealed class RolesTests
         var table = events.OfType<TableEvent>().Single();
         Assert.Equal(role.Role == "leaf", table.Supernodes is not null);
         Assert.Equal(role.Role == "leaf" ? 0 : 1, Math.Sign(table.Contacts));
-        Assert.All(events.OfType<PeersEvent>().Single().Peers, peer => Assert.Contains(peer.Role, (string[])["leaf", "candidate", "supernode"]));
+        Assert.All(
+            events.OfType<PeersEvent>().Single().Peers, peer => Assert.Contains(peer.Role, (string[])["leaf", "candidate", "supernode"]));
     }
 
     [Theory]
@@ -41,7 +47,8 @@ public sealed class RolesTests
     [InlineData("/kill leaves 50%")]
     public async Task A_kill_of_one_role_should_stop_that_share_of_it_and_the_rest_hear_everything(string kill)
     {
-        string[] lines = [.. Enumerable.Range(0, 20).Select(line => $"before {line}"), "/roles", kill, .. Enumerable.Range(0, 20).Select(line => $"after {line}")];
+        string[] lines = [.. Enumerable.Range(0, 20).Select(line => $"before {line}"), "/roles", kill, .. Enumerable.Range(0, 20)
+            .Select(line => $"after {line}")];
         var (exitCode, events) = await RunAsync(40, lines);
 
         Assert.Equal(0, exitCode);

@@ -22,7 +22,8 @@ internal static class Run
     }
 
     /// <summary>Stops the run while its last line is read.</summary>
-    public static async Task<(int ExitCode, IReadOnlyList<ProgramEvent> Events)> UntilAsync(CancellationTokenSource stop, int peers, params string[] lines)
+    public static async Task<(int ExitCode, IReadOnlyList<ProgramEvent> Events)> UntilAsync(
+        CancellationTokenSource stop, int peers, params string[] lines)
     {
         await using var output = new Recorder();
         var exitCode = await new UpRun(Settings(peers), new Script(lines) { AtLast = stop.Cancel }, output).RunAsync(stop.Token);
@@ -30,7 +31,8 @@ internal static class Run
     }
 
     /// <summary>With settings of a file and links of the command line.</summary>
-    public static async Task<(int ExitCode, IReadOnlyList<ProgramEvent> Events)> WithAsync(string hocon, string links, int peers, params string[] lines)
+    public static async Task<(int ExitCode, IReadOnlyList<ProgramEvent> Events)> WithAsync(
+        string hocon, string links, int peers, params string[] lines)
     {
         using var file = new TemporaryFile(hocon);
         await using var output = new Recorder();
@@ -46,7 +48,8 @@ internal static class Run
         return events[^2];
     }
 
-    public static UpSettings Settings(int peers, ulong seed = 1) => With(UpSettings.Compose(null, null, null, null, null, null), peers, seed);
+    public static UpSettings Settings(int peers, ulong seed = 1) =>
+        With(UpSettings.Compose(null, null, null, null, null, null), peers, seed);
 
     private static UpSettings With(Config config, int peers, ulong seed) => new()
     {

@@ -155,7 +155,8 @@ public sealed class SlashCommandTests
         var (exitCode, events) = await Run.OfAsync(10, "/spawn 200 now", "hello", "/spawn 5 now", "/peers", "everybody");
 
         Assert.Equal(0, exitCode);
-        Assert.Equal(["ready", "broadcast", "spawn", "spawn", "peers", "broadcast", "summary"], events.Select(programEvent => programEvent.Event));
+        Assert.Equal(
+            ["ready", "broadcast", "spawn", "spawn", "peers", "broadcast", "summary"], events.Select(programEvent => programEvent.Event));
         Assert.Equal([9, 214], events.OfType<BroadcastEvent>().Select(broadcast => broadcast.Expected));
     }
 
@@ -188,7 +189,10 @@ public sealed class SlashCommandTests
         var answer = Assert.IsType<HelpEvent>(await Run.AnswerAsync(1, "/help"));
 
         Assert.Equal(
-            ["/peers", "/table", "/links", "/roles", "/strategy", "/lookup", "/send", "/claim", "/find", "/kill", "/spawn", "/maintain", "/stats", "/help", "/quit"],
+            [
+                "/peers", "/table", "/links", "/roles", "/strategy", "/lookup", "/send",
+                "/claim", "/find", "/kill", "/spawn", "/maintain", "/stats", "/help", "/quit",
+            ],
             answer.Commands.Select(command => command.Usage.Split(' ')[0]));
         Assert.All(answer.Commands, command => Assert.NotEmpty(command.Does));
     }

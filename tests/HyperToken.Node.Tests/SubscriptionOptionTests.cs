@@ -15,7 +15,11 @@ public sealed class SubscriptionOptionTests : IDisposable
     {
         using var publisher = NodeProcess.Start([.. Peer, "--admin", "127.0.0.1:0"]);
         await publisher.ShowsAsync("ready");
-        string[] subscriber = [.. Peer, "--join", Ready(publisher, "address"), "--name", "shop", "--message-log", Path.Combine(_folder.Path, "log.db"), "--subscription", "billing"];
+        string[] subscriber =
+        [
+            .. Peer, "--join", Ready(publisher, "address"), "--name", "shop", "--message-log", Path.Combine(_folder.Path, "log.db"),
+            "--subscription", "billing",
+        ];
 
         await publisher.Input.WriteLineAsync("before");
         using (var late = NodeProcess.Start([.. subscriber, "--since", "all"]))
@@ -89,13 +93,15 @@ public sealed class SubscriptionOptionTests : IDisposable
 
     private static string Ready(NodeProcess node, string field) => Of(node, "ready").Single().GetProperty(field).GetString()!;
 
-    private static IEnumerable<JsonElement> Of(NodeProcess node, string name) => node.Events.Where(notification => notification.GetProperty("event").GetString() == name);
+    private static IEnumerable<JsonElement> Of(NodeProcess node, string name) =>
+        node.Events.Where(notification => notification.GetProperty("event").GetString() == name);
 
     private static async Task<(string, bool)[]> StopAfterAsync(NodeProcess node, string text)
     {
         await node.ShowsAsync($"\"text\":\"{text}\"");
         await node.SignalAsync("TERM");
         Assert.Equal(ExitCode.Success, await node.ExitAsync());
-        return [.. Of(node, "message").Select(message => (message.GetProperty("text").GetString()!, message.GetProperty("mayBeRepeated").GetBoolean()))];
+        return [.. Of(node, "message").Select(message =>
+            (message.GetProperty("text").GetString()!, message.GetProperty("mayBeRepeated").GetBoolean()))];
     }
 }

@@ -34,7 +34,8 @@ public sealed class SubscriptionRunTests
     [Fact]
     public async Task Every_line_should_reach_everybody_through_pipes_too_and_the_links_say_what_they_carried()
     {
-        var (exitCode, events) = await Run.WithAsync("", "pipe", 20, [.. Enumerable.Range(1, 20).Select(i => $"line {i}"), "/stats", "/links 3"]);
+        var (exitCode, events) = await Run.WithAsync(
+            "", "pipe", 20, [.. Enumerable.Range(1, 20).Select(i => $"line {i}"), "/stats", "/links 3"]);
 
         Assert.Equal(0, exitCode);
         Assert.All(events.OfType<BroadcastEvent>(), broadcast => Assert.Equal(19, broadcast.Delivered));
@@ -55,7 +56,10 @@ public sealed class SubscriptionRunTests
     public async Task No_line_should_be_lost_because_a_peer_is_busy(string links)
     {
         var (exitCode, events) = await Run.WithAsync(
-            "hypertoken { publish.max-waiting = 0, link.queue-frames = 2 }", links, 2, [.. Enumerable.Range(1, 100).Select(i => $"line {i}")]);
+            "hypertoken { publish.max-waiting = 0, link.queue-frames = 2 }",
+            links,
+            2,
+            [.. Enumerable.Range(1, 100).Select(i => $"line {i}")]);
 
         Assert.Equal(0, exitCode);
         Assert.Equal(100, events.OfType<BroadcastEvent>().Sum(broadcast => broadcast.Delivered));
@@ -93,7 +97,8 @@ public sealed class SubscriptionRunTests
         var (_, events) = await Run.OfAsync(20, "1", "2", "3", "/help", "4");
 
         Assert.Equal(
-            ["ready", "broadcast", "broadcast", "broadcast", "help", "broadcast", "summary"], events.Select(programEvent => programEvent.Event));
+            ["ready", "broadcast", "broadcast", "broadcast", "help", "broadcast", "summary"],
+            events.Select(programEvent => programEvent.Event));
     }
 
     [Fact]
@@ -119,7 +124,8 @@ public sealed class SubscriptionRunTests
     [Fact]
     public async Task A_line_too_long_to_broadcast_should_be_an_error_and_the_run_should_go_on()
     {
-        var (exitCode, events) = await Run.WithAsync("hypertoken.broadcast.max-payload = 100 B", "direct", 3, new string('x', 101), "short");
+        var (exitCode, events) = await Run.WithAsync(
+            "hypertoken.broadcast.max-payload = 100 B", "direct", 3, new string('x', 101), "short");
 
         Assert.Equal(1, exitCode);
         Assert.Contains("not broadcast", Assert.Single(events.OfType<ErrorEvent>()).Message);

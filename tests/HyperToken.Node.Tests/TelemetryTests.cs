@@ -36,7 +36,8 @@ public sealed class TelemetryTests : IDisposable
     public async Task Metrics_and_traces_should_go_to_their_own_endpoints_also_without_a_scheme()
     {
         using var peer = await PublishAsync(
-            ("OTEL_EXPORTER_OTLP_METRICS_ENDPOINT", $"{_endpoint}figures"), ("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", $"{_endpoint["http://".Length..]}spans"));
+            ("OTEL_EXPORTER_OTLP_METRICS_ENDPOINT", $"{_endpoint}figures"),
+            ("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", $"{_endpoint["http://".Length..]}spans"));
 
         await GotAsync("/figures", "hypertoken.broadcast.published");
         await GotAsync("/spans", "publish");

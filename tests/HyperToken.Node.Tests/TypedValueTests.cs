@@ -29,7 +29,8 @@ public sealed class TypedValueTests
     [InlineData("2 Hours", 7200)]
     [InlineData("3000", 3)]
     public void A_duration_should_take_the_usual_units(string duration, int seconds) =>
-        Assert.Equal(seconds, HyperTokenSettings.Create($"hypertoken.maintenance.interval = {duration}").Peer.MaintenanceInterval.TotalSeconds);
+        Assert.Equal(
+            seconds, HyperTokenSettings.Create($"hypertoken.maintenance.interval = {duration}").Peer.MaintenanceInterval.TotalSeconds);
 
     [Fact]
     public void Localhost_should_be_an_address_to_listen_at() =>

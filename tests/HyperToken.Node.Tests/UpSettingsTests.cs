@@ -105,7 +105,14 @@ public sealed class UpSettingsTests
         Assert.Equal(SupernodePreset.Named(expected).Settings, settings.Peer.Supernode);
     }
 
-    private static HyperTokenSettings Read(string? hocon, string? strategy = null, int? k = null, int? alpha = null, int? ttl = null, string? links = null, string? preset = null)
+    private static HyperTokenSettings Read(
+        string? hocon,
+        string? strategy = null,
+        int? k = null,
+        int? alpha = null,
+        int? ttl = null,
+        string? links = null,
+        string? preset = null)
     {
         using var file = hocon is null ? null : new TemporaryFile(hocon);
         return HyperTokenSettings.Create(UpSettings.Compose(file?.Path, strategy, links, k, alpha, ttl, preset));

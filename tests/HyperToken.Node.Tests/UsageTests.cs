@@ -52,8 +52,11 @@ public sealed class UsageTests
     [InlineData("up --admin-token-file token", "--admin-token-file makes no sense without --admin HOST:PORT")]
     [InlineData("claim coin17 --join 127.0.0.1:1", "'VALUE' missing")]
     [InlineData("claim coin17 Bob", "claim needs --join ADDRESS")]
-    [InlineData("claim coin17 Bob --join 127.0.0.1:1 --until soon", "--until is 'soon'; allowed: 2 minutes to 366 days from now, as in 30d")]
-    [InlineData("claim coin17 Bob --join 127.0.0.1:1 --key-file no-such-folder/key", "The key file no-such-folder/key cannot be used: its folder is not there.")]
+    [InlineData(
+        "claim coin17 Bob --join 127.0.0.1:1 --until soon", "--until is 'soon'; allowed: 2 minutes to 366 days from now, as in 30d")]
+    [InlineData(
+        "claim coin17 Bob --join 127.0.0.1:1 --key-file no-such-folder/key",
+        "The key file no-such-folder/key cannot be used: its folder is not there.")]
     [InlineData("claim coin17 Bob --join 127.0.0.1:1 --key-file .", "The key file . cannot be used: it is a folder.")]
     [InlineData("find coin17", "find needs --join ADDRESS")]
     [InlineData("find coin17 --join http://127.0.0.1:1", "--join is 'http://127.0.0.1:1'; allowed: ")]
@@ -68,7 +71,8 @@ public sealed class UsageTests
     [InlineData("inspect 127.0.0.1:9100 peer 3 4", "'4' is not an option or argument here; see 'hypertoken inspect --help'")]
     [InlineData("inspect 127.0.0.1:9100 peer --watch 0", "--watch is '0'; allowed: a whole number from 1 to 86400")]
     [InlineData("inspect 127.0.0.1:9100 peer --token grün", "the token of --token has invalid characters")]
-    public async Task Wrong_usage_should_cost_exit_code_2_and_one_line_that_says_what_is_wrong_and_how_to_fix_it(string arguments, string said)
+    public async Task Wrong_usage_should_cost_exit_code_2_and_one_line_that_says_what_is_wrong_and_how_to_fix_it(
+        string arguments, string said)
     {
         var (exitCode, output, error) = await RunAsync(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 

@@ -71,7 +71,8 @@ public sealed class DependencyTests
     public void The_test_should_see_types_that_only_code_names() =>
         Assert.Contains(new TypeUse(typeof(SupernodeComponent), typeof(StrategyPlans)), Uses);
 
-    private static bool Allows(string downTo, Type type, TypeUse use) => type.IsAssignableFrom(use.Used) && LayerOf(use.User) >= LayerOf(downTo);
+    private static bool Allows(string downTo, Type type, TypeUse use) =>
+        type.IsAssignableFrom(use.Used) && LayerOf(use.User) >= LayerOf(downTo);
 
     private static int LayerOf(Type type) => LayerOf(type.Namespace == Core ? Core : type.Namespace![(Core.Length + 1)..].Split('.')[0]);
 

@@ -12,5 +12,6 @@ public sealed class PublicApiTests
 
     [Fact]
     public void An_editor_should_offer_at_most_50_types() => Assert.InRange(
-        typeof(PeerWiring).Assembly.ExportedTypes.Count(type => !type.IsNested && !type.IsDefined(typeof(EditorBrowsableAttribute), inherit: false)), 1, 50);
+        typeof(PeerWiring).Assembly.ExportedTypes.Count(type =>
+            !type.IsNested && !type.IsDefined(typeof(EditorBrowsableAttribute), inherit: false)), 1, 50);
 }

@@ -65,7 +65,8 @@ public sealed class PurityTests
         {
             var assemblies = metadata.AssemblyReferences.Select(handle => metadata.GetString(metadata.GetAssemblyReference(handle).Name));
             Assert.All(assemblies, name => Assert.True(
-                name is "Google.Protobuf" or "MessagePack" || name.StartsWith("System.", StringComparison.Ordinal), $"{name} is referenced."));
+                name is "Google.Protobuf" or "MessagePack" || name.StartsWith("System.", StringComparison.Ordinal),
+                $"{name} is referenced."));
         }
     }
 
@@ -105,7 +106,8 @@ public sealed class PurityTests
 
     /// <summary>The type of an allowed member may be named. Its other members stay forbidden.</summary>
     private static bool IsForbidden(string name) =>
-        !Allowed.Any(allowed => $"{name}.".StartsWith(allowed + ".", StringComparison.Ordinal) || allowed.StartsWith(name + ".", StringComparison.Ordinal))
+        !Allowed.Any(allowed =>
+            $"{name}.".StartsWith(allowed + ".", StringComparison.Ordinal) || allowed.StartsWith(name + ".", StringComparison.Ordinal))
         && ForbiddenNamespaces.Concat(ForbiddenMembers).Any(part => $"{name}.".StartsWith(part + ".", StringComparison.Ordinal));
 
     private static (MetadataReader Metadata, PEReader File) Open()

@@ -50,11 +50,14 @@ public sealed class PackedFolder : IAsyncLifetime, ICollectionFixture<PackedFold
 
     public async Task InitializeAsync()
     {
-        Write("nuget.config", $"""<configuration><packageSources><add key="hypertoken" value="{Source}" /></packageSources></configuration>""");
+        Write(
+            "nuget.config",
+            $"""<configuration><packageSources><add key="hypertoken" value="{Source}" /></packageSources></configuration>""");
         var configuration = typeof(PackedFolder).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
         var packed = await RunAsync(".", "dotnet",
         [
-            "pack", Path.Combine(Repository.Root, Repository.Solution), "--no-build", "--configuration", configuration, "--output", PathOf(Source),
+            "pack", Path.Combine(Repository.Root, Repository.Solution), "--no-build", "--configuration", configuration, "--output",
+            PathOf(Source),
             $"-p:MinVerVersionOverride={Version}", $"-p:NuspecOutputPath={PathOf("nuspec")}/", $"-p:PublishDir={PathOf("publish")}/",
         ]);
         packed.ShouldSucceed();

@@ -51,7 +51,8 @@ internal sealed partial record Snippet(string Document, int Line, string[] Code,
                 else if (lines[above] == "<!-- continues -->" && last is not null)
                     before = last;
                 else
-                    throw new InvalidDataException($"{document}({above + 1}): '{lines[above]}' says nothing about the block below it. See {nameof(SnippetTests)}.");
+                    throw new InvalidDataException(
+                        $"{document}({above + 1}): '{lines[above]}' says nothing about the block below it. See {nameof(SnippetTests)}.");
             }
 
             yield return last = new Snippet(document, fence + 2, code, [.. prints], before);

@@ -5,11 +5,12 @@ namespace HyperToken.Packages.Tests;
 /// <summary>
 /// The C# in README.md, docs and src/*/PACKAGE.md works for those who copy it. The rule for its writers:
 /// <para>
-/// Every <c>```csharp</c> block is a whole program: it compiles as printed, as the Program.cs of a new console application with our packages.
+/// Every <c>```csharp</c> block is a whole program: it compiles as printed, as the Program.cs of a new console application with our
+/// packages.
 /// </para>
 /// <para>
-/// Comments directly above a block, which no reader sees, say more: <c>&lt;!-- continues --&gt;</c> puts the block before it in front of it.
-/// <c>&lt;!-- prints: TEXT --&gt;</c>, as often as there are texts, has it run, without arguments and input: it ends by itself, well,
+/// Comments directly above a block, which no reader sees, say more: <c>&lt;!-- continues --&gt;</c> puts the block before it in front of
+/// it. <c>&lt;!-- prints: TEXT --&gt;</c>, as often as there are texts, has it run, without arguments and input: it ends by itself, well,
 /// and prints each text. It listens on loopback, on port 0.
 /// </para>
 /// </summary>
@@ -60,7 +61,9 @@ public sealed partial class SnippetTests(PackedFolder folder)
         var run = await folder.RunAsync($"runs/{snippet.Name}", "dotnet", [ProgramOf(snippet)]);
         Assert.True(run.ExitCode == 0, $"{snippet.Place} ended with {run.ExitCode}:\n{run.Output}{run.Errors}");
         foreach (var text in snippet.Prints)
-            Assert.True(run.Output.Contains(text, StringComparison.Ordinal), $"{snippet.Place} should print '{text}', and printed:\n{run.Output}{run.Errors}");
+            Assert.True(
+                run.Output.Contains(text, StringComparison.Ordinal),
+                $"{snippet.Place} should print '{text}', and printed:\n{run.Output}{run.Errors}");
     }
 
     /// <summary>Each error once, with the document's path in the repository and without the project's.</summary>

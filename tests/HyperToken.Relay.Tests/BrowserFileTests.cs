@@ -17,7 +17,8 @@ public sealed class BrowserFileTests : IAsyncLifetime
     private readonly HttpClient _browser = new();
     private TestRelay _relay = null!;
 
-    public async Task InitializeAsync() => _relay = await TestRelay.StartAsync(new ClientSettings { ClientToken = "a-token-that-pages-do-not-have" });
+    public async Task InitializeAsync() =>
+        _relay = await TestRelay.StartAsync(new ClientSettings { ClientToken = "a-token-that-pages-do-not-have" });
 
     public async Task DisposeAsync()
     {

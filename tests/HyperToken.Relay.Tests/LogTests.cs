@@ -15,7 +15,8 @@ public sealed class LogTests : TestKit
     private readonly KeyPair _keys = KeyPair.Generate();
 
     public LogTests()
-        : base("akka { loglevel = DEBUG, test { single-expect-default = 30 s, default-timeout = 30 s, filter-leeway = 30 s } }\n" + LongTimeouts.Handshake)
+        : base("akka { loglevel = DEBUG, test { single-expect-default = 30 s, default-timeout = 30 s, filter-leeway = 30 s } }\n"
+            + LongTimeouts.Handshake)
     {
     }
 
@@ -75,7 +76,8 @@ public sealed class LogTests : TestKit
     {
         using var certificate = new TestCertificate(names, daysLeft);
         await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0), certificate.Files);
-        await using var peer = await Sys.HyperToken().StartPeerAsync(new PeerOptions { Address = $"wss://localhost:{server.Endpoint.Port}" });
+        await using var peer = await Sys.HyperToken()
+            .StartPeerAsync(new PeerOptions { Address = $"wss://localhost:{server.Endpoint.Port}" });
 
         await EventFilter.Warning(contains: warning).ExpectOneAsync(() => server.ServeAsync(peer));
     }
@@ -90,7 +92,8 @@ public sealed class LogTests : TestKit
 
         var joining = peer.JoinAsync(new Contact(PeerId.Derive(1, 1), $"wss://{server.Endpoint}/overlay"));
 
-        await FishForMessageAsync<Warning>(warning => $"{warning.Message}".Contains("certificate is invalid", StringComparison.Ordinal), Poll.Timeout);
+        await FishForMessageAsync<Warning>(
+            warning => $"{warning.Message}".Contains("certificate is invalid", StringComparison.Ordinal), Poll.Timeout);
         await peer.KillAsync();
         await Assert.ThrowsAsync<PeerUnavailableException>(() => joining);
     }

@@ -23,5 +23,6 @@ public sealed class ReferenceSerializer(ExtendedActorSystem system) : Serializer
         return key.ToByteArray();
     }
 
-    public override object FromBinary(byte[] bytes, Type type) => Underway.Remove(new Guid(bytes), out var obj) ? obj : throw new KeyNotFoundException();
+    public override object FromBinary(byte[] bytes, Type type) =>
+        Underway.Remove(new Guid(bytes), out var obj) ? obj : throw new KeyNotFoundException();
 }

@@ -7,7 +7,9 @@ using HyperToken.Relay.Tests.Overlay;
 
 namespace HyperToken.Relay.Tests;
 
-/// <summary>Applications may let Akka.NET verify that messages and actors can be serialized. Those of links and relays never leave the process.</summary>
+/// <summary>
+/// Applications may let Akka.NET verify that messages and actors can be serialized. Those of links and relays never leave the process.
+/// </summary>
 public sealed class SerializationTests
 {
     private const string Verifying = """

@@ -34,10 +34,13 @@ internal static class ApprovedApi
             return;
 
         File.WriteAllLines(receivedFile, found);
-        var changes = approved.Except(found).Select(line => $"- {line.Trim()}").Concat(found.Except(approved).Select(line => $"+ {line.Trim()}"));
+        var changes = approved.Except(found)
+            .Select(line => $"- {line.Trim()}")
+            .Concat(found.Except(approved).Select(line => $"+ {line.Trim()}"));
         Assert.Fail($"""
             {string.Join('\n', changes)}
-            The public API differs from the approved one. If the change is intended: cp '{receivedFile}' '{Path.Combine(ProjectFolder(), name)}'
+            The public API differs from the approved one. If the change is intended:
+            cp '{receivedFile}' '{Path.Combine(ProjectFolder(), name)}'
             """);
     }
 

@@ -11,7 +11,9 @@ internal static class Ports
     private const int Blocks = 100;
     private const int BlockLength = 100;
 
-    /// <summary>This process listens at the first port of each block that it uses, so that other test processes choose other blocks.</summary>
+    /// <summary>
+    /// This process listens at the first port of each block that it uses, so that other test processes choose other blocks.
+    /// </summary>
     private static readonly List<Socket> Reservations = [];
     private static int _next;
     private static int _endOfBlock;

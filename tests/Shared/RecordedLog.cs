@@ -23,7 +23,8 @@ internal sealed class RecordedLog : MinimalLogger
     }
 
     public Task WaitForTextAsync(string text) =>
-        Poll.UntilAsync(() => _events.Any(logged => $"{logged.Message}".Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
+        Poll.UntilAsync(
+            () => _events.Any(logged => $"{logged.Message}".Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
 
     protected override void Log(object message)
     {

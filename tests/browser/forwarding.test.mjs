@@ -199,7 +199,8 @@ test('faults cost no broadcast', { concurrency: 5 }, t => Promise.all([
 
 test('the page of the docs takes part, and an original client hears everything but cannot pose as the relay', async t => {
     const hall = await Hall.open(t);
-    const [, example] = readFileSync(new URL('../../docs/recipes/rooms.md', import.meta.url), 'utf8').match(/## Let pages forward[^]*?```js\n([^]*?)```/);
+    const docs = readFileSync(new URL('../../docs/recipes/rooms.md', import.meta.url), 'utf8');
+    const [, example] = docs.match(/## Let pages forward[^]*?```js\n([^]*?)```/);
     const linked = example.replace(/http:\S*hypertoken.js/, moduleAddress).replace(/http:\S*forwarding.js/, forwardingAddress)
         .replace('ws://127.0.0.1:3000', relay.ready.clients).replace('HALL-2345', hall.room);
     const { client } = await import(`data:text/javascript,${encodeURIComponent(`${linked}export { client };`)}`);

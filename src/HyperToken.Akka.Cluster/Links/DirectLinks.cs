@@ -48,7 +48,10 @@ internal sealed class DirectLinks(ActorSystem system)
         }
         catch (SocketException unusable)
         {
-            _log.Warning("hypertoken.link.cluster-port {Port} cannot be used, so Akka.Remote carries the links that others dial: {Cause}", port, unusable.Message);
+            _log.Warning(
+                "hypertoken.link.cluster-port {Port} cannot be used, so Akka.Remote carries the links that others dial: {Cause}",
+                port,
+                unusable.Message);
         }
     }
 
@@ -78,7 +81,8 @@ internal sealed class DirectLinks(ActorSystem system)
                 return;
             }
 
-            for (var (attempts, backoff) = (1, MinBackoff); await DialAsync(remote, port, key).ConfigureAwait(false) is { } failure; attempts++)
+            for (var (attempts, backoff) = (1, MinBackoff); await DialAsync(remote, port, key)
+                .ConfigureAwait(false) is { } failure; attempts++)
             {
                 if (attempts > UnloggedAttempts)
                     Report(remote.Node, LogLevel.WarningLevel, $"its port {port} cannot be used: {failure}");
@@ -119,7 +123,9 @@ internal sealed class DirectLinks(ActorSystem system)
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(remote.Ended);
         try
         {
-            var connection = await new TcpDialler(timeout).OpenAsync(new DnsEndPoint(remote.Node.Host!.Trim('[', ']'), port), deadline).ConfigureAwait(false);
+            var connection = await new TcpDialler(timeout)
+                .OpenAsync(new DnsEndPoint(remote.Node.Host!.Trim('[', ']'), port), deadline)
+                .ConfigureAwait(false);
             var channel = await _peer.Authentication.Tls
                 .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, deadline.Token).ConfigureAwait(false);
             await _peer.Authentication.RunAsync(channel, isDialler: true, key, deadline.Token).ConfigureAwait(false);
@@ -133,7 +139,8 @@ internal sealed class DirectLinks(ActorSystem system)
         {
             return $"it did not answer within {timeout.TotalSeconds:0.#} s.";
         }
-        catch (Exception failure) when (failure is DialException or AuthenticationException or SocketException or IOException or HttpRequestException or TimeoutException)
+        catch (Exception failure) when (failure is DialException or AuthenticationException or SocketException or IOException
+            or HttpRequestException or TimeoutException)
         {
             return failure.GetBaseException().Message;
         }
@@ -150,7 +157,10 @@ internal sealed class DirectLinks(ActorSystem system)
         if (TryAdd(channel, address: null))
             await _peer.AcceptAsync(channel, deadline.Token).ConfigureAwait(false);
         else
-            _log.Debug("{Remote} is refused at the port for direct links: no member has announced its key {Peer}", remoteName, channel.Remote.ShortId);
+            _log.Debug(
+                "{Remote} is refused at the port for direct links: no member has announced its key {Peer}",
+                remoteName,
+                channel.Remote.ShortId);
     }
 
     /// <summary>Registers a channel if it belongs to a member, and closes it otherwise.</summary>
@@ -160,7 +170,9 @@ internal sealed class DirectLinks(ActorSystem system)
     {
         lock (_lock)
         {
-            var candidates = address is null ? _nodes.Where(node => node.Value.Invited?.Key == channel.Remote).Select(node => node.Key) : [address];
+            var candidates = address is null
+                ? _nodes.Where(node => node.Value.Invited?.Key == channel.Remote).Select(node => node.Key)
+                : [address];
             if (candidates.FirstOrDefault(each => MemberAddress.IsMember(system, each)) is { } member)
             {
                 var node = NodeAt(member);

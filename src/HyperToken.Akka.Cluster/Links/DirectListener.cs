@@ -49,7 +49,8 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
             {
                 _ = HandshakeAsync(await socket.AcceptAsync().ConfigureAwait(false));
             }
-            catch (Exception closed) when (closed is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
+            catch (Exception closed)
+                when (closed is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
             {
                 return;
             }

@@ -12,7 +12,9 @@ internal static class DotNettySettings
     public static Config? Of(ActorSystem system) => Of(system.Settings.Config, ((ExtendedActorSystem)system).Provider.DefaultAddress);
 
     /// <inheritdoc cref="Of(ActorSystem)"/>
-    /// <remarks>A replacement of Akka.Remote's whole stack ignores <c>enabled-transports</c>, and can be detected only by the address.</remarks>
+    /// <remarks>
+    /// A replacement of Akka.Remote's whole stack ignores <c>enabled-transports</c>, and can be detected only by the address.
+    /// </remarks>
     public static Config? Of(Config config, Address self) =>
         self.Protocol.EndsWith(".tcp", StringComparison.Ordinal)
         && config.GetStringList("akka.remote.enabled-transports", []) is [var first, ..]

@@ -17,11 +17,14 @@ internal static class MemberAddress
 
     /// <summary>Returns the node in a peer's address, or null if the peer is in no cluster.</summary>
     public static Address? NodeIn(string address) =>
-        Address.TryParse(address[(address.IndexOf('#', StringComparison.Ordinal) + 1)..], out var node) && node.Host is not null ? node : null;
+        Address.TryParse(address[(address.IndexOf('#', StringComparison.Ordinal) + 1)..], out var node) && node.Host is not null
+            ? node
+            : null;
 
     /// <summary>Whether the member has left gracefully, so that its peer may still be sending.</summary>
     public static bool HasExited(this ClusterEvent.MemberRemoved removed) =>
         removed.PreviousStatus is MemberStatus.Leaving or MemberStatus.Exiting;
 
-    public static bool IsMember(ActorSystem system, Address node) => Cluster.Get(system).State.Members.Any(member => member.Address == node);
+    public static bool IsMember(ActorSystem system, Address node) =>
+        Cluster.Get(system).State.Members.Any(member => member.Address == node);
 }

@@ -27,7 +27,9 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
         _keepAlive = keepAlive;
         channel.Attach(Self);
         other.Tell(
-            openRequest is null ? new Open(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments) : new Opened(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments),
+            openRequest is null
+                ? new Open(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments)
+                : new Opened(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments),
             Self);
         if (openRequest is not null)
             channel.Open(other, openRequest.AcceptsBatchedAcks, LimitsWith(openRequest.AcceptsWideSegments));
@@ -84,7 +86,8 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
         }
     }
 
-    private SegmentLimits LimitsWith(bool remoteAcceptsWideSegments) => _acceptsWideSegments && remoteAcceptsWideSegments ? SegmentLimits.Wide : SegmentLimits.Narrow;
+    private SegmentLimits LimitsWith(bool remoteAcceptsWideSegments) =>
+        _acceptsWideSegments && remoteAcceptsWideSegments ? SegmentLimits.Wide : SegmentLimits.Narrow;
 
     /// <summary>Triggers a heartbeat and the check for the other side's heartbeats.</summary>
     private sealed class HeartbeatTick : IInternalMessage

@@ -11,7 +11,8 @@ namespace HyperToken.Clustering.Links;
 /// <param name="authentication">Proves the ids.</param>
 /// <param name="settings">The limits of links.</param>
 /// <param name="direct">Migrates links to direct connections; null if links stay on Akka.Remote.</param>
-internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthentication authentication, LinkSettings settings, DirectLinks? direct) : IDialler
+internal sealed class RemoteDialler(
+    ExtendedActorSystem system, PeerAuthentication authentication, LinkSettings settings, DirectLinks? direct) : IDialler
 {
     /// <remarks>The address of a node in another cluster may have a public part. Other diallers handle such addresses.</remarks>
     public bool CanDial(string address) => MemberAddress.NodeIn(address) is { } node && (IsMember(node) || address == node.ToString());
@@ -34,7 +35,8 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthenticati
         }
         catch (OperationCanceledException timedOut)
         {
-            throw new DialException($"{node} cannot be reached: it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s.", timedOut);
+            throw new DialException(
+                $"{node} cannot be reached: it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s.", timedOut);
         }
     }
 
@@ -45,7 +47,8 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthenticati
         var channel = new RemoteChannel(node, settings.PipeBytes);
         try
         {
-            system.SystemActorOf(Props.Create<RemoteChannelActor>(channel, listener, null, direct is not null, settings.KeepAlive).WithDeploy(Deploy.Local));
+            system.SystemActorOf(
+                Props.Create<RemoteChannelActor>(channel, listener, null, direct is not null, settings.KeepAlive).WithDeploy(Deploy.Local));
             await channel.Opened.WaitAsync(deadline).ConfigureAwait(false);
             return channel;
         }

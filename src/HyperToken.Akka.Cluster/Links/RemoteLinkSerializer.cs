@@ -17,7 +17,8 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     /// <summary>Registers the serializer with an actor system, so that the application need not configure it.</summary>
     public static void Register(ActorSystem system) =>
-        system.Settings.InjectTopLevelFallback(ConfigurationFactory.FromResource<RemoteLinkSerializer>("HyperToken.Clustering.reference.conf"));
+        system.Settings.InjectTopLevelFallback(
+            ConfigurationFactory.FromResource<RemoteLinkSerializer>("HyperToken.Clustering.reference.conf"));
 
     public override string Manifest(object o) => o switch
     {
@@ -47,11 +48,14 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     public override object FromBinary(byte[] bytes, string manifest) => manifest switch
     {
-        "O" => new Open(AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
-        "A" => new Opened(AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
+        "O" =>
+            new Open(AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
+        "A" => new Opened(
+            AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
         "D" => new DirectPort((ushort)Read(bytes)),
         "S" => new Segment(Checked(bytes)),
-        "T" => new Consumed((int)Read(bytes), bytes.Length < SumBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),
+        "T" =>
+            new Consumed((int)Read(bytes), bytes.Length < SumBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),
         "B" => new Beat(Read(bytes)),
         "E" => new Ended(Read(bytes)),
         "C" => Cut.Instance,

@@ -3,7 +3,9 @@ using Akka.Cluster;
 
 namespace HyperToken.Clustering.Links;
 
-/// <summary>Accepts links from other nodes of the cluster for the peer of this one. Both sides prove their ids before the peer gets the link.</summary>
+/// <summary>
+/// Accepts links from other nodes of the cluster for the peer of this one. Both sides prove their ids before the peer gets the link.
+/// </summary>
 internal sealed class RemoteListener : UntypedActor
 {
     /// <summary>The name under which other nodes find this actor.</summary>
@@ -18,7 +20,9 @@ internal sealed class RemoteListener : UntypedActor
     /// <remarks>Uses <c>Identify</c>, because a node without HyperToken would log a warning for any HyperToken message.</remarks>
     /// <exception cref="AskTimeoutException">The node did not answer within the limit.</exception>
     public static async Task<IActorRef?> FindAsync(ActorSystem system, Address node, TimeSpan timeout, CancellationToken stop) =>
-        (await system.ActorSelection($"{node}/user/{Name}").Ask<ActorIdentity>(new Identify(null), timeout, stop).ConfigureAwait(false)).Subject;
+        (await system.ActorSelection($"{node}/user/{Name}")
+            .Ask<ActorIdentity>(new Identify(null), timeout, stop)
+            .ConfigureAwait(false)).Subject;
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
 
@@ -43,7 +47,8 @@ internal sealed class RemoteListener : UntypedActor
                 var link = _peer.Settings.Link;
                 var channel = new RemoteChannel(Sender.Path.Address, link.PipeBytes);
                 var linksDirectly = open.LinksDirectly && _direct?.Port is not null;
-                Context.ActorOf(Props.Create<RemoteChannelActor>(channel, Sender, open, linksDirectly, link.KeepAlive).WithDeploy(Deploy.Local));
+                Context.ActorOf(
+                    Props.Create<RemoteChannelActor>(channel, Sender, open, linksDirectly, link.KeepAlive).WithDeploy(Deploy.Local));
                 _ = AcceptAsync(channel, linksDirectly);
                 if (!open.LinksDirectly)
                     _direct?.ReportWithoutPort(channel.Node);

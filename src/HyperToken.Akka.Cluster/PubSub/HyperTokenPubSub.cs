@@ -37,10 +37,15 @@ public sealed class HyperTokenPubSub : IExtension
         _mediator = system.SystemActorOf(props, NameOf(system, migrationStep));
     }
 
-    /// <summary>The actor that takes <see cref="Publish"/>, <see cref="Subscribe"/>, <see cref="Send"/> and the other messages of DistributedPubSub.</summary>
+    /// <summary>
+    /// The actor that takes <see cref="Publish"/>, <see cref="Subscribe"/>, <see cref="Send"/> and the other messages of DistributedPubSub.
+    /// </summary>
     public IActorRef Mediator => IsTerminated ? _system.DeadLetters : _mediator!;
 
-    /// <summary>Whether this node has left its cluster, or lacks the role in <c>akka.cluster.pub-sub.role</c>. If so, messages to its mediator become dead letters.</summary>
+    /// <summary>
+    /// Whether this node has left its cluster, or lacks the role in <c>akka.cluster.pub-sub.role</c>. If so, messages to its mediator
+    /// become dead letters.
+    /// </summary>
     public bool IsTerminated => _mediator is null || Cluster.Get(_system).IsTerminated;
 
     /// <summary>Returns the extension of a node. It starts the node's peer if none runs, with the host's options if it has any.</summary>
@@ -60,7 +65,9 @@ public sealed class HyperTokenPubSub : IExtension
     {
         const string Setting = "akka.cluster.pub-sub.name";
         var name = system.Settings.Config.GetString(Setting);
-        return migrationStep == PubSubMigrationStep.Off && name != DistributedPubSub.DefaultConfig().GetString(Setting) ? name : "hypertoken-mediator";
+        return migrationStep == PubSubMigrationStep.Off && name != DistributedPubSub.DefaultConfig().GetString(Setting)
+            ? name
+            : "hypertoken-mediator";
     }
 }
 

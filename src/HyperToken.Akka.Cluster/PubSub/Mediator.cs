@@ -17,12 +17,15 @@ namespace HyperToken.Clustering;
 /// Translates DistributedPubSub messages into calls to the topics. <c>Tell</c> has no back-pressure, so messages queue in the mailbox while
 /// the topics are at capacity, as in Akka.NET's own mediator. The actor stops with its peer.
 /// </summary>
-internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPubSubSettings settings, PubSubMigrationStep migrationStep) : UntypedActor
+internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPubSubSettings settings, PubSubMigrationStep migrationStep)
+    : UntypedActor
 {
     private const int MaxPendingSends = 512;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly IActorRef _akkaMediator = migrationStep == PubSubMigrationStep.Off ? ActorRefs.Nobody : DistributedPubSub.Get(Context.System).Mediator;
+    private readonly IActorRef _akkaMediator = migrationStep == PubSubMigrationStep.Off
+        ? ActorRefs.Nobody
+        : DistributedPubSub.Get(Context.System).Mediator;
     private readonly Dictionary<string, IActorRef> _registered = [];
     private readonly Queue<Task> _pendingSends = [];
     private AckPublisher _ackPublisher = null!;
@@ -52,7 +55,9 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     }
 
     private static Registration RegistrationOf(string topic, string? group) =>
-        string.IsNullOrEmpty(group) ? new Registration(RegistrationKind.Topic, topic) : new Registration(RegistrationKind.Queue, topic, group);
+        string.IsNullOrEmpty(group)
+            ? new Registration(RegistrationKind.Topic, topic)
+            : new Registration(RegistrationKind.Queue, topic, group);
 
     private static bool IsMalformed(object message) =>
         message is Subscribe { Ref: null } or Unsubscribe { Ref: null } or Put { Ref: null } or Remove { Path: null };

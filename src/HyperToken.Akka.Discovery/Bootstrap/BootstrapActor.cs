@@ -52,7 +52,8 @@ internal sealed class BootstrapActor : UntypedActor
         }
     }
 
-    private bool IsLeaving => _cluster.IsTerminated || _cluster.State.Members.Any(member => member.Address == _cluster.SelfAddress && !CanBeJoined(member));
+    private bool IsLeaving =>
+        _cluster.IsTerminated || _cluster.State.Members.Any(member => member.Address == _cluster.SelfAddress && !CanBeJoined(member));
 
     private IReadOnlyList<Address> Members =>
         [.. _cluster.State.Members.Except(_cluster.State.Unreachable).Where(CanBeJoined).Select(member => member.Address)];
@@ -64,7 +65,9 @@ internal sealed class BootstrapActor : UntypedActor
     /// </summary>
     private bool TryGrantVote(Address founder)
     {
-        if (!_cluster.State.Members.IsEmpty || _seen.Members.Count > 0 || _seen.Candidates.Any(other => Member.AddressOrdering.Compare(other, founder) < 0))
+        if (!_cluster.State.Members.IsEmpty
+            || _seen.Members.Count > 0
+            || _seen.Candidates.Any(other => Member.AddressOrdering.Compare(other, founder) < 0))
             return false;
         if (_vote is { } vote && vote.Founder != founder && _time.GetElapsedTime(vote.At) < VoteLifetime)
             return false;

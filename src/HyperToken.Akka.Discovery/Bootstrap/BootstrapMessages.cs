@@ -71,5 +71,6 @@ internal sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializ
 
     private static Address[] Read(string lines) =>
         [.. lines.Split('\n', KnownNodes.MaxAddresses + 1, StringSplitOptions.RemoveEmptyEntries).Take(KnownNodes.MaxAddresses)
-            .Select(line => Address.TryParse(line, out var address) ? address : throw new SerializationException($"'{line}' is not a node address."))];
+            .Select(line =>
+                Address.TryParse(line, out var address) ? address : throw new SerializationException($"'{line}' is not a node address."))];
 }

@@ -61,7 +61,9 @@ public sealed class ClusterBootstrap
     /// <summary>A busy or starting node responds late, so wait longer for a registered node than for new nodes to appear.</summary>
     private TimeSpan SilenceTimeout => 4 * _settings.StableFor;
 
-    /// <summary>Starts to look for the cluster of a node. <c>Cluster.Get(system).RegisterOnMemberUp</c> reports when the node has joined.</summary>
+    /// <summary>
+    /// Starts to look for the cluster of a node. <c>Cluster.Get(system).RegisterOnMemberUp</c> reports when the node has joined.
+    /// </summary>
     /// <param name="system">The node. <c>akka.discovery.hypertoken</c> has the settings.</param>
     /// <exception cref="InvalidOperationException">
     /// The actor system is not a cluster node, has seed nodes, is already bootstrapping, or has no secret configured.
@@ -72,9 +74,12 @@ public sealed class ClusterBootstrap
         if (((ExtendedActorSystem)system).Provider is not ClusterActorRefProvider)
             throw new InvalidOperationException($"{system.Name} is not a cluster node: set akka.actor.provider = cluster.");
         if (!Cluster.Get(system).Settings.SeedNodes.IsEmpty)
-            throw new InvalidOperationException($"{system.Name} has seed nodes (akka.cluster.seed-nodes), so it needs no bootstrap. Remove one of the two.");
+            throw new InvalidOperationException(
+                $"{system.Name} has seed nodes (akka.cluster.seed-nodes), so it needs no bootstrap. Remove one of the two.");
         if (ServiceDirectory.For(system).Settings.Secret is null)
-            throw new InvalidOperationException("Without a secret, any stranger in the overlay could draw this node into a cluster of its own. Set akka.discovery.hypertoken.secret or hypertoken.network-secret.");
+            throw new InvalidOperationException(
+                "Without a secret, any stranger in the overlay could draw this node into a cluster of its own. "
+                + "Set akka.discovery.hypertoken.secret or hypertoken.network-secret.");
 
         try
         {
@@ -113,7 +118,9 @@ public sealed class ClusterBootstrap
                 ReportWaiting($"It cannot look for other nodes: {failure.Message}");
             }
 
-            var pause = isMember ? SplitCheckInterval : _time.GetElapsedTime(_stableSince) < IdleAfter + _settings.StableFor ? ProbeInterval : IdleProbeInterval;
+            var pause = isMember ? SplitCheckInterval
+                : _time.GetElapsedTime(_stableSince) < IdleAfter + _settings.StableFor ? ProbeInterval
+                : IdleProbeInterval;
             await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -141,7 +148,9 @@ public sealed class ClusterBootstrap
         }
         else if (candidates.Count < _settings.RequiredNodes)
         {
-            ReportWaiting($"It waits until there are {_settings.RequiredNodes} nodes (akka.discovery.hypertoken.bootstrap.required-nodes), and sees {candidates.Count}.");
+            ReportWaiting(
+                $"It waits until there are {_settings.RequiredNodes} nodes (akka.discovery.hypertoken.bootstrap.required-nodes), and sees "
+                + $"{candidates.Count}.");
         }
         else if (candidates.Min(Member.AddressOrdering) is { } founder && founder != _cluster.SelfAddress)
         {
@@ -153,7 +162,9 @@ public sealed class ClusterBootstrap
         }
         else if (_silentSince.FirstOrDefault(node => _time.GetElapsedTime(node.Value) < SilenceTimeout) is { Key: { } node })
         {
-            ReportWaiting($"{node} does not answer, and may be in a cluster. If it is silent for {SilenceTimeout.TotalSeconds:0.#} s, it no longer counts.");
+            ReportWaiting(
+                $"{node} does not answer, and may be in a cluster. "
+                + $"If it is silent for {SilenceTimeout.TotalSeconds:0.#} s, it no longer counts.");
         }
         else
         {
@@ -188,7 +199,8 @@ public sealed class ClusterBootstrap
     private async Task FormAsync(HashSet<Address> candidates)
     {
         var requestedAt = _time.GetTimestamp();
-        var votes = await Task.WhenAll(candidates.Select(node => AskAsync<Vote>(node, new VoteRequest(_cluster.SelfAddress)))).ConfigureAwait(false);
+        var votes = await Task.WhenAll(candidates.Select(node => AskAsync<Vote>(node, new VoteRequest(_cluster.SelfAddress))))
+            .ConfigureAwait(false);
         if (!votes.All(vote => vote is { IsGranted: true }))
         {
             ReportWaiting("Not all nodes agree yet that it forms the cluster.");
@@ -199,7 +211,10 @@ public sealed class ClusterBootstrap
         if (_time.GetElapsedTime(requestedAt) > BootstrapActor.VoteLifetime / 2)
             return;
 
-        _log.Info("{Node} forms a new cluster. Nodes that will join it: {Candidates}", _cluster.SelfAddress, string.Join(", ", candidates.Where(node => node != _cluster.SelfAddress)));
+        _log.Info(
+            "{Node} forms a new cluster. Nodes that will join it: {Candidates}",
+            _cluster.SelfAddress,
+            string.Join(", ", candidates.Where(node => node != _cluster.SelfAddress)));
         await _cluster.JoinAsync(_cluster.SelfAddress, _stop.Token).ConfigureAwait(false);
     }
 
@@ -209,7 +224,8 @@ public sealed class ClusterBootstrap
         _reportedNodes = [];
         var (responses, _) = await AskAllAsync().ConfigureAwait(false);
         var own = _cluster.State.Members.Select(member => member.Address).ToHashSet();
-        if (responses.FirstOrDefault(response => response.Value.Members.Count > 0 && !own.Overlaps(response.Value.Members)) is not { Key: { } other })
+        if (responses.FirstOrDefault(response => response.Value.Members.Count > 0 && !own.Overlaps(response.Value.Members))
+            is not { Key: { } other })
         {
             Obstacle = null;
             return;
@@ -226,10 +242,17 @@ public sealed class ClusterBootstrap
     {
         var found = await _directory.FindAsync(new Lookup(_settings.Service), LookupTimeout).ConfigureAwait(false);
         var self = _cluster.SelfAddress;
-        var nodes = found.Where(node => node.Port is not null).Take(ServiceKeys.Slots).Select(node => new Address(self.Protocol, self.System, node.Host, node.Port))
+        var nodes = found.Where(node => node.Port is not null)
+            .Take(ServiceKeys.Slots)
+            .Select(node => new Address(self.Protocol, self.System, node.Host, node.Port))
             .Concat(_reportedNodes).Append(self).Distinct().Take(2 * ServiceKeys.Slots);
-        var responses = await Task.WhenAll(nodes.Select(async node => (Node: node, Knows: await AskAsync<KnownNodes>(node, new KnownNodesRequest(self)).ConfigureAwait(false)))).ConfigureAwait(false);
-        return (responses.Where(response => response.Knows is not null).ToDictionary(response => response.Node, response => response.Knows!),
+        var responses =
+            await Task.WhenAll(
+                nodes.Select(async node =>
+                    (Node: node, Knows: await AskAsync<KnownNodes>(node, new KnownNodesRequest(self)).ConfigureAwait(false))))
+                        .ConfigureAwait(false);
+        return (
+            responses.Where(response => response.Knows is not null).ToDictionary(response => response.Node, response => response.Knows!),
             [.. responses.Where(response => response.Knows is null).Select(response => response.Node)]);
     }
 
@@ -239,7 +262,9 @@ public sealed class ClusterBootstrap
     {
         try
         {
-            return await _cluster.System.ActorSelection($"{node}/user/{BootstrapActor.Name}").Ask<TResponse>(request, ResponseTimeout, _stop.Token).ConfigureAwait(false);
+            return await _cluster.System.ActorSelection($"{node}/user/{BootstrapActor.Name}")
+                .Ask<TResponse>(request, ResponseTimeout, _stop.Token)
+                .ConfigureAwait(false);
         }
         catch (Exception timedOut) when (timedOut is AskTimeoutException or OperationCanceledException)
         {

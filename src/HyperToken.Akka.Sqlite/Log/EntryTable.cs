@@ -4,7 +4,9 @@ using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>The entries of a log file. New rows go to the end of the table, and there is only one index, so that a commit writes few pages.</summary>
+/// <summary>
+/// The entries of a log file. New rows go to the end of the table, and there is only one index, so that a commit writes few pages.
+/// </summary>
 /// <param name="sql">The file.</param>
 /// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class EntryTable(Statements sql, Action<string> onDamage)
@@ -73,7 +75,9 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// </summary>
     public TimestampedSequence LastBefore(StreamId stream, Instant time)
     {
-        var probe = sql["SELECT max(last), at FROM (SELECT last, at FROM entries WHERE stream = ? AND last >= ? ORDER BY last LIMIT 256) WHERE at < ?"];
+        var probe =
+            sql["SELECT max(last), at FROM (SELECT last, at FROM entries WHERE stream = ? AND last >= ? ORDER BY last LIMIT 256) "
+                + "WHERE at < ?"];
         TimestampedSequence found = default;
         for (var high = ReadEnd(stream); found.Number < high;)
         {
@@ -104,11 +108,21 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
             if (Read(entry.Stream, entry.Last, bytes: 1) is [var next] && next.First <= entry.First)
                 return;
 
-            sql["DELETE FROM entries WHERE stream = ? AND last BETWEEN ? AND ?"].With(entry.Stream).With(entry.First).With(entry.Last).Run();
+            sql["DELETE FROM entries WHERE stream = ? AND last BETWEEN ? AND ?"].With(entry.Stream)
+                .With(entry.First)
+                .With(entry.Last)
+                .Run();
         }
 
         sql["INSERT INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"].With(++_lastId)
-            .With(entry.Stream).With(entry.First).With(entry.Last).With(entry.At).With(entry.IsChunked).With(ChecksumOf(entry)).With(entry.Bytes.Span).Run();
+            .With(entry.Stream)
+            .With(entry.First)
+            .With(entry.Last)
+            .With(entry.At)
+            .With(entry.IsChunked)
+            .With(ChecksumOf(entry))
+            .With(entry.Bytes.Span)
+            .Run();
     }
 
     public void Remove(StreamId stream)
@@ -147,7 +161,9 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
         void EnqueueAfter(StreamId stream, ulong number)
         {
-            using var rows = sql["SELECT id, last, at, length(bytes) FROM entries WHERE stream = ? AND last > ? ORDER BY last"].With(stream).With(number).Read();
+            using var rows = sql["SELECT id, last, at, length(bytes) FROM entries WHERE stream = ? AND last > ? ORDER BY last"].With(stream)
+                .With(number)
+                .Read();
             if (rows.Next() && rows.Number(1) > number)
             {
                 var row = new EntryRow(rows.Integer(0), stream, rows.Number(1), rows.Integer(3));
@@ -157,7 +173,9 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     }
 
     private static long ChecksumOf(LogEntry entry) =>
-        Checksum.Of(entry.Bytes.Span, entry.Stream.High, entry.Stream.Low, entry.First, entry.Last, (ulong)entry.At.Micros, entry.IsChunked ? 1u : 0u);
+        Checksum.Of(entry.Bytes.Span, entry.Stream.High, entry.Stream.Low, entry.First, entry.Last, (ulong)entry.At.Micros, entry.IsChunked
+            ? 1u
+            : 0u);
 
     private HashSet<StreamId> Streams()
     {
@@ -177,7 +195,8 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
     private LogEntry? EntryOf(Statement.Rows row)
     {
-        var entry = new LogEntry(row.Stream(0), row.Number(1), row.Number(2), row.Time(3), row.Bytes(4).ToArray(), IsChunked: row.Integer(5) != 0);
+        var entry = new LogEntry(
+            row.Stream(0), row.Number(1), row.Number(2), row.Time(3), row.Bytes(4).ToArray(), IsChunked: row.Integer(5) != 0);
         if (ChecksumOf(entry) == row.Integer(6))
             return entry;
 

@@ -27,12 +27,14 @@ internal sealed class HeadTable(Statements sql, Action<string> onDamage)
     public List<StreamHead> Read()
     {
         var heads = new List<StreamHead>();
-        using var rows = sql["SELECT stream, publisher, last, first_at, last_at, forget_at, filled, own, signed, checksum FROM heads"].Read();
+        using var rows =
+            sql["SELECT stream, publisher, last, first_at, last_at, forget_at, filled, own, signed, checksum FROM heads"].Read();
         while (rows.Next())
         {
             PeerId? publisher = rows.Bytes(1) is { Length: PeerId.Size } id ? new PeerId(id) : null;
             var head = new StreamHead(
-                rows.Stream(0), publisher, rows.Number(2), rows.Time(3), rows.Time(4), rows.Time(5), rows.Number(6), rows.Integer(7) != 0, rows.Integer(8) != 0);
+                rows.Stream(0), publisher, rows.Number(2), rows.Time(3), rows.Time(4), rows.Time(5), rows.Number(6), rows.Integer(7) != 0,
+                rows.Integer(8) != 0);
             if (ChecksumOf(head) == rows.Integer(9))
                 heads.Add(head);
             else
@@ -43,12 +45,18 @@ internal sealed class HeadTable(Statements sql, Action<string> onDamage)
     }
 
     public void Save(StreamHead head) => sql["REPLACE INTO heads VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"]
-        .With(head.Stream).With(head.Publisher?.ToByteArray()).With((long)head.Last).With(head.FirstAt).With(head.LastAt).With(head.ForgetAt)
+        .With(head.Stream)
+        .With(head.Publisher?.ToByteArray())
+        .With((long)head.Last)
+        .With(head.FirstAt)
+        .With(head.LastAt)
+        .With(head.ForgetAt)
         .With((long)head.Filled).With(head.IsOwn).With(head.IsSigned).With(ChecksumOf(head)).Run();
 
     public void Remove(StreamId stream) => sql["DELETE FROM heads WHERE stream = ?"].With(stream).Run();
 
     private static long ChecksumOf(StreamHead head) => Checksum.Of(
         head.Publisher?.ToByteArray(), head.Stream.High, head.Stream.Low, head.Last,
-        (ulong)head.FirstAt.Micros, (ulong)head.LastAt.Micros, (ulong)head.ForgetAt.Micros, head.Filled, head.IsOwn ? 1u : 0u, head.IsSigned ? 1u : 0u);
+        (ulong)head.FirstAt.Micros, (ulong)head.LastAt.Micros, (ulong)head.ForgetAt.Micros, head.Filled, head.IsOwn ? 1u : 0u,
+        head.IsSigned ? 1u : 0u);
 }

@@ -67,7 +67,8 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
         {
             connection.Run($"PRAGMA busy_timeout = {FileKind.LockTimeoutSeconds * 1000}; PRAGMA user_version");
         }
-        catch (SqliteException failure) when (failure.SqliteErrorCode is SQLITE_CANTOPEN or SQLITE_READONLY && !follows && !File.Exists($"{connection.DataSource}-wal"))
+        catch (SqliteException failure)
+            when (failure.SqliteErrorCode is SQLITE_CANTOPEN or SQLITE_READONLY && !follows && !File.Exists($"{connection.DataSource}-wal"))
         {
             // No peer runs, and the folder is read-only. SQLite wants to create a -wal file unless it knows that nothing changes.
             connection.Close();

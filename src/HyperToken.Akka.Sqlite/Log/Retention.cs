@@ -2,7 +2,9 @@ using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>Removes the oldest entries beyond <c>keep-for</c> and <c>keep-bytes</c>. A stream loses them from its beginning, so it gets no holes.</summary>
+/// <summary>
+/// Removes the oldest entries beyond <c>keep-for</c> and <c>keep-bytes</c>. A stream loses them from its beginning, so it gets no holes.
+/// </summary>
 internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings settings)
 {
     /// <summary>A commit removes at most this many bytes more than it adds, because publishers wait for the commit.</summary>

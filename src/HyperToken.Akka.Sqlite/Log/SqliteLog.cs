@@ -122,7 +122,9 @@ internal sealed class SqliteLog : ILogStore
         var isAlone = sqlite3_exec(Connection.Handle, "PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; COMMIT") == SQLITE_OK;
         Connection.Close();
         if (!isAlone)
-            Warn("stuck", "has filled its disk, and cannot free space while another program reads it. Stop that program, and restart the peer.");
+            Warn(
+                "stuck",
+                "has filled its disk, and cannot free space while another program reads it. Stop that program, and restart the peer.");
         else if (!WalRescue.TryBegin(path))
             Warn("stuck", "has filled its disk, and cannot free space by itself. Free 64 KiB, and restart the peer.");
     }

@@ -27,7 +27,9 @@ internal sealed class WriterLock : IDisposable
     {
         _isGone = _isGone || _connection.HasMoved() || !File.Exists($"{_path}-wal");
         if (_isGone)
-            throw FileKind.Log.Unusable(_path, "it or its -wal file was deleted, moved or replaced. Restart the peer: it fetches the messages that other peers retain.");
+            throw FileKind.Log.Unusable(
+                _path,
+                "it or its -wal file was deleted, moved or replaced. Restart the peer: it fetches the messages that other peers retain.");
     }
 
     public void Dispose() => _lock.Dispose();
@@ -44,7 +46,8 @@ internal sealed class WriterLock : IDisposable
             catch (IOException failure)
             {
                 if (waited.Elapsed.TotalSeconds >= FileKind.LockTimeoutSeconds)
-                    throw FileKind.Log.Unusable(_path, File.Exists(path) ? "it is in use. Give each peer a file of its own." : failure.Message, failure);
+                    throw FileKind.Log.Unusable(
+                        _path, File.Exists(path) ? "it is in use. Give each peer a file of its own." : failure.Message, failure);
             }
         }
     }

@@ -39,7 +39,9 @@ public sealed record HyperTokenSettings
     /// <summary>The settings of the peer's protocol.</summary>
     public required PeerSettings Peer { get; init; }
 
-    /// <summary>The name of the preset that <see cref="PeerSettings.Supernode"/> is based on (<c>hypertoken.supernode.preset</c>).</summary>
+    /// <summary>
+    /// The name of the preset that <see cref="PeerSettings.Supernode"/> is based on (<c>hypertoken.supernode.preset</c>).
+    /// </summary>
     public required string SupernodePreset { get; init; }
 
     /// <summary>
@@ -56,13 +58,17 @@ public sealed record HyperTokenSettings
     /// <summary>The limits for back-pressure on publishers (<c>hypertoken.publish</c>).</summary>
     public required PublishSettings Publish { get; init; }
 
-    /// <summary>The secret that all peers of the network share; null if anybody who reaches a peer may join (<c>hypertoken.network-secret</c>).</summary>
+    /// <summary>
+    /// The secret that all peers of the network share; null if anybody who reaches a peer may join (<c>hypertoken.network-secret</c>).
+    /// </summary>
     public NetworkSecret? NetworkSecret { get; init; }
 
     /// <summary>The only peers that may link to this peer over a network; empty to allow all (<c>hypertoken.allowed-peers</c>).</summary>
     public IReadOnlyList<PeerId> AllowedPeers { get; init; } = [];
 
-    /// <summary>The file that keeps the claims of this process's peers across restarts; null for none (<c>hypertoken.claims.file</c>).</summary>
+    /// <summary>
+    /// The file that keeps the claims of this process's peers across restarts; null for none (<c>hypertoken.claims.file</c>).
+    /// </summary>
     public string? ClaimsFile { get; init; }
 
     /// <summary>How long a call of the application waits for its peer's actor (<c>hypertoken.ask-timeout</c>).</summary>
@@ -107,7 +113,8 @@ public sealed record HyperTokenSettings
         UnknownSettings.ThrowIfAny(config, DefaultConfig, Root, ExternalSections);
         var reader = new SettingsReader(config.WithFallback(DefaultConfig), Root);
         var broadcast = ReadBroadcast(reader.Section("broadcast"));
-        var maxFrameBytes = reader.Size("max-frame", Math.Max(64 << 10, Math.Min(broadcast.MaxPayloadBytes, broadcast.MaxWholeBytes) + FrameOverhead), 64 << 20);
+        var maxFrameBytes = reader.Size(
+            "max-frame", Math.Max(64 << 10, Math.Min(broadcast.MaxPayloadBytes, broadcast.MaxWholeBytes) + FrameOverhead), 64 << 20);
         var (preset, supernode) = SupernodeSection.Read(reader.Section("supernode"));
         var peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead });
         return new HyperTokenSettings
@@ -117,7 +124,9 @@ public sealed record HyperTokenSettings
             Link = LinkSettings.Read(reader),
             Publish = ReadPublish(reader.Section("publish")),
             AskTimeout = reader.Duration("ask-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
-            NetworkSecret = reader.Secrets("network-secret", NetworkSecret.MinLength) is [_, ..] secrets ? new NetworkSecret(secrets) : null,
+            NetworkSecret = reader.Secrets("network-secret", NetworkSecret.MinLength) is [_, ..] secrets
+                ? new NetworkSecret(secrets)
+                : null,
             AllowedPeers = ReadPeers(reader),
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
             Log = LogSection.Read(reader.Section("log")),
@@ -161,7 +170,9 @@ public sealed record HyperTokenSettings
 
     /// <summary>Settings are compared as records, so all empty lists must be the same instance.</summary>
     private static IReadOnlyList<string> ReadSelective(SettingsReader reader) =>
-        reader.List("selective", TopicPattern.Form, static text => TopicPattern.IsValid(text) ? text : null) is [_, ..] patterns ? patterns : Array.Empty<string>();
+        reader.List("selective", TopicPattern.Form, static text => TopicPattern.IsValid(text) ? text : null) is [_, ..] patterns
+            ? patterns
+            : Array.Empty<string>();
 
     private static PeerSettings ReadPeer(SettingsReader reader, BroadcastSettings broadcast)
     {

@@ -23,7 +23,8 @@ internal sealed class MemoryBudgets(Config config, Config defaults, long availab
     public MemoryShare Share => MemoryShare.For(available);
 
     /// <summary>Returns a budget unchanged if the user has set it, and otherwise scaled to the available memory.</summary>
-    public int Fit(string path, int configured, int minimum = 0) => IsSet(path) ? configured : Math.Min(configured, Math.Max(minimum, Share.Of(configured)));
+    public int Fit(string path, int configured, int minimum = 0) =>
+        IsSet(path) ? configured : Math.Min(configured, Math.Max(minimum, Share.Of(configured)));
 
     /// <summary>
     /// Logs that budgets were lowered. A smaller repair budget can lose messages, so this is a warning unless the user set that budget.

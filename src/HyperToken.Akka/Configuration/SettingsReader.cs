@@ -28,7 +28,9 @@ internal sealed class SettingsReader
         Text(name) == "off" ? null : TryInt(name, min, max) ?? throw Invalid(name, $"off, or a whole number from {min} to {max}");
 
     public TimeSpan Duration(string name, TimeSpan min, TimeSpan max) =>
-        Quantity(name, Units.ParseDuration, path => _config.GetTimeSpan(path, null, allowInfinite: false)) is { } value && value >= min && value <= max
+        Quantity(name, Units.ParseDuration, path => _config.GetTimeSpan(path, null, allowInfinite: false)) is { } value
+        && value >= min
+        && value <= max
             ? value
             : throw Invalid(name, $"a duration from {Describe(min)} to {Describe(max)}");
 
@@ -85,7 +87,8 @@ internal sealed class SettingsReader
     {
         var value = _config.GetValue(PathOf(name));
         var entries = value is null ? [] : value.IsArray() ? value.GetStringList() : [value.GetString()];
-        return [.. entries.Where(entry => !string.IsNullOrEmpty(entry)).Select(entry => read(entry) ?? throw new HyperTokenConfigurationException(PathOf(name), $"'{entry}'", allowed))];
+        return [.. entries.Where(entry => !string.IsNullOrEmpty(entry)).Select(entry =>
+            read(entry) ?? throw new HyperTokenConfigurationException(PathOf(name), $"'{entry}'", allowed))];
     }
 
     /// <summary>A secret, or null if the setting is empty. Error messages never include the value.</summary>
@@ -97,11 +100,15 @@ internal sealed class SettingsReader
     /// </summary>
     public IReadOnlyList<string> Secrets(string name, int minLength)
     {
-        string[] secrets = [.. List(name, "", static text => text).SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
+        string[] secrets =
+            [.. List(name, "", static text => text).SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
         if (secrets.SkipLast(1).Any(secret => secret.EndsWith(',')))
-            throw new HyperTokenConfigurationException(PathOf(name), "a text with commas between its secrets", "a list, or a text with only spaces between them");
+            throw new HyperTokenConfigurationException(
+                PathOf(name), "a text with commas between its secrets", "a list, or a text with only spaces between them");
 
-        return secrets.Length <= MaxSecrets ? secrets : throw new HyperTokenConfigurationException(PathOf(name), $"{secrets.Length} secrets", $"at most {MaxSecrets}");
+        return secrets.Length <= MaxSecrets
+            ? secrets
+            : throw new HyperTokenConfigurationException(PathOf(name), $"{secrets.Length} secrets", $"at most {MaxSecrets}");
     }
 
     public bool Flag(string name) => Text(name)?.ToLowerInvariant() switch
@@ -148,12 +155,16 @@ internal sealed class SettingsReader
         }
     }
 
-    private string CheckSecret(string name, string text, int minLength) => text.Length >= minLength && text.All(character => character is > ' ' and <= '~')
-        ? text
-        : throw new HyperTokenConfigurationException(PathOf(name), "not a good secret", $"at least {minLength} printable ASCII characters without spaces");
+    private string CheckSecret(string name, string text, int minLength) =>
+        text.Length >= minLength && text.All(character => character is > ' ' and <= '~')
+            ? text
+            : throw new HyperTokenConfigurationException(
+                PathOf(name), "not a good secret", $"at least {minLength} printable ASCII characters without spaces");
 
     private int? TryInt(string name, int min, int max) =>
-        int.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max ? value : null;
+        int.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max
+            ? value
+            : null;
 
     private bool IsDefault(string name) => Text(name) == "default";
 

@@ -48,7 +48,8 @@ internal sealed class UnitlessDurations
             var path = prefix + name;
             if (value.GetObject() is { } inner)
                 AddDefaults(inner, $"{path}.");
-            else if (value.IsString() && (Units.ParseDuration(value.GetString() ?? "") ?? SupernodeSection.DefaultDurationOf(path)) is { } time)
+            else if (value.IsString()
+                && (Units.ParseDuration(value.GetString() ?? "") ?? SupernodeSection.DefaultDurationOf(path)) is { } time)
                 _defaults.TryAdd(path, time);
         }
     }

@@ -30,7 +30,8 @@ internal static class UnknownSettings
                 continue;
 
             if (!known.Items.TryGetValue(name, out var setting))
-                throw new HyperTokenConfigurationException($"{path}.{name}", "no setting", string.Join(", ", known.Items.Keys.Union(externalKeys).Order(StringComparer.Ordinal)));
+                throw new HyperTokenConfigurationException(
+                    $"{path}.{name}", "no setting", string.Join(", ", known.Items.Keys.Union(externalKeys).Order(StringComparer.Ordinal)));
 
             if (value.GetObject() is not { } inner)
                 continue;
@@ -44,7 +45,8 @@ internal static class UnknownSettings
 
     /// <summary>Suggests the section that has the setting, such as <c>link</c> for <c>links.encryption</c>.</summary>
     private static string SuggestSection(HoconObject written, HoconObject known, string path) =>
-        written.Items.Keys.FirstOrDefault() is { } setting && known.Items.FirstOrDefault(each => each.Value.GetObject()?.Items.ContainsKey(setting) == true).Key is { } section
+        written.Items.Keys.FirstOrDefault() is { } setting
+        && known.Items.FirstOrDefault(each => each.Value.GetObject()?.Items.ContainsKey(setting) == true).Key is { } section
             ? $", or write {path}.{section}.{setting}"
             : "";
 

@@ -29,7 +29,9 @@ internal sealed class FacadeSettings
     /// <summary>Returns the settings of a manager's peer.</summary>
     /// <param name="options">The options, which override the configuration.</param>
     /// <param name="config">A configuration with or without a section <c>hypertoken</c>.</param>
-    /// <exception cref="HyperTokenConfigurationException">A value is invalid. The message names the option, if the value comes from one.</exception>
+    /// <exception cref="HyperTokenConfigurationException">
+    /// A value is invalid. The message names the option, if the value comes from one.
+    /// </exception>
     public static HyperTokenSettings Of(RoutedPeerManagerOptions options, Config config)
     {
         var overrides = new FacadeSettings(options);

@@ -15,9 +15,9 @@ namespace HyperToken;
 /// like those of <see cref="HyperTokenPeer"/>.
 /// </summary>
 /// <remarks>
-/// Events are raised one at a time, in order, on any thread. A handler may call any method here. If it throws, the exception is logged and the other
-/// handlers still run. A handler may await <see cref="DisconnectAsync"/> or <see cref="DisposeAsync"/> but must not block on them: they wait until the
-/// handler returns.
+/// Events are raised one at a time, in order, on any thread. A handler may call any method here. If it throws, the exception is logged and
+/// the other handlers still run. A handler may await <see cref="DisconnectAsync"/> or <see cref="DisposeAsync"/> but must not block on
+/// them: they wait until the handler returns.
 /// </remarks>
 public sealed class RoutedPeerManager : IAsyncDisposable
 {
@@ -47,25 +47,31 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         {
             _relay = PeerAddress.Parse(url) is { } address
                 ? new AddressSeed(address)
-                : throw new HyperTokenConfigurationException(nameof(_options.Url), $"'{url}'", "an address like wss://relay.example.com or ws://127.0.0.1:4100/overlay");
+                : throw new HyperTokenConfigurationException(
+                    nameof(_options.Url), $"'{url}'", "an address like wss://relay.example.com or ws://127.0.0.1:4100/overlay");
             _keys = _options.Keys ?? KeyPair.Generate();
         }
 
         LocalId = _keys?.Id ?? _options.LocalPeerId ?? HyperTokenExtension.NewId();
         if (_options.LocalPeerId is { } id && id != LocalId)
-            throw new HyperTokenConfigurationException(nameof(_options.LocalPeerId), $"'{id}'", $"with a {nameof(_options.Url)} the id of {nameof(_options.Keys)}, or none");
+            throw new HyperTokenConfigurationException(
+                nameof(_options.LocalPeerId), $"'{id}'", $"with a {nameof(_options.Url)} the id of {nameof(_options.Keys)}, or none");
     }
 
     /// <summary>Raised once for every message to this peer or to all peers.</summary>
     public event EventHandler<MessageReceived>? MessageReceived;
 
-    /// <summary>Raised when a link to another peer opens. After a crash the local peer reopens its links, which raises the event for each link.</summary>
+    /// <summary>
+    /// Raised when a link to another peer opens. After a crash the local peer reopens its links, which raises the event for each link.
+    /// </summary>
     public event EventHandler<Contact>? PeerConnected;
 
     /// <summary>Raised when the link to another peer closes. That peer may still be running.</summary>
     public event EventHandler<Contact>? PeerDisconnected;
 
-    /// <summary>Raised when the peer switches to another strategy, because the application chose it or the network's size has changed.</summary>
+    /// <summary>
+    /// Raised when the peer switches to another strategy, because the application chose it or the network's size has changed.
+    /// </summary>
     public event EventHandler<PeerStrategyChanged>? StrategyChanged;
 
     /// <summary>Raised when the peer gets another role, in a network of supernodes and leaves.</summary>
@@ -78,8 +84,8 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     public HyperTokenPeer? Peer => Volatile.Read(ref _session)?.Peer;
 
     /// <summary>
-    /// The strategy that the peer follows. On <see cref="RoutingStrategy.Auto"/> this is the one it has chosen, or Auto if it has not yet. While
-    /// disconnected, it is the strategy that the peer would start with.
+    /// The strategy that the peer follows. On <see cref="RoutingStrategy.Auto"/> this is the one it has chosen, or Auto if it has not yet.
+    /// While disconnected, it is the strategy that the peer would start with.
     /// </summary>
     public RoutingStrategy CurrentStrategy => Peer?.Strategy ?? _options.RoutingStrategy;
 
@@ -91,12 +97,15 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// <param name="seeds">The bootstrap peers: the <see cref="HyperTokenPeer.Contact"/> of each. Must be empty if a URL is set.</param>
     /// <returns>The number of peers found. If it is zero, the manager still counts as connected, and the peer keeps retrying.</returns>
     /// <exception cref="ArgumentException">There are both bootstrap peers and a URL.</exception>
-    /// <exception cref="InvalidOperationException">The manager is connected or still disconnecting, or the actor system already runs a peer with this id.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The manager is connected or still disconnecting, or the actor system already runs a peer with this id.
+    /// </exception>
     public async Task<JoinCompleted> ConnectAsync(params IReadOnlyList<Contact> seeds)
     {
         ArgumentNullException.ThrowIfNull(seeds);
         if (_relay is not null && seeds.Count > 0)
-            throw new ArgumentException($"The manager joins through its {nameof(_options.Url)}, so it accepts no bootstrap peers.", nameof(seeds));
+            throw new ArgumentException(
+                $"The manager joins through its {nameof(_options.Url)}, so it accepts no bootstrap peers.", nameof(seeds));
 
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var session = new PeerSession();
@@ -117,7 +126,9 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Leaves the network and stops the peer. The task completes when all events so far have been raised. Does nothing while disconnected.</summary>
+    /// <summary>
+    /// Leaves the network and stops the peer. The task completes when all events so far have been raised. Does nothing while disconnected.
+    /// </summary>
     public async Task DisconnectAsync()
     {
         if (Volatile.Read(ref _session) is { } session)
@@ -127,7 +138,10 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// <summary>Publishes a message to every peer.</summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
-    /// <returns>The message's id, and the number of neighbours it was sent to. To count all peers it reaches, use <see cref="HyperTokenPeer.BroadcastAcknowledgedAsync"/>.</returns>
+    /// <returns>
+    /// The message's id, and the number of neighbours it was sent to. To count all peers it reaches, use
+    /// <see cref="HyperTokenPeer.BroadcastAcknowledgedAsync"/>.
+    /// </returns>
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     /// <exception cref="PeerBusyException">The message was not published, because too many earlier messages are queued.</exception>
     public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) =>
@@ -151,13 +165,18 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         RequirePeer().SendToClientAsync(clientId, type, payload);
 
     /// <summary>Switches to another strategy until the next connection, without losing or repeating a message.</summary>
-    /// <param name="strategy">The strategy. With <see cref="RoutingStrategy.Auto"/> the peer picks the strategy that suits the network's current size.</param>
+    /// <param name="strategy">
+    /// The strategy. With <see cref="RoutingStrategy.Auto"/> the peer picks the strategy that suits the network's current size.
+    /// </param>
     /// <exception cref="ArgumentOutOfRangeException">There is no such strategy.</exception>
-    /// <exception cref="InvalidOperationException">The manager is not connected, or it joined through a URL and so follows its relay.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The manager is not connected, or it joined through a URL and so follows its relay.
+    /// </exception>
     public Task SwitchStrategyAsync(RoutingStrategy strategy)
     {
         if (!Enum.IsDefined(strategy))
-            throw new ArgumentOutOfRangeException(nameof(strategy), strategy, $"Allowed: {string.Join(", ", Enum.GetNames<RoutingStrategy>())}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(strategy), strategy, $"Allowed: {string.Join(", ", Enum.GetNames<RoutingStrategy>())}.");
 
         return RequirePeer().SwitchStrategyAsync(strategy);
     }

@@ -10,9 +10,9 @@ namespace HyperToken;
 public sealed record RoutedPeerManagerOptions
 {
     /// <summary>
-    /// The address of a relay or any other peer of the network: <c>wss://relay.example.com</c> or <c>ws://…</c>. Without a path, <c>/overlay</c> is added. The
-    /// peer joins as a leaf: it dials the relay, cannot be dialled, and follows the relay's strategy. Without an address, pass contacts to
-    /// <see cref="RoutedPeerManager.ConnectAsync"/>.
+    /// The address of a relay or any other peer of the network: <c>wss://relay.example.com</c> or <c>ws://…</c>. Without a path,
+    /// <c>/overlay</c> is added. The peer joins as a leaf: it dials the relay, cannot be dialled, and follows the relay's strategy. Without
+    /// an address, pass contacts to <see cref="RoutedPeerManager.ConnectAsync"/>.
     /// </summary>
     public string? Url { get; init; }
 
@@ -22,7 +22,10 @@ public sealed record RoutedPeerManagerOptions
     /// </summary>
     public KeyPair? Keys { get; init; }
 
-    /// <summary>The strategy by which the peer organises its network. By default, the peer chooses one that suits the network's size, and changes it with the size.</summary>
+    /// <summary>
+    /// The strategy by which the peer organises its network. By default, the peer chooses one that suits the network's size, and changes it
+    /// with the size.
+    /// </summary>
     public RoutingStrategy RoutingStrategy { get; init; } = RoutingStrategy.Auto;
 
     /// <summary>The settings of Kademlia. By default, those in <c>hypertoken.kademlia</c>.</summary>
@@ -31,9 +34,14 @@ public sealed record RoutedPeerManagerOptions
     /// <summary>The settings for supernodes and leaves. By default, those in <c>hypertoken.supernode</c>.</summary>
     public SupernodeConfig? SupernodeConfig { get; init; }
 
-    /// <summary>The sizes at which <see cref="RoutingStrategy.Auto"/> changes the strategy. By default, those in <c>hypertoken.auto</c>.</summary>
+    /// <summary>
+    /// The sizes at which <see cref="RoutingStrategy.Auto"/> changes the strategy. By default, those in <c>hypertoken.auto</c>.
+    /// </summary>
     public AutoRoutingThresholds? AutoThresholds { get; init; }
 
-    /// <summary>The peer's id, the same for every connection. By default, the id of a new key; with a <see cref="Url"/>, always the id of <see cref="Keys"/>.</summary>
+    /// <summary>
+    /// The peer's id, the same for every connection. By default, the id of a new key; with a <see cref="Url"/>, always the id of
+    /// <see cref="Keys"/>.
+    /// </summary>
     public PeerId? LocalPeerId { get; init; }
 }

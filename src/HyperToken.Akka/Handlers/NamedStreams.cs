@@ -46,7 +46,8 @@ public static class NamedStreams
     /// <returns>
     /// The source, which completes when the subscription ends. Its materialized task completes when the subscription has begun.
     /// </returns>
-    public static Source<Confirmable<EnvelopeBody>, Task> NamedSource(this HyperTokenPeer peer, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
+    public static Source<Confirmable<EnvelopeBody>, Task> NamedSource(
+        this HyperTokenPeer peer, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
         ArgumentNullException.ThrowIfNull(peer);
         return SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), start, onGap)

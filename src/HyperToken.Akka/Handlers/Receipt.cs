@@ -33,7 +33,8 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
     public void RestartTimeout() => subscriber.UpdateWorker(static (_, attempt, now) => Worker.RestartTimeout(attempt, now), attempt);
 
     public void Fail(string cause, TimeSpan? pause) =>
-        subscriber.UpdateWorker(static (worker, state, now) => worker.Fail(state.attempt, state.cause, state.pause, now), (attempt, cause, pause));
+        subscriber.UpdateWorker(
+            static (worker, state, now) => worker.Fail(state.attempt, state.cause, state.pause, now), (attempt, cause, pause));
 
     public void Park(string cause) =>
         subscriber.UpdateWorker(static (worker, state, now) => worker.Park(state.attempt, state.cause, now), (attempt, cause));

@@ -29,19 +29,26 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
     public IEnumerable<(PeerId Id, TimeSpan Silence)> SilentNeighbours()
     {
         var table = Report.Table;
-        var suspects = Enumerable.Range(table.LowestBucket, PeerId.Bits - table.LowestBucket).SelectMany(bucket => table.Bucket(bucket).ToArray())
+        var suspects = Enumerable.Range(table.LowestBucket, PeerId.Bits - table.LowestBucket)
+            .SelectMany(bucket => table.Bucket(bucket).ToArray())
             .Where(entry => entry.IsSuspect).Select(entry => (entry.Contact.Id, Silence: Report.Time - entry.LastSeen));
-        var vanished = (Peer.Status?.Vanished() ?? []).Where(gone => !table.Trusts(gone.Id) && Report.Links.All(link => link.Id != gone.Id));
-        return suspects.Concat(vanished.Select(gone => (gone.Id, gone.Silence))).DistinctBy(each => each.Id).OrderBy(each => each.Silence).Take(MaxSilent);
+        var vanished = (Peer.Status?.Vanished() ?? []).Where(gone =>
+            !table.Trusts(gone.Id) && Report.Links.All(link => link.Id != gone.Id));
+        return suspects.Concat(vanished.Select(gone => (gone.Id, gone.Silence)))
+            .DistinctBy(each => each.Id)
+            .OrderBy(each => each.Silence)
+            .Take(MaxSilent);
     }
 
     /// <summary>Describes each problem that needs an operator, with its remedy.</summary>
     public IEnumerable<string> Problems()
     {
         if (Report.Log.FileFailure is { } logFailure)
-            yield return $"Its message log cannot be written, so publishing fails. Free space on its disk; no restart is needed. {logFailure}";
+            yield return $"Its message log cannot be written, so publishing fails. Free space on its disk; no restart is needed. "
+                + $"{logFailure}";
         if (ClaimFile?.Failure is { } claimFailure)
-            yield return $"Its file of claims cannot be written, so new claims are in memory only. Free space on its disk, and do not restart it until then. {claimFailure}";
+            yield return $"Its file of claims cannot be written, so new claims are in memory only. "
+                + $"Free space on its disk, and do not restart it until then. {claimFailure}";
 
         foreach (var (_, path, free) in Disks().Where(disk => disk.FreeBytes < LowDiskBytes))
             yield return Text($"The disk under {path} has {free >> 20} MiB left. Free space there.");
@@ -49,9 +56,11 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
         if (Peer.Certificate?.Invoke() is { } certificate && ProblemOf(certificate, DateTimeOffset.UtcNow) is { } problem)
             yield return problem;
         if (OpenFiles.Limit() is { } limit && OpenFiles.Count() is { } open && open > OpenFilesThreshold * limit)
-            yield return Text($"It has {open} of {limit} files open, and refuses connections near the limit. Raise ulimit -n or LimitNOFILE.");
+            yield return Text(
+                $"It has {open} of {limit} files open, and refuses connections near the limit. Raise ulimit -n or LimitNOFILE.");
         if (Peer.Memory.Authentication?.Admission.RecentMismatchAddress is { } stranger)
-            yield return $"It has refused {stranger}, which uses another network secret. If that is one of yours, give both the same secrets and run 'hypertoken reload'.";
+            yield return $"It has refused {stranger}, which uses another network secret. "
+                + $"If that is one of yours, give both the same secrets and run 'hypertoken reload'.";
 
         foreach (var sentence in SubscriptionTroubles.Of(Report.Log, Peer.StallReason?.Invoke()))
             yield return sentence;
@@ -62,7 +71,8 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
     {
         var left = certificate.NotAfter - now;
         var state = left <= TimeSpan.Zero ? $"has expired at {certificate.NotAfter:u}, so clients and peers refuse it"
-            : left < CertificateWarning && left < (certificate.NotAfter - certificate.NotBefore) / 4 ? $"expires at {certificate.NotAfter:u}"
+            : left < CertificateWarning && left < (certificate.NotAfter - certificate.NotBefore) / 4
+                ? $"expires at {certificate.NotAfter:u}"
             : null;
         return state is null ? null : $"Its certificate {state}. Replace {certificate.Path} and its key; no restart is needed.";
     }

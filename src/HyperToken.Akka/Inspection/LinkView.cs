@@ -24,8 +24,8 @@ public sealed record LinkView(
     public string? Transport { get; init; }
 
     /// <summary>
-    /// Its encryption: <c>tls1.3</c> or <c>tls1.2</c> with the peers' keys, <c>wss</c> or <c>akkaRemote</c> with other certificates, or <c>none</c>; null
-    /// for a peer of the same process.
+    /// Its encryption: <c>tls1.3</c> or <c>tls1.2</c> with the peers' keys, <c>wss</c> or <c>akkaRemote</c> with other certificates, or
+    /// <c>none</c>; null for a peer of the same process.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Encryption { get; init; }

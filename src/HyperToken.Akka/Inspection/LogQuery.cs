@@ -19,7 +19,13 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
 
 /// <summary>The answer to <c>log</c>. <see cref="LogReport"/> explains the fields.</summary>
 internal sealed record LogView(
-    string Id, string? NodeName, bool IsNameTaken, long? FileBytes, string? FileFailure, IReadOnlyList<SubscriptionView> Subscriptions, LogCounters Counters)
+    string Id,
+    string? NodeName,
+    bool IsNameTaken,
+    long? FileBytes,
+    string? FileFailure,
+    IReadOnlyList<SubscriptionView> Subscriptions,
+    LogCounters Counters)
 {
     public IReadOnlyList<UnattendedView> Unattended { get; init; } = [];
 
@@ -69,7 +75,8 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
     public string? Cause { get; init; }
 
     public static SubscriptionView Of(SubscriptionReport report) => new(
-        report.Name, report.Topic.Length > 0 ? report.Topic : null, ViewFormat.Of(report.State), report.Behind, Math.Round(report.Delay.TotalMilliseconds),
+        report.Name, report.Topic.Length > 0 ? report.Topic : null, ViewFormat.Of(report.State), report.Behind,
+        Math.Round(report.Delay.TotalMilliseconds),
         report.Unconfirmed, report.Gaps)
     {
         MayHaveLostCursor = report.MayHaveLostCursor,

@@ -65,8 +65,10 @@ public sealed class NetworkStatus
             return running;
 
         var status = new NetworkStatus(peer, name ?? Environment.MachineName);
-        var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.OnPeerEvent).WithDeploy(Deploy.Local);
-        status._actor = await peer.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType)).ConfigureAwait(false);
+        var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.OnPeerEvent)
+            .WithDeploy(Deploy.Local);
+        status._actor = await peer.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType))
+            .ConfigureAwait(false);
         return peer.Status = status;
     }
 
@@ -89,11 +91,13 @@ public sealed class NetworkStatus
     }
 
     /// <summary>Notes a peer that now knows this one by its name. Only the actor calls it.</summary>
-    internal void OnAsked(PeerId requester) => _requesters = [requester, .. _requesters.Where(other => other != requester).Take(MaxRequesters - 1)];
+    internal void OnAsked(PeerId requester) =>
+        _requesters = [requester, .. _requesters.Where(other => other != requester).Take(MaxRequesters - 1)];
 
     /// <summary>Notifies recent requesters of this peer's graceful shutdown. Otherwise only its neighbours would know.</summary>
     internal async Task SayGoodbyeAsync() =>
-        await Task.WhenAll(_requesters.Select(Task (requester) => _peer.SendAsync(requester, StatusQuestion.MessageType, NodeStatus.Goodbye)))
+        await Task.WhenAll(
+            _requesters.Select(Task (requester) => _peer.SendAsync(requester, StatusQuestion.MessageType, NodeStatus.Goodbye)))
             .WaitAsync(GoodbyeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <inheritdoc cref="MissingPeers.Vanished"/>
@@ -115,21 +119,27 @@ public sealed class NetworkStatus
         _actor.Tell(new StatusActor.Listen(question.Number, Add));
         try
         {
-            var reach = await _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.CapReachTimeout(CountTimeout)).ConfigureAwait(false);
+            var reach =
+                await _peer.BroadcastAcknowledgedAsync(
+                    StatusQuestion.MessageType, question.ToPayload(), _peer.CapReachTimeout(CountTimeout)).ConfigureAwait(false);
             var counted = Stopwatch.GetTimestamp();
             while (answers.Count < reach.Reached && Stopwatch.GetElapsedTime(counted) < ResponseTimeout)
-                await arrived.WaitAsync(ResponseTimeout - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero).ConfigureAwait(false);
+                await arrived.WaitAsync(ResponseTimeout - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero)
+                    .ConfigureAwait(false);
 
             // Responses may still arrive. Take a snapshot, so that the list and the missing peers are consistent.
             var inTime = answers.ToArray();
             var nodes = inTime.Select(answer => answer.Value.View);
             var isSample = question.Share < 1;
-            var (missing, left) = isSample ? ([], []) : FindMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
+            var (missing, left) = isSample
+                ? ([], [])
+                : FindMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
             var whyAlone = reach.Reached == 0 ? _peer.WhyAlone ?? _peer.NotReadyReason : null;
             var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
             return new NetworkView(
                 _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && whyAlone is null, isSample,
-                [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)], missing)
+                [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)],
+                missing)
             {
                 WhyAlone = whyAlone,
                 Left = left,

@@ -14,7 +14,8 @@ namespace HyperToken.Inspection;
 /// Peers that responded or were lost as neighbours within the last ten minutes, and do not respond now: they have crashed or are cut off.
 /// Excludes peers that shut down gracefully or were replaced. Empty in a sample.
 /// </param>
-public sealed record NetworkView(string Id, long Peers, bool IsWhole, bool IsSample, IReadOnlyList<NodeView> Nodes, IReadOnlyList<MissingNode> Missing)
+public sealed record NetworkView(
+    string Id, long Peers, bool IsWhole, bool IsSample, IReadOnlyList<NodeView> Nodes, IReadOnlyList<MissingNode> Missing)
 {
     /// <summary>Why this peer is not in the network that it should join; null if it is, or was given none.</summary>
     public string? WhyAlone { get; init; }
@@ -39,7 +40,9 @@ public sealed record MissingNode(string Id, string Name, double Seconds);
 /// <param name="Id">Its id.</param>
 /// <param name="Name">The name of its process.</param>
 /// <param name="Version">Its version of HyperToken.</param>
-/// <param name="Role">Its role: <c>leaf</c>, <c>candidate</c> or <c>supernode</c>; <c>server</c> or <c>leaf</c> in a network without roles.</param>
+/// <param name="Role">
+/// Its role: <c>leaf</c>, <c>candidate</c> or <c>supernode</c>; <c>server</c> or <c>leaf</c> in a network without roles.
+/// </param>
 /// <param name="IsRelay">Whether clients can connect to it.</param>
 /// <param name="UptimeMs">How long ago it was started, in milliseconds.</param>
 /// <param name="Clients">The clients that are connected to it.</param>
@@ -115,9 +118,12 @@ public sealed record NodeView(
     internal IReadOnlyList<string> Secrets { get; init; } = [];
 
     internal static NodeView Of(PeerId id, NodeStatus status, double answerMs) => new(
-        id.ToString(), status.Name, status.Version, status.Role, status.IsRelay, Math.Round(status.Uptime.TotalMilliseconds), status.Clients,
-        status.Links, status.Contacts, status.EstimatedPeers, status.Published, status.Delivered, status.Payloads, status.Repaired, status.Dropped,
-        status.BytesOut, status.MemoryMiB, status.Hops, Math.Round(answerMs, 1), [.. status.Linked.Select(prefix => prefix.ToString("x16"))])
+        id.ToString(), status.Name, status.Version, status.Role, status.IsRelay, Math.Round(status.Uptime.TotalMilliseconds),
+        status.Clients,
+        status.Links, status.Contacts, status.EstimatedPeers, status.Published, status.Delivered, status.Payloads, status.Repaired,
+        status.Dropped,
+        status.BytesOut, status.MemoryMiB, status.Hops, Math.Round(answerMs, 1),
+        [.. status.Linked.Select(prefix => prefix.ToString("x16"))])
     {
         Subscriptions = [.. status.Subscriptions.Select(SubscriptionView.Of)],
         SubscriptionCount = status.SubscriptionCount,

@@ -13,7 +13,9 @@ internal static class OpenFiles
     {
         try
         {
-            return OperatingSystem.IsWindows() ? null : Directory.EnumerateFileSystemEntries(OperatingSystem.IsLinux() ? "/proc/self/fd" : "/dev/fd").Count();
+            return OperatingSystem.IsWindows()
+                ? null
+                : Directory.EnumerateFileSystemEntries(OperatingSystem.IsLinux() ? "/proc/self/fd" : "/dev/fd").Count();
         }
         catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
         {

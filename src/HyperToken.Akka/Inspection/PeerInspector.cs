@@ -34,7 +34,9 @@ public sealed class PeerInspector
     /// <summary>Shows its counters.</summary>
     public async Task<StatsView> StatsAsync() => StatsView.Of(await _peer.InspectAsync().ConfigureAwait(false));
 
-    /// <summary>Searches for a peer. If no peer with that id can be dialled, it looks for the record that a leaf would have published.</summary>
+    /// <summary>
+    /// Searches for a peer. If no peer with that id can be dialled, it looks for the record that a leaf would have published.
+    /// </summary>
     public async Task<LookupView> LookupAsync(PeerId target)
     {
         var start = Stopwatch.GetTimestamp();

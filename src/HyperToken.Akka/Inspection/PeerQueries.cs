@@ -12,10 +12,15 @@ public static class PeerQueries
         return
         [
             new Query("peer", "the peer's id, address, strategy and role", async () => await inspector.PeerAsync().ConfigureAwait(false)),
-            new Query("table", "its routing table, and what it knows of each contact", async () => await inspector.TableAsync().ConfigureAwait(false)),
-            new Query("links", "its links, with their traffic, drops and queues", async () => await inspector.LinksAsync().ConfigureAwait(false)),
+            new Query(
+                "table",
+                "its routing table, and what it knows of each contact",
+                async () => await inspector.TableAsync().ConfigureAwait(false)),
+            new Query(
+                "links", "its links, with their traffic, drops and queues", async () => await inspector.LinksAsync().ConfigureAwait(false)),
             new Query("roles", "its role, and its supernodes or leaves", async () => await inspector.RolesAsync().ConfigureAwait(false)),
-            new Query("stats", "its counters, and the memory use of its process", async () => await inspector.StatsAsync().ConfigureAwait(false)),
+            new Query(
+                "stats", "its counters, and the memory use of its process", async () => await inspector.StatsAsync().ConfigureAwait(false)),
             new Lookup(inspector),
             new LogQuery(peer),
             new TopicsQuery(peer),

@@ -38,7 +38,8 @@ public sealed record StatsView(
             PeerCounterInstrument.Sum([report.Counters]),
             LinkSums.Of([report]),
             report.FrameErrors.Values.Sum(),
-            report.FrameErrors.Where(error => error.Key != FrameError.None).ToDictionary(error => ViewFormat.Of(error.Key), error => error.Value),
+            report.FrameErrors.Where(error => error.Key != FrameError.None)
+                .ToDictionary(error => ViewFormat.Of(error.Key), error => error.Value),
             ViewFormat.Milliseconds(report.Uptime),
             Environment.WorkingSet >> 20,
             ViewFormat.Milliseconds(GC.GetTotalPauseDuration()));

@@ -19,7 +19,8 @@ internal sealed class StatusActor : UntypedActor
     /// <param name="peer">The peer.</param>
     /// <param name="describe">Returns the peer's status.</param>
     /// <param name="onPeerEvent">Called when neighbours connect or disconnect, and with the goodbyes of other peers.</param>
-    public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> onPeerEvent) => (_peer, _describe, _onPeerEvent) = (peer, describe, onPeerEvent);
+    public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> onPeerEvent) =>
+        (_peer, _describe, _onPeerEvent) = (peer, describe, onPeerEvent);
 
     protected override void PreStart() => Context.Watch(_peer.Actor);
 
@@ -34,7 +35,8 @@ internal sealed class StatusActor : UntypedActor
                 if (_responsesInFlight < StatusQuestion.MaxAtOnce)
                     Begin(question, body.Origin, received.Hops);
                 else
-                    _peer.Extension.Limits.WarnOf(nameof(StatusActor), $"Peer {_peer.Id.ShortId} is asked for its status too often, and answers only some.");
+                    _peer.Extension.Limits.WarnOf(
+                        nameof(StatusActor), $"Peer {_peer.Id.ShortId} is asked for its status too often, and answers only some.");
 
                 break;
             case MessageReceived { Body: { Target: not null } body } when NodeStatus.TryRead(body, out var number) is { } status:

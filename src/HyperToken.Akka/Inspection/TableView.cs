@@ -29,7 +29,9 @@ public sealed record TableView(
             BucketView.Of(report.Table),
             EntryView.Of(report.Table, report.Time))
         {
-            Supernodes = report.Role is { Snapshot: { IsLeaf: true, Supernodes: { Count: > 0 } supernodes } } ? ViewFormat.Ids(supernodes) : null,
+            Supernodes = report.Role is { Snapshot: { IsLeaf: true, Supernodes: { Count: > 0 } supernodes } }
+                ? ViewFormat.Ids(supernodes)
+                : null,
         };
     }
 }

@@ -19,13 +19,17 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
     public async Task<object> AnswerAsync(string argument, CancellationToken stop)
     {
         if (!TopicsHandle.IsPrivate(peer.Contact, peer.Settings))
-            throw new InspectionException("This network has no topics: they need a cluster, hypertoken.network-secret or hypertoken.allowed-peers.");
+            throw new InspectionException(
+                "This network has no topics: they need a cluster, hypertoken.network-secret or hypertoken.allowed-peers.");
         if ((await peer.InspectAsync().ConfigureAwait(false)).EstimatedPeers > SessionTable.MaxNodes)
-            throw new InspectionException($"Nodes share their subscriptions only in networks of up to {SessionTable.MaxNodes} peers. 'hypertoken status' shows a sample.");
+            throw new InspectionException(
+                $"Nodes share their subscriptions only in networks of up to {SessionTable.MaxNodes} peers. "
+                + "'hypertoken status' shows a sample.");
 
         var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
         var listeners = await topics.ListenersAsync(new ListListeners(argument.Length > 0 ? argument : null)).ConfigureAwait(false);
-        return new TopicsView(peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows));
+        return new TopicsView(
+            peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows));
     }
 }
 

@@ -25,7 +25,8 @@ internal sealed class Admission(HyperTokenSettings settings)
     public long SecretMismatches => Interlocked.Read(ref _secretMismatches);
 
     /// <summary>The remote address of the latest secret mismatch, if it happened within the last minute.</summary>
-    public string? RecentMismatchAddress => _lastMismatch is { } last && Environment.TickCount64 - last.At < RecentMismatchWindow.TotalMilliseconds ? last.RemoteName : null;
+    public string? RecentMismatchAddress =>
+        _lastMismatch is { } last && Environment.TickCount64 - last.At < RecentMismatchWindow.TotalMilliseconds ? last.RemoteName : null;
 
     public bool Allows(PeerId peer) => _rules.AllowedPeers is var allowed && (allowed.Count == 0 || allowed.Contains(peer));
 

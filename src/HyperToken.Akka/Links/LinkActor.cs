@@ -36,7 +36,8 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
 
     /// <summary>Names the actor of a link after the other peer.</summary>
     public static string NameOf(IByteChannel channel) =>
-        $"link-{string.Concat(channel.RemoteName.Select(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or ':' ? letter : '-'))}";
+        "link-" + string.Concat(
+            channel.RemoteName.Select(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or ':' ? letter : '-'));
 
     protected override void PreStart()
     {
@@ -114,7 +115,8 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     {
         var isSilent = _link.Report().Traffic.BytesIn == _bytesAtPing;
         _bytesAtPing = null;
-        _log.Debug("Another process has connected with the key of the other side, which {Outcome}", isSilent ? "is gone" : "is still there");
+        _log.Debug(
+            "Another process has connected with the key of the other side, which {Outcome}", isSilent ? "is gone" : "is still there");
         if (isSilent && _link.IsOpen)
             _link.Close(LinkCloseReason.Gone);
     }
@@ -135,7 +137,9 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     private void OnCloseFrame(LinkCloseReason reason)
     {
         if (reason == LinkCloseReason.Twin && _link.IsRemoteKnown)
-            _limits.WarnOfTwin($"{_link.Remote} is connected to another peer that runs with this peer's key, and refuses this one. Give each peer a key file of its own.");
+            _limits.WarnOfTwin(
+                $"{_link.Remote} is connected to another peer that runs with this peer's key, and refuses this one. "
+                + "Give each peer a key file of its own.");
 
         // The other side keeps reading until our close frame arrives, so it gets everything that was sent to it.
         _link.Close(LinkCloseReason.Excess, reported: reason);

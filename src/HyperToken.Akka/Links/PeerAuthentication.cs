@@ -37,7 +37,8 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     /// <returns>The stream for the link, which may be TLS inside the given one, and the id of the other side.</returns>
     /// <exception cref="DialException">The other side has closed the stream, its proof is wrong, or it may not join.</exception>
     /// <exception cref="OperationCanceledException">The other side took too long.</exception>
-    public async Task<(IByteChannel Channel, PeerId Remote)> RunAsync(IByteChannel channel, bool isDialler, PeerId? expected, CancellationToken cancellation)
+    public async Task<(IByteChannel Channel, PeerId Remote)> RunAsync(
+        IByteChannel channel, bool isDialler, PeerId? expected, CancellationToken cancellation)
     {
         var nonce = RandomNumberGenerator.GetBytes(LinkHandshake.NonceBytes);
         TlsOffer.Write(nonce, TlsPreferenceFor(channel));
@@ -57,13 +58,18 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
 
         try
         {
-            return await RunAsync(await Tls.OpenAsync(channel, isDialler, cancellation).ConfigureAwait(false), isDialler, handshake.Remote, cancellation).ConfigureAwait(false);
+            return await RunAsync(
+                await Tls.OpenAsync(channel, isDialler, cancellation).ConfigureAwait(false),
+                isDialler,
+                handshake.Remote,
+                cancellation).ConfigureAwait(false);
         }
         catch (AuthenticationException failure)
         {
             throw failure.InnerException is IOException
                 ? Closed(channel)
-                : new DialException($"{channel.RemoteName} has agreed on TLS, which has failed: {failure.GetBaseException().Message}", failure);
+                : new DialException(
+                    $"{channel.RemoteName} has agreed on TLS, which has failed: {failure.GetBaseException().Message}", failure);
         }
     }
 
@@ -95,7 +101,9 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
             return;
         if (settings.Link.Encryption == EncryptionPolicy.Required && TlsPreferenceFor(channel) == TlsPreference.Preferred)
         {
-            throw new DialException($"{channel.RemoteName} does not encrypt links: it is older, or has turned that off. This peer has hypertoken.link.encryption = required.")
+            throw new DialException(
+                $"{channel.RemoteName} does not encrypt links: it is older, or has turned that off. "
+                + "This peer has hypertoken.link.encryption = required.")
             {
                 NeedsOperator = true,
             };
@@ -115,7 +123,9 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         if (error == HandshakeError.OtherNetwork)
             Admission.OnSecretMismatch(channel.RemoteName);
 
-        return error == HandshakeError.None ? reply : throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sent.Contains(frame));
+        return error == HandshakeError.None
+            ? reply
+            : throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sent.Contains(frame));
     }
 
     private static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken cancellation)
@@ -162,16 +172,21 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     }
 
     private static DialException Closed(IByteChannel channel) =>
-        new($"{channel.RemoteName} has closed the connection during the handshake: it may have refused this peer, require encryption, or speak another protocol.");
+        new($"{channel.RemoteName} has closed the connection during the handshake: "
+            + "it may have refused this peer, require encryption, or speak another protocol.");
 
     private DialException Failure(IByteChannel channel, HandshakeError error, bool isTwin) => isTwin
-        ? new DialException($"{channel.RemoteName} runs with the same key as this peer, so others take the two for one. Give each peer a key file of its own.") { IsTwin = true }
+        ? new DialException(
+            $"{channel.RemoteName} runs with the same key as this peer, so others take the two for one. "
+            + $"Give each peer a key file of its own.") { IsTwin = true }
         : new DialException($"{channel.RemoteName}: {Describe(error)}") { IsSelf = error == HandshakeError.Self };
 
     private string Describe(HandshakeError error) => error switch
     {
-        HandshakeError.OtherNetwork when Admission.Secret is null => "it belongs to a network with a secret, and this peer has none (hypertoken.network-secret).",
-        HandshakeError.OtherNetwork => "it and this peer do not have the same secret. Compare hypertoken.network-secret (--secret-file) of both.",
+        HandshakeError.OtherNetwork when Admission.Secret is null =>
+            "it belongs to a network with a secret, and this peer has none (hypertoken.network-secret).",
+        HandshakeError.OtherNetwork =>
+            "it and this peer do not have the same secret. Compare hypertoken.network-secret (--secret-file) of both.",
         HandshakeError.Version => "it speaks no version of the protocol that this peer speaks.",
         HandshakeError.Self => "it is this peer itself.",
         HandshakeError.WrongPeer => "it is not the peer that was dialled.",

@@ -26,7 +26,13 @@ namespace HyperToken.Links;
 /// <param name="limits">Warns of two peers with one key, and of links without encryption.</param>
 /// <param name="log">The peer's log.</param>
 internal sealed class PeerLinks(
-    PeerBlueprint blueprint, LinkBook book, InProcessEndpoint self, IActorRef transport, IPeerOutput output, LimitLog limits, ILoggingAdapter log)
+    PeerBlueprint blueprint,
+    LinkBook book,
+    InProcessEndpoint self,
+    IActorRef transport,
+    IPeerOutput output,
+    LimitLog limits,
+    ILoggingAdapter log)
 {
     /// <summary>Whether the peer has left: it opens no more links.</summary>
     public bool HasLeft { get; set; }
@@ -127,8 +133,11 @@ internal sealed class PeerLinks(
             return;
 
         log.Debug("The link to {Peer} is open: {Carrier}", link.Remote, stream.Carrier?.ToString() ?? "pipe");
-        if (stream is { Carrier.Encryption: Carrier.NoEncryption, Trust: LinkTrust.None } && blueprint.Settings.Link.Encryption == EncryptionPolicy.On)
-            limits.WarnOf(nameof(Carrier.NoEncryption), $"The link to {link.Remote} is not encrypted: that peer is older, or has hypertoken.link.encryption = off.");
+        if (stream is { Carrier.Encryption: Carrier.NoEncryption, Trust: LinkTrust.None }
+            && blueprint.Settings.Link.Encryption == EncryptionPolicy.On)
+            limits.WarnOf(
+                nameof(Carrier.NoEncryption),
+                $"The link to {link.Remote} is not encrypted: that peer is older, or has hypertoken.link.encryption = off.");
     }
 
     private void KeepOneOf(ILink current, ILink next)
@@ -147,7 +156,9 @@ internal sealed class PeerLinks(
                 next.Close(LinkCloseReason.Surplus);
                 break;
             case SecondLink.Verdict.DuplicateIdentity:
-                limits.WarnOfTwin($"{next.Remote} and {current.Remote} run with the same key. The second is refused; give each peer a key file of its own.");
+                limits.WarnOfTwin(
+                    $"{next.Remote} and {current.Remote} run with the same key. The second is refused; "
+                    + "give each peer a key file of its own.");
                 next.Close(LinkCloseReason.Twin);
                 break;
         }
@@ -161,7 +172,8 @@ internal sealed class PeerLinks(
     private void CloseExcessBeside(ILink newest, Instant now)
     {
         var memory = blueprint.Memory;
-        foreach (var contact in LinkBudget.ExcessBeside(newest.Remote.Id, book.LastUses, blueprint.Settings.MaxLinks, memory.Table, memory.Role))
+        foreach (var contact in LinkBudget.ExcessBeside(
+            newest.Remote.Id, book.LastUses, blueprint.Settings.MaxLinks, memory.Table, memory.Role))
             Handle(new LinkUnwanted(contact), now);
     }
 }

@@ -317,7 +317,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     /// <summary>Splits a pack for a peer that does not support packs, or whose hello has not arrived yet.</summary>
     private static IEnumerable<EncodedFrame> Unpack(EncodedFrame bytes) =>
-        bytes.Envelope?.IsPack == true && FrameCodec.TryDecode(bytes, int.MaxValue, out var frame) == FrameError.None && frame is BroadcastFrame pack
+        bytes.Envelope?.IsPack == true
+        && FrameCodec.TryDecode(bytes, int.MaxValue, out var frame) == FrameError.None
+        && frame is BroadcastFrame pack
             ? Pack.Unpack(pack).Select(FrameCodec.Encode)
             : [bytes];
 

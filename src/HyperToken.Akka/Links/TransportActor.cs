@@ -73,7 +73,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             Context.Stop(child);
     }
 
-    /// <summary>Makes the peer unreachable before its neighbours learn that their links are closed, because they redial immediately.</summary>
+    /// <summary>
+    /// Makes the peer unreachable before its neighbours learn that their links are closed, because they redial immediately.
+    /// </summary>
     protected override void PostStop()
     {
         _connector.Stop();
@@ -228,7 +230,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         replyTo?.Tell(contact);
     }
 
-    /// <summary>Starts a second link to a peer. It replaces the first when the other side's hello arrives, and the first closes without loss.</summary>
+    /// <summary>
+    /// Starts a second link to a peer. It replaces the first when the other side's hello arrives, and the first closes without loss.
+    /// </summary>
     private void Move(IByteChannel channel, PeerId proven)
     {
         if (_drainRequester is null && OpenLinkTo(proven) is { } current && _self.TryAttach(channel))
@@ -272,7 +276,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
         // If both peers have dialled, there are two links for a moment.
         var name = LinkActor.NameOf(channel);
-        Context.ActorOf(LinkActor.Props(link, _settings.Link, Context.Parent), Context.Child(name).IsNobody() ? name : $"{name}-{++_started}");
+        Context.ActorOf(
+            LinkActor.Props(link, _settings.Link, Context.Parent), Context.Child(name).IsNobody() ? name : $"{name}-{++_started}");
         return true;
     }
 
@@ -358,7 +363,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>Both directions of a link have ended.</summary>
     internal sealed record LinkEnded(StreamLink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>Close all links once they have sent what is queued. Then <paramref name="ReplyTo"/> gets <see cref="PeerRequests.Done"/>.</summary>
+    /// <summary>
+    /// Close all links once they have sent what is queued. Then <paramref name="ReplyTo"/> gets <see cref="PeerRequests.Done"/>.
+    /// </summary>
     internal sealed record Drain(IActorRef ReplyTo) : IInternalMessage;
 
     /// <summary>Look for idle links now.</summary>

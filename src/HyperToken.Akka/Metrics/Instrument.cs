@@ -7,4 +7,5 @@ namespace HyperToken.Metrics;
 /// <param name="Unit">The unit, as OpenTelemetry writes it.</param>
 /// <param name="Description">Describes the instrument in one sentence.</param>
 /// <param name="Read">Reads the values from a report. Returns none if the metric does not apply.</param>
-internal record Instrument<TReport>(InstrumentKind Kind, string Name, string Unit, string Description, Func<TReport, IEnumerable<Reading>> Read);
+internal record Instrument<TReport>(
+    InstrumentKind Kind, string Name, string Unit, string Description, Func<TReport, IEnumerable<Reading>> Read);

@@ -22,7 +22,8 @@ internal static class MessageTraces
     public static bool IsEnabled => Source.HasListeners();
 
     /// <summary>Records the span for a published broadcast.</summary>
-    public static void Published(in MessageId id, string type, string peer) => Add("publish", ActivityKind.Producer, id, type, peer, hops: 0);
+    public static void Published(in MessageId id, string type, string peer) =>
+        Add("publish", ActivityKind.Producer, id, type, peer, hops: 0);
 
     /// <summary>Records the span for a received broadcast.</summary>
     public static void Received(EnvelopeBody body, int hops, string peer)
@@ -93,8 +94,12 @@ internal static class MessageTraces
         // No peer knows the id of another peer's span. All spans of a trace have the same parent, which is the message itself.
         Span<byte> parent = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(parent, id.Low | 1);
-        var message = new ActivityContext(ActivityTraceId.CreateFromBytes(trace), ActivitySpanId.CreateFromBytes(parent), ActivityTraceFlags.Recorded, isRemote: true);
+        var message = new ActivityContext(
+            ActivityTraceId.CreateFromBytes(trace), ActivitySpanId.CreateFromBytes(parent), ActivityTraceFlags.Recorded, isRemote: true);
         using var span = Source.StartActivity(name, kind, message);
-        span?.SetTag("messaging.system", "hypertoken").SetTag("messaging.message.type", type).SetTag(PeerMetrics.PeerTag, peer).SetTag("hypertoken.hops", hops);
+        span?.SetTag("messaging.system", "hypertoken")
+            .SetTag("messaging.message.type", type)
+            .SetTag(PeerMetrics.PeerTag, peer)
+            .SetTag("hypertoken.hops", hops);
     }
 }

@@ -5,7 +5,9 @@ using HyperToken.Peers;
 
 namespace HyperToken.Metrics;
 
-/// <summary>Holds the meter of the process and the peers that it measures. Listeners get the values of the latest report of each peer.</summary>
+/// <summary>
+/// Holds the meter of the process and the peers that it measures. Listeners get the values of the latest report of each peer.
+/// </summary>
 internal static class PeerMeter
 {
     private static readonly Meter Meter = new(PeerMetrics.MeterName, typeof(PeerMeter).Assembly.GetName().Version?.ToString(3));
@@ -14,7 +16,10 @@ internal static class PeerMeter
     static PeerMeter()
     {
         foreach (var counter in PeerCounterInstrument.All)
-            Create(new ReportInstrument(InstrumentKind.Counter, counter.Name, counter.Unit, counter.Description, report => [counter.Read(report.Counters)]), Reports);
+            Create(
+                new ReportInstrument(
+                    InstrumentKind.Counter, counter.Name, counter.Unit, counter.Description, report => [counter.Read(report.Counters)]),
+                Reports);
 
         foreach (var instrument in ReportInstrument.All)
             Create(instrument, Reports);
@@ -31,20 +36,25 @@ internal static class PeerMeter
 
     /// <summary>Adds an instrument to the meter.</summary>
     /// <param name="instrument">The instrument.</param>
-    /// <param name="reports">Returns the latest report of everything that is measured, each with its value of <see cref="PeerMetrics.PeerTag"/>.</param>
+    /// <param name="reports">
+    /// Returns the latest report of everything that is measured, each with its value of <see cref="PeerMetrics.PeerTag"/>.
+    /// </param>
     public static void Create<TReport>(Instrument<TReport> instrument, Func<IEnumerable<(string Peer, TReport Report)>> reports)
     {
         var (name, unit, description) = (instrument.Name, instrument.Unit, instrument.Description);
         switch (instrument.Kind)
         {
             case InstrumentKind.Counter:
-                Meter.CreateObservableCounter(name, () => Observe(static (reading, peer) => reading.ToLongMeasurement(peer)), unit, description);
+                Meter.CreateObservableCounter(
+                    name, () => Observe(static (reading, peer) => reading.ToLongMeasurement(peer)), unit, description);
                 break;
             case InstrumentKind.UpDownCounter:
-                Meter.CreateObservableUpDownCounter(name, () => Observe(static (reading, peer) => reading.ToLongMeasurement(peer)), unit, description);
+                Meter.CreateObservableUpDownCounter(
+                    name, () => Observe(static (reading, peer) => reading.ToLongMeasurement(peer)), unit, description);
                 break;
             default:
-                Meter.CreateObservableGauge(name, () => Observe(static (reading, peer) => reading.ToDoubleMeasurement(peer)), unit, description);
+                Meter.CreateObservableGauge(
+                    name, () => Observe(static (reading, peer) => reading.ToDoubleMeasurement(peer)), unit, description);
                 break;
         }
 

@@ -14,7 +14,9 @@ public sealed class PeerMetrics : IDisposable
     /// <summary>The name of the meter.</summary>
     public const string MeterName = "HyperToken";
 
-    /// <summary>The attribute that distinguishes the peers of a process. Its value is the first eight digits of the id, as in logs.</summary>
+    /// <summary>
+    /// The attribute that distinguishes the peers of a process. Its value is the first eight digits of the id, as in logs.
+    /// </summary>
     public const string PeerTag = "hypertoken.peer.id";
 
     private static readonly TimeSpan MaxReportAge = TimeSpan.FromSeconds(1);

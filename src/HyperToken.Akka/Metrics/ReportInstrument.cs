@@ -10,7 +10,8 @@ using HyperToken.Peers;
 namespace HyperToken.Metrics;
 
 /// <summary>Defines a metric that is read from a peer's report, other than its counters.</summary>
-internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string Unit, string Description, Func<PeerReport, IEnumerable<Reading>> Read)
+internal sealed record ReportInstrument(
+    InstrumentKind Kind, string Name, string Unit, string Description, Func<PeerReport, IEnumerable<Reading>> Read)
     : Instrument<PeerReport>(Kind, Name, Unit, Description, Read)
 {
     public static readonly IReadOnlyList<ReportInstrument> All =
@@ -19,7 +20,11 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
             report => Directions(report.Traffic.BytesIn, report.Traffic.BytesOut)),
         new(InstrumentKind.Counter, "hypertoken.link.frames", "{frame}", "Frames sent and received over all links, including closed links.",
             report => Directions(report.Traffic.FramesIn, report.Traffic.FramesOut)),
-        new(InstrumentKind.Counter, "hypertoken.link.dropped", "{frame}", "Broadcast frames dropped because a link's send queue was full, or the link closed.",
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.link.dropped",
+            "{frame}",
+            "Broadcast frames dropped because a link's send queue was full, or the link closed.",
             report => [report.Traffic.Dropped]),
         new(InstrumentKind.Counter, "hypertoken.frame.errors", "{frame}", "Invalid frames received, by type of error.",
             report => Enum.GetValues<FrameError>().Where(error => error != FrameError.None)
@@ -31,14 +36,31 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
             report => [report.LinkReports.Sum(link => link.QueuedBytes)]),
         new(InstrumentKind.UpDownCounter, "hypertoken.table.contacts", "{contact}", "Contacts in the routing table; a leaf has none.",
             report => [report.Table.Count]),
-        new(InstrumentKind.UpDownCounter, "hypertoken.table.suspects", "{contact}", "Contacts in the routing table whose last exchange failed.",
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.table.suspects",
+            "{contact}",
+            "Contacts in the routing table whose last exchange failed.",
             report => [SuspectsOf(report.Table)]),
-        new(InstrumentKind.UpDownCounter, "hypertoken.lookup.running", "{lookup}", "Kademlia lookups in progress.", report => [report.RunningLookups]),
-        new(InstrumentKind.UpDownCounter, "hypertoken.broadcast.waiting", "{message}", "Messages published by this peer that are waiting for link capacity.",
+        new(InstrumentKind.UpDownCounter, "hypertoken.lookup.running", "{lookup}", "Kademlia lookups in progress.", report =>
+            [report.RunningLookups]),
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.broadcast.waiting",
+            "{message}",
+            "Messages published by this peer that are waiting for link capacity.",
             report => [report.WaitingBroadcasts]),
-        new(InstrumentKind.UpDownCounter, "hypertoken.role.current", "{peer}", "1 for the peer's current role, 0 for every other role. Not reported if the strategy has no roles.",
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.role.current",
+            "{peer}",
+            "1 for the peer's current role, 0 for every other role. Not reported if the strategy has no roles.",
             report => report.Role is { } role ? States("hypertoken.role", role.Snapshot.Role, Enum.GetValues<PeerRole>()) : []),
-        new(InstrumentKind.UpDownCounter, "hypertoken.role.leaves", "{peer}", "Leaves attached to this supernode. Not reported if the strategy has no roles.",
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.role.leaves",
+            "{peer}",
+            "Leaves attached to this supernode. Not reported if the strategy has no roles.",
             report => report.Role is { } role
                 ?
                 [
@@ -46,26 +68,59 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
                     new Reading(role.Snapshot.StandbyLeaves.Count, "hypertoken.leaf.kind", "standby"),
                 ]
                 : []),
-        new(InstrumentKind.UpDownCounter, "hypertoken.role.supernodes", "{peer}", "Supernodes that this leaf is attached to. Not reported if the strategy has no roles.",
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.role.supernodes",
+            "{peer}",
+            "Supernodes that this leaf is attached to. Not reported if the strategy has no roles.",
             report => report.Role is { Snapshot: var role } ? [role.IsLeaf ? role.Supernodes.Count : 0] : []),
-        new(InstrumentKind.UpDownCounter, "hypertoken.strategy.current", "{peer}", "1 for the peer's current routing strategy, 0 for every other strategy.",
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.strategy.current",
+            "{peer}",
+            "1 for the peer's current routing strategy, 0 for every other strategy.",
             report => States("hypertoken.strategy", report.Strategy, Enum.GetValues<RoutingStrategy>())),
-        new(InstrumentKind.Gauge, "hypertoken.network.peers", "{peer}", "This peer's estimate of the number of peers in the network. Not reported without an estimate.",
+        new(
+            InstrumentKind.Gauge,
+            "hypertoken.network.peers",
+            "{peer}",
+            "This peer's estimate of the number of peers in the network. Not reported without an estimate.",
             report => report.EstimatedPeers > 0 ? [report.EstimatedPeers] : []),
-        new(InstrumentKind.Gauge, "hypertoken.role.score", "1", "The peer's supernode score, from 0 to 1. Not reported if the strategy has no roles.",
+        new(
+            InstrumentKind.Gauge,
+            "hypertoken.role.score",
+            "1",
+            "The peer's supernode score, from 0 to 1. Not reported if the strategy has no roles.",
             report => report.Role is { } role ? [role.Score] : []),
-        new(InstrumentKind.Gauge, "hypertoken.peer.uptime", "s", "Time since the peer was started.", report => [report.Uptime.TotalSeconds]),
-        new(InstrumentKind.UpDownCounter, "hypertoken.subscription.behind", "{message}", "The backlog of a named subscription: broadcasts that it has not yet confirmed or skipped.",
+        new(InstrumentKind.Gauge, "hypertoken.peer.uptime", "s", "Time since the peer was started.", report =>
+            [report.Uptime.TotalSeconds]),
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.subscription.behind",
+            "{message}",
+            "The backlog of a named subscription: broadcasts that it has not yet confirmed or skipped.",
             report => Subscriptions(report, each => each.Behind)),
-        new(InstrumentKind.Gauge, "hypertoken.subscription.delay", "s", "The age of the oldest broadcast in a named subscription's backlog.",
+        new(
+            InstrumentKind.Gauge,
+            "hypertoken.subscription.delay",
+            "s",
+            "The age of the oldest broadcast in a named subscription's backlog.",
             report => Subscriptions(report, each => each.Delay.TotalSeconds)),
         new(InstrumentKind.Counter, "hypertoken.subscription.gaps", "{gap}", "Times a named subscription has missed messages.",
             report => Subscriptions(report, each => each.Gaps)),
         new(InstrumentKind.Counter, "hypertoken.subscription.failures", "{attempt}", "Failed attempts of a subscriber to handle a message.",
             report => Subscriptions(report, each => each.Failures)),
-        new(InstrumentKind.UpDownCounter, "hypertoken.subscription.failing", "{message}", "Messages of a subscription that failed and will be redelivered.",
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.subscription.failing",
+            "{message}",
+            "Messages of a subscription that failed and will be redelivered.",
             report => Subscriptions(report, each => each.Failing)),
-        new(InstrumentKind.UpDownCounter, "hypertoken.subscription.parked", "{message}", "Parked messages of a subscription, which wait to be retried or skipped.",
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.subscription.parked",
+            "{message}",
+            "Parked messages of a subscription, which wait to be retried or skipped.",
             report => report.Log.Subscriptions.Concat(report.Log.Unattended).Select(each => new Reading(each.Parked, TagsOf(each)))),
         new(InstrumentKind.UpDownCounter, "hypertoken.subscription.stalled", "{subscription}",
             "1 while failed or parked messages block a subscription's later messages, otherwise 0.",
@@ -76,23 +131,53 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
         new(InstrumentKind.UpDownCounter, "hypertoken.subscription.unattended", "{message}",
             "The backlog of a subscription without a subscriber, or of a group without a member. Not reported otherwise.",
             report => SubscriptionTroubles.Unattended(report.Log).Select(each => new Reading(each.Behind, TagsOf(each)))),
-        new(InstrumentKind.UpDownCounter, "hypertoken.log.file.size", "By", "The size of the log file's content. Not reported without a log file.",
+        new(
+            InstrumentKind.UpDownCounter,
+            "hypertoken.log.file.size",
+            "By",
+            "The size of the log file's content. Not reported without a log file.",
             report => report.Log.FileBytes is { } bytes ? [bytes] : []),
         new(InstrumentKind.Counter, "hypertoken.log.file.failures", "{failure}", "Reads and writes of the log file that have failed.",
             report => [report.Log.Counters.FileFailures]),
-        new(InstrumentKind.Counter, "hypertoken.log.replayed", "{message}", "Messages read from the logs of other peers.", report => [report.Log.Counters.Replayed]),
-        new(InstrumentKind.Counter, "hypertoken.log.sent", "By", "Bytes that other peers have read from this peer's log.", report => [report.Log.Counters.BytesSent]),
-        new(InstrumentKind.Counter, "hypertoken.log.refused", "{item}", "Requests and messages that the log rejected as forged, malformed or not allowed.",
+        new(InstrumentKind.Counter, "hypertoken.log.replayed", "{message}", "Messages read from the logs of other peers.", report =>
+            [report.Log.Counters.Replayed]),
+        new(InstrumentKind.Counter, "hypertoken.log.sent", "By", "Bytes that other peers have read from this peer's log.", report =>
+            [report.Log.Counters.BytesSent]),
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.log.refused",
+            "{item}",
+            "Requests and messages that the log rejected as forged, malformed or not allowed.",
             report => [report.Log.Counters.Refused]),
-        new(InstrumentKind.Counter, "hypertoken.log.dropped", "{item}", "Packs, requests, publishers and cursors that the log dropped because it was at capacity.",
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.log.dropped",
+            "{item}",
+            "Packs, requests, publishers and cursors that the log dropped because it was at capacity.",
             report => [report.Log.Counters.Dropped]),
-        new(InstrumentKind.Counter, "hypertoken.topic.unreadable", "{message}", "Topic messages that this node could not deserialize, by type.",
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.topic.unreadable",
+            "{message}",
+            "Topic messages that this node could not deserialize, by type.",
             report => report.Topics.Unreadable.Select(each => new Reading(each.Value, "hypertoken.object.type", each.Key))),
-        new(InstrumentKind.Counter, "hypertoken.topic.sent", "{message}", "Topic messages sent directly to nodes with subscribers, counted once per node.",
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.topic.sent",
+            "{message}",
+            "Topic messages sent directly to nodes with subscribers, counted once per node.",
             report => [report.Topics.Counters.Sent]),
-        new(InstrumentKind.Counter, "hypertoken.topic.broadcast", "{message}", "Messages on selective topics that were also broadcast, for a log or a peer of an older version.",
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.topic.broadcast",
+            "{message}",
+            "Messages on selective topics that were also broadcast, for a log or a peer of an older version.",
             report => [report.Topics.Counters.Broadcast]),
-        new(InstrumentKind.Counter, "hypertoken.topic.dropped", "{item}", "Topic messages, subscriptions and nodes dropped because they were malformed, exceeded a limit or had no receiver left.",
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.topic.dropped",
+            "{item}",
+            "Topic messages, subscriptions and nodes dropped because they were malformed, exceeded a limit or had no receiver left.",
             report => [report.Topics.Counters.Dropped]),
         new(InstrumentKind.UpDownCounter, "hypertoken.topic.mailbox", "{message}",
             "The longest mailbox among a topic's plain subscribers that are falling behind. Not reported while all keep up.",
@@ -100,7 +185,11 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
         new(InstrumentKind.Counter, "hypertoken.topic.reader.dropped", "{message}",
             "Topic messages dropped by subscribers without a name or a group, because they were too slow or failed.",
             report => [report.Topics.DroppedByReaders]),
-        new(InstrumentKind.Counter, "hypertoken.group.repeated", "{message}", "Messages that this node delivered to group members as possible duplicates.",
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.group.repeated",
+            "{message}",
+            "Messages that this node delivered to group members as possible duplicates.",
             report => [report.Topics.Counters.Repeated]),
     ];
 

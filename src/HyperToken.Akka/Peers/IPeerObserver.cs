@@ -46,5 +46,7 @@ internal static class ObserverReports
     }
 
     private static MessageId[] IdsIn(BroadcastFrame frame) =>
-        frame.Envelope.IsPack && frame.Envelope.TryOpenAll(out var messages) ? Array.ConvertAll(messages, message => message.Id) : [frame.Header.Id];
+        frame.Envelope.IsPack && frame.Envelope.TryOpenAll(out var messages)
+            ? Array.ConvertAll(messages, message => message.Id)
+            : [frame.Header.Id];
 }

@@ -67,7 +67,9 @@ internal sealed class PeerMemory
         set => _role = value;
     }
 
-    /// <summary>The strategy the peer follows; <see cref="RoutingStrategy.Auto"/> until the size of the network was seen for the first time.</summary>
+    /// <summary>
+    /// The strategy the peer follows; <see cref="RoutingStrategy.Auto"/> until the size of the network was seen for the first time.
+    /// </summary>
     public RoutingStrategy Strategy
     {
         get => _strategy;
@@ -108,7 +110,9 @@ internal sealed class PeerMemory
     /// <summary>The broadcasts seen, and those kept to be sent again. For the peer's actor alone.</summary>
     public MessageMemory Messages { get; }
 
-    /// <summary>The claims with which the peer starts: from a file, or from before a crash. For the peer's actor alone once it runs.</summary>
+    /// <summary>
+    /// The claims with which the peer starts: from a file, or from before a crash. For the peer's actor alone once it runs.
+    /// </summary>
     public IReadOnlyCollection<Claim> Claims { get; set; } = [];
 
     /// <summary>For the peer's actor alone.</summary>

@@ -23,7 +23,9 @@ namespace HyperToken.Peers;
 /// <param name="Traffic">The traffic of its links since it started, including closed links.</param>
 /// <param name="LinkReports">Its open links, one by one.</param>
 /// <param name="WaitingBroadcasts">Own messages that wait for the fan-out.</param>
-/// <param name="Strategy">The strategy it follows; <see cref="RoutingStrategy.Auto"/> while the size of the network has not been seen.</param>
+/// <param name="Strategy">
+/// The strategy it follows; <see cref="RoutingStrategy.Auto"/> while the size of the network has not been seen.
+/// </param>
 /// <param name="Role">Its role, in a network that has roles.</param>
 public sealed record PeerReport(
     Contact Self,

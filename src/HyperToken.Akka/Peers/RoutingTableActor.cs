@@ -15,7 +15,12 @@ internal sealed class RoutingTableActor : UntypedActor, IWithTimers
     public RoutingTableActor(PeerBlueprint blueprint, LinkBook links)
     {
         _blueprint = blueprint;
-        _table = new RoutingTableComponent(blueprint.Self.Id, blueprint.Settings.Peer.Kademlia, blueprint.Clock.Now, mode: blueprint.Memory.Self.Mode) { OwnAddress = blueprint.Self.Address };
+        _table =
+            new RoutingTableComponent(
+                blueprint.Self.Id,
+                blueprint.Settings.Peer.Kademlia,
+                blueprint.Clock.Now,
+                mode: blueprint.Memory.Self.Mode) { OwnAddress = blueprint.Self.Address };
         _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock, Links = links };
     }
 

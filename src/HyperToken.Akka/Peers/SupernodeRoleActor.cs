@@ -23,7 +23,9 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
         _blueprint = blueprint;
         var settings = blueprint.Settings.Peer;
         _role = new SupernodeComponent(
-            blueprint.Memory.Self, settings, new RandomSource(blueprint.RandomSeed ^ (RandomSalt + blueprint.Memory.NextRoleIncarnation())));
+            blueprint.Memory.Self,
+            settings,
+            new RandomSource(blueprint.RandomSeed ^ (RandomSalt + blueprint.Memory.NextRoleIncarnation())));
         _role.Neighbours.ReadLinksFrom(links);
         _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock };
     }
@@ -39,7 +41,14 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
         if (memory.Seeds is not { } seeds)
             return;
 
-        _role.Restore(memory.Role ?? RoleSnapshot.Unattached, memory.Table, memory.Strategy, memory.IsAutomatic, seeds, _blueprint.Clock.Now, _output);
+        _role.Restore(
+            memory.Role ?? RoleSnapshot.Unattached,
+            memory.Table,
+            memory.Strategy,
+            memory.IsAutomatic,
+            seeds,
+            _blueprint.Clock.Now,
+            _output);
         Continue();
     }
 

@@ -35,7 +35,8 @@ internal sealed class BroadcastAdmission : IAdmission
     {
         var sentTo = _sentTo;
         var needsOnlyCapacity = publication is PlainPublication || (publication is ReceiptedPublication && sentTo != Unknown);
-        if (!needsOnlyCapacity || publication is not { OnDisk: null, Progress: null, WaitsIndefinitely: false } || _blueprint.Settings.Peer.HasLogFile
+        if (!needsOnlyCapacity || publication is not { OnDisk: null, Progress: null, WaitsIndefinitely: false }
+            || _blueprint.Settings.Peer.HasLogFile
             || !_messages.MayBuffer(publication.Type, publication.Payload))
             return false;
 

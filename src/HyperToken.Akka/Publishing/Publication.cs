@@ -26,7 +26,9 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// </summary>
     public NodeSignal? Echo { get; set; }
 
-    /// <summary>How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.</summary>
+    /// <summary>
+    /// How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.
+    /// </summary>
     public (int Copies, TimeSpan Limit)? OnDisk { get; init; }
 
     /// <summary>Receives reports on how much of the message other peers have. Null if the caller wants none.</summary>
@@ -74,7 +76,8 @@ internal sealed class ReceiptedPublication(string type, ReadOnlyMemory<byte> pay
 }
 
 /// <summary>A publication whose caller waits, up to a time-out, for the number of peers reached.</summary>
-internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> payload, TimeSpan limit) : Publication<ReachKnown>(type, payload)
+internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> payload, TimeSpan limit)
+    : Publication<ReachKnown>(type, payload)
 {
     public TimeSpan Limit => limit;
 

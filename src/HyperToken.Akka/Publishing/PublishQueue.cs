@@ -57,7 +57,9 @@ internal sealed class PublishQueue(PublishSettings settings)
 
     /// <summary>Admits a publication, queues it, or fails it.</summary>
     /// <param name="publication">The publication.</param>
-    /// <param name="isAlreadyAccepted">Whether the topics have already accepted the publication. If so, even a leaving peer takes it.</param>
+    /// <param name="isAlreadyAccepted">
+    /// Whether the topics have already accepted the publication. If so, even a leaving peer takes it.
+    /// </param>
     public void Add(Publication publication, bool isAlreadyAccepted = false)
     {
         IActorRef? peer;
@@ -84,7 +86,8 @@ internal sealed class PublishQueue(PublishSettings settings)
     public void Open(IAdmission admission, PublishCapacity capacity)
     {
         lock (_lock)
-            (_admission, _capacity) = (admission, Waiting == 0 && !_isPaused ? capacity.Minus(_admitted.Count, _admittedBytes) : PublishCapacity.None);
+            (_admission, _capacity) =
+                (admission, Waiting == 0 && !_isPaused ? capacity.Minus(_admitted.Count, _admittedBytes) : PublishCapacity.None);
     }
 
     /// <summary>Admits no more until the next <see cref="Open"/>.</summary>
@@ -113,7 +116,9 @@ internal sealed class PublishQueue(PublishSettings settings)
             if (_isPaused || _admitted.Count > 0)
                 return false;
 
-            publication = _waiting.TryDequeue(out var next) ? next.Publication : _waitingIndefinitely.Count > 0 ? _waitingIndefinitely.Dequeue() : null;
+            publication = _waiting.TryDequeue(out var next) ? next.Publication
+                : _waitingIndefinitely.Count > 0 ? _waitingIndefinitely.Dequeue()
+                : null;
             _backlog = Math.Min(_backlog, _waiting.Count);
             return publication is not null;
         }
@@ -235,7 +240,8 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    private PeerBusyException Busy() => new($"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
+    private PeerBusyException Busy() =>
+        new($"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
 
     /// <summary>The queue has something to take.</summary>
     internal sealed class Filled : IDeadLetterSuppression, INoSerializationVerificationNeeded

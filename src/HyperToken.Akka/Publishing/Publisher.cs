@@ -17,7 +17,8 @@ namespace HyperToken.Publishing;
 /// Meets the demand of a peer's <see cref="PackStream"/>, inside the peer's actor. It hands the messages in the <see cref="PublishQueue"/>
 /// to the core, which numbers, packs and routes them. It then pushes the resulting frames into the stream.
 /// </summary>
-internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, LinkBook links, IActorRef self, IPeerOutput output, ILoggingAdapter log)
+internal sealed class Publisher(
+    PeerBlueprint blueprint, PeerComponent peer, LinkBook links, IActorRef self, IPeerOutput output, ILoggingAdapter log)
     : IPeerOutput
 {
     /// <summary>One element of the stream has packs of about this length, so that long messages share its round trip and a write.</summary>
@@ -123,7 +124,10 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
     private void Supply(PackStream.Demand demand, Instant now)
     {
-        for (var left = Capacity.Messages; left > 0 && _packs.Copies.Count == 0 && Capacity.IsAvailable && _queue.TryTake(out var publication); left--)
+        for (var left = Capacity.Messages; left > 0
+            && _packs.Copies.Count == 0
+            && Capacity.IsAvailable
+            && _queue.TryTake(out var publication); left--)
             Publish(publication, now);
 
         while (!IsElementFull && peer.PackDueAt <= now)
@@ -233,7 +237,9 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         peer.SendAllPacks(now, output);
     }
 
-    /// <summary>Lets the stream count a link over which its last pack is sent again. A leaf would otherwise wait for a frozen supernode.</summary>
+    /// <summary>
+    /// Lets the stream count a link over which its last pack is sent again. A leaf would otherwise wait for a frozen supernode.
+    /// </summary>
     public void NoteFailover(Contact to, BroadcastFrame frame)
     {
         if (_lastNotice is PackStream.LinksFull full && _pushed.Copies[^1].Frame.Envelope == frame.Envelope

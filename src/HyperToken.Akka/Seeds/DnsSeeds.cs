@@ -13,7 +13,9 @@ internal sealed class DnsSeeds(string name, int port, string path) : ISeedSource
         try
         {
             var addresses = await Dns.GetHostAddressesAsync(name, stop).ConfigureAwait(false);
-            return [.. addresses.Select(address => PeerAddress.Parse($"ws://{new IPEndPoint(address, port)}{path}")).OfType<string>().Distinct()];
+            return [.. addresses.Select(address => PeerAddress.Parse($"ws://{new IPEndPoint(address, port)}{path}"))
+                .OfType<string>()
+                .Distinct()];
         }
         catch (SocketException unknown)
         {

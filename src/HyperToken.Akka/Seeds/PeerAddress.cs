@@ -15,7 +15,9 @@ internal static partial class PeerAddress
 
     private const string StartOfAddress = $@"(wss?|dns)://|file:|([\w.@-]+|\[[\w:.%]+\]):[0-9]+({Separator}|$)";
 
-    /// <summary>Splits a text into its addresses. A separator counts only before another address, because paths may contain one, too.</summary>
+    /// <summary>
+    /// Splits a text into its addresses. A separator counts only before another address, because paths may contain one, too.
+    /// </summary>
     public static string[] Split(string text) => [.. SeparatorPattern().Split(text).Where(part => part.Length > 0)];
 
     /// <summary>Returns all addresses of a text as <see cref="Parse"/> does, or null if a part of it is no address.</summary>
@@ -34,7 +36,10 @@ internal static partial class PeerAddress
     public static string? Parse(string text)
     {
         var url = text.Contains("://", StringComparison.Ordinal) ? text : HasPort(text) ? $"ws://{text}" : "";
-        if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || uri.Scheme is not ("ws" or "wss") || uri.Host.Length == 0 || Split(text).Length > 1)
+        if (!Uri.TryCreate(url, UriKind.Absolute, out var uri)
+            || uri.Scheme is not ("ws" or "wss")
+            || uri.Host.Length == 0
+            || Split(text).Length > 1)
             return null;
 
         var host = uri.HostNameType == UriHostNameType.IPv6 ? $"[{uri.IdnHost}]" : uri.IdnHost;
@@ -51,9 +56,11 @@ internal static partial class PeerAddress
     /// <summary>Whether an address leads over a network, and not to a peer of this process.</summary>
     public static bool IsNetworkAddress(string address) => address.Contains("://", StringComparison.Ordinal);
 
-    [GeneratedRegex($"^{Separator}+|(?<!{Separator})(?>{Separator}+)(?=$|{StartOfAddress})", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        $"^{Separator}+|(?<!{Separator})(?>{Separator}+)(?=$|{StartOfAddress})", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
     private static partial Regex SeparatorPattern();
 
     private static bool HasPort(string text) =>
-        ushort.TryParse(text.AsSpan(text.LastIndexOf(':') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _) && text.Contains(':', StringComparison.Ordinal);
+        ushort.TryParse(text.AsSpan(text.LastIndexOf(':') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _)
+        && text.Contains(':', StringComparison.Ordinal);
 }

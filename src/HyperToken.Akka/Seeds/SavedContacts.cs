@@ -31,7 +31,9 @@ internal sealed class SavedContacts
     public string? Warning { get; private init; }
 
     /// <summary>Reads the file if it exists, and creates it otherwise. Invalid lines are skipped.</summary>
-    /// <exception cref="SeedException">The file cannot be read or created, or it holds something else that must not be overwritten.</exception>
+    /// <exception cref="SeedException">
+    /// The file cannot be read or created, or it holds something else that must not be overwritten.
+    /// </exception>
     public static async Task<SavedContacts> OpenAsync(string path, CancellationToken stop)
     {
         try
@@ -58,7 +60,10 @@ internal sealed class SavedContacts
         }
     }
 
-    /// <summary>Saves the peers that a peer knows now if they have changed. Once there are several, or after a failure, this happens at most every half minute.</summary>
+    /// <summary>
+    /// Saves the peers that a peer knows now if they have changed. Once there are several, or after a failure, this happens at most every
+    /// half minute.
+    /// </summary>
     /// <exception cref="SeedException">The file cannot be written.</exception>
     public async Task SaveAsync(PeerReport report, Instant now)
     {

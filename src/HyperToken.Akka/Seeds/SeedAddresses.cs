@@ -2,7 +2,9 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Seeds;
 
-/// <summary>Collects the addresses that all sources name. It asks the sources once a minute, and every time while the peer knows nobody.</summary>
+/// <summary>
+/// Collects the addresses that all sources name. It asks the sources once a minute, and every time while the peer knows nobody.
+/// </summary>
 internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
@@ -16,7 +18,8 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     public bool AreMembers => sources is [IMemberSource];
 
     /// <summary>Whether an address is that of a member of the cluster.</summary>
-    public bool IsMember(string address) => sources.Zip(_addressesBySource).Any(source => source is (IMemberSource, { } named) && named.Contains(address));
+    public bool IsMember(string address) =>
+        sources.Zip(_addressesBySource).Any(source => source is (IMemberSource, { } named) && named.Contains(address));
 
     /// <summary>Returns every address once, in random order. For a source that does not answer, its last answer counts.</summary>
     /// <param name="isUrgent">Whether the peer knows nobody.</param>
@@ -24,7 +27,8 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     /// <param name="failed">Called with the reason when a source does not answer.</param>
     /// <param name="warn">Called when a source has skipped a part of its input.</param>
     /// <param name="stop">Ends the search early.</param>
-    public async Task<IReadOnlyList<string>> FindAsync(bool isUrgent, Instant now, Action<string> failed, Action<string> warn, CancellationToken stop)
+    public async Task<IReadOnlyList<string>> FindAsync(
+        bool isUrgent, Instant now, Action<string> failed, Action<string> warn, CancellationToken stop)
     {
         var areAllDue = isUrgent || now >= _due;
         if (areAllDue)

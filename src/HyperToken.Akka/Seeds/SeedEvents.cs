@@ -8,7 +8,9 @@ public interface ISeedEvent;
 /// <param name="Contacts">How many peers it found: contacts of its table, or supernodes if it is a leaf.</param>
 public sealed record SeedJoined(string Address, int Contacts) : ISeedEvent;
 
-/// <summary>A bootstrap peer, a source of bootstrap peers or the file of saved contacts could not be used. The peer will try it again.</summary>
+/// <summary>
+/// A bootstrap peer, a source of bootstrap peers or the file of saved contacts could not be used. The peer will try it again.
+/// </summary>
 /// <param name="Message">What failed, and why.</param>
 /// <param name="RetryAfter">How long the peer waits before it tries again.</param>
 public sealed record SeedFailed(string Message, TimeSpan RetryAfter) : ISeedEvent

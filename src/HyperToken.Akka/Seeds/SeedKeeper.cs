@@ -179,7 +179,9 @@ public sealed class SeedKeeper : IAsyncDisposable
         var now = _clock.Now;
         foreach (var (address, seed) in _seeds)
         {
-            if (report.Table.Contains(seed.Id) || report.Links.Any(link => link.Id == seed.Id) || !_checkBackoff.MayDial(seed.Id.ToString(), now))
+            if (report.Table.Contains(seed.Id)
+                || report.Links.Any(link => link.Id == seed.Id)
+                || !_checkBackoff.MayDial(seed.Id.ToString(), now))
                 continue;
 
             _checkBackoff.Failed(seed.Id.ToString(), now);

@@ -5,7 +5,9 @@ using HyperToken.Configuration;
 
 namespace HyperToken;
 
-/// <summary>A phase of <see cref="CoordinatedShutdown"/> in which peers leave. When it times out, the shutdown continues regardless.</summary>
+/// <summary>
+/// A phase of <see cref="CoordinatedShutdown"/> in which peers leave. When it times out, the shutdown continues regardless.
+/// </summary>
 internal sealed record LeavePhase(string Name)
 {
     public static readonly LeavePhase OfPeers = new(CoordinatedShutdown.PhaseServiceStop);
@@ -48,7 +50,8 @@ internal sealed record LeavePhase(string Name)
         {
             var needed = TimeFor(HyperTokenSettings.Create(config));
             var time = $"{(long)needed.TotalMilliseconds} ms";
-            return needed > config.WithFallback(ConfigurationFactory.Default()).GetTimeSpan("akka.coordinated-shutdown.default-phase-timeout")
+            return needed > config.WithFallback(ConfigurationFactory.Default())
+                .GetTimeSpan("akka.coordinated-shutdown.default-phase-timeout")
                 ? ConfigurationFactory.ParseString($"{OfPeers.TimeoutSetting} = {time}\n{OfMembers.TimeoutSetting} = {time}")
                 : Config.Empty;
         }
@@ -82,7 +85,12 @@ internal sealed record LeavePhase(string Name)
         }
 
         if (wait < wanted && clock.Now - began >= wait)
-            log.Warning("Peer {Peer} could not wait as long as {Wait} says. Set {Timeout} to {Needed} s", peer.Id.ShortId, WaitSetting, TimeoutSetting, (wanted + Reserve).TotalSeconds);
+            log.Warning(
+                "Peer {Peer} could not wait as long as {Wait} says. Set {Timeout} to {Needed} s",
+                peer.Id.ShortId,
+                WaitSetting,
+                TimeoutSetting,
+                (wanted + Reserve).TotalSeconds);
     }
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;

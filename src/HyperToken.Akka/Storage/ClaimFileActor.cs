@@ -32,7 +32,9 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(IClaimDatabase database, string path, ClaimFileState state) =>
-        Akka.Actor.Props.Create<ClaimFileActor>(database, path, state).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
+        Akka.Actor.Props.Create<ClaimFileActor>(database, path, state)
+            .WithDeploy(Deploy.Local)
+            .WithDispatcher(HyperTokenSettings.Dispatcher);
 
     protected override void OnReceive(object message)
     {
@@ -154,7 +156,11 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     {
         var (job, cause) = failed;
         if (cause.Message != state.Failure)
-            _log.Warning("{0} cannot be used, so new claims are in memory only. It is tried again every {1} s: {2}", path, RetryDelay.TotalSeconds, cause.Message);
+            _log.Warning(
+                "{0} cannot be used, so new claims are in memory only. It is tried again every {1} s: {2}",
+                path,
+                RetryDelay.TotalSeconds,
+                cause.Message);
 
         foreach (var key in job.Keys)
             _pending.TryAdd((key.Peer, key.Key), key);

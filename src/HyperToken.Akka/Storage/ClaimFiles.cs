@@ -22,7 +22,8 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
     public async Task<IActorRef> OpenAsync(string path)
     {
         path = Path.GetFullPath(path);
-        var file = _open.GetOrAdd(path, fullPath => new(() => Task.Run(() => start(ClaimFileActor.Props(Open(fullPath), fullPath, StateOf(fullPath))))));
+        var file = _open.GetOrAdd(
+            path, fullPath => new(() => Task.Run(() => start(ClaimFileActor.Props(Open(fullPath), fullPath, StateOf(fullPath))))));
         try
         {
             return await file.Value.ConfigureAwait(false);
@@ -41,7 +42,8 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
     /// </summary>
     public async Task<Done> CloseAsync(TimeSpan timeout)
     {
-        var files = _open.Values.Where(file => file is { IsValueCreated: true, Value.IsCompletedSuccessfully: true }).Select(file => file.Value.Result);
+        var files = _open.Values.Where(file => file is { IsValueCreated: true, Value.IsCompletedSuccessfully: true }).Select(file =>
+            file.Value.Result);
         await Task.WhenAll(files.Select(file => file.GracefulStop(timeout))).ConfigureAwait(false);
         return Done.Instance;
     }
@@ -49,7 +51,8 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
     private static IClaimDatabase Open(string path)
     {
         var type = Type.GetType(Database)
-            ?? throw new ClaimFileException("The setting hypertoken.claims.file needs the package HyperToken.Akka.Sqlite. Add it to the application.");
+            ?? throw new ClaimFileException(
+                "The setting hypertoken.claims.file needs the package HyperToken.Akka.Sqlite. Add it to the application.");
         try
         {
             return (IClaimDatabase)Activator.CreateInstance(type, path)!;

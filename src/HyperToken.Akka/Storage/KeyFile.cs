@@ -84,5 +84,6 @@ public static class KeyFile
     }
 
     private static string InvalidKeyMessage(string path) =>
-        $"The key file {path} does not hold a peer's key, a PKCS #8 private key on the curve P-256 in PEM; name another file, or one that does not exist yet.";
+        $"The key file {path} does not hold a peer's key, a PKCS #8 private key on the curve P-256 in PEM; "
+        + "name another file, or one that does not exist yet.";
 }

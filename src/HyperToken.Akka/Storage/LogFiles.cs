@@ -14,13 +14,16 @@ internal static class LogFiles
     public static ILogStore Open(LogSettings settings, StoreWarning warn)
     {
         var type = Type.GetType(Store)
-            ?? throw new LogFileException("The setting hypertoken.log.path needs the package HyperToken.Akka.Sqlite. Add it to the application.");
+            ?? throw new LogFileException(
+                "The setting hypertoken.log.path needs the package HyperToken.Akka.Sqlite. Add it to the application.");
         const BindingFlags Flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;
         return (ILogStore)Activator.CreateInstance(type, Flags, binder: null, [settings, warn], culture: null)!;
     }
 }
 
-/// <summary>Thrown when the log file (<c>hypertoken.log.path</c>) cannot be opened or written. The message says why, and how to fix that.</summary>
+/// <summary>
+/// Thrown when the log file (<c>hypertoken.log.path</c>) cannot be opened or written. The message says why, and how to fix that.
+/// </summary>
 /// <param name="message">The file, the reason, and how to fix it.</param>
 /// <param name="inner">The underlying exception, or null.</param>
 public sealed class LogFileException(string message, Exception? inner) : IOException(message, inner)

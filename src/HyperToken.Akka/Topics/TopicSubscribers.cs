@@ -4,7 +4,9 @@ using HyperToken.Overlay.Topics;
 namespace HyperToken.Topics;
 
 /// <summary>Actors of one node that subscribe to a topic in the same way.</summary>
-/// <param name="Node">The node's name: <c>hypertoken.log.node-name</c>, its address in the cluster, or the beginning of its peer's id.</param>
+/// <param name="Node">
+/// The node's name: <c>hypertoken.log.node-name</c>, its address in the cluster, or the beginning of its peer's id.
+/// </param>
 /// <param name="Peer">The node's peer.</param>
 /// <param name="Count">The number of actors.</param>
 public sealed record TopicSubscribers(string Node, PeerId Peer, int Count)

@@ -9,7 +9,8 @@ internal static class SavedText
     private const char Undecodable = '\uFFFF';
 
     /// <summary>Decodes UTF-8, and marks other bytes so that <see cref="ProblemOf"/> finds them.</summary>
-    public static Encoding Utf8 { get; } = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback($"{Undecodable}"));
+    public static Encoding Utf8 { get; } = Encoding.GetEncoding(
+        "utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback($"{Undecodable}"));
 
     /// <summary>
     /// Reads a file and normalizes its line endings to line feeds. Removes the inner byte-order marks of concatenated files.
@@ -22,7 +23,8 @@ internal static class SavedText
     /// <summary>Describes a text's encoding problem as a sentence without a subject; null if there is no problem.</summary>
     public static string? ProblemOf(string text) =>
         text.Contains(Undecodable, StringComparison.Ordinal) ? "is not UTF-8. Save the text as UTF-8, or as UTF-16 with a byte-order mark."
-        : text.Contains('\0', StringComparison.Ordinal) ? "contains zero bytes. If the text is UTF-16, save it with a byte-order mark, or as UTF-8."
+        : text.Contains('\0', StringComparison.Ordinal)
+            ? "contains zero bytes. If the text is UTF-16, save it with a byte-order mark, or as UTF-8."
         : null;
 
     /// <summary>Replaces undecodable bytes with U+FFFD, for text that is used despite the errors.</summary>
@@ -30,5 +32,8 @@ internal static class SavedText
 
     /// <summary>Names the first line with a wrong encoding, and the remedy; null if there is none.</summary>
     public static string? FindUndecodableLine(string text) =>
-        text.Split('\n').Select((line, index) => ProblemOf(line) is { } problem ? $"line {index + 1} {problem}" : null).OfType<string>().FirstOrDefault();
+        text.Split('\n')
+            .Select((line, index) => ProblemOf(line) is { } problem ? $"line {index + 1} {problem}" : null)
+            .OfType<string>()
+            .FirstOrDefault();
 }

@@ -34,7 +34,10 @@ internal static class ClaimVerb
     public static Command Create()
     {
         var key = KeyArgument.Create();
-        var value = new Argument<string>("VALUE") { Description = $"The value to claim, at most {Claim.MaxValueLength} bytes. Every peer can read it" };
+        var value = new Argument<string>("VALUE")
+        {
+            Description = $"The value to claim, at most {Claim.MaxValueLength} bytes. Every peer can read it",
+        };
         value.Validators.Add(result =>
         {
             if (Encoding.UTF8.GetByteCount(result.GetValue(value) ?? "") is > Claim.MaxValueLength and var length)
@@ -43,21 +46,35 @@ internal static class ClaimVerb
         var until = UntilOption.Create();
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = "File with the private key that signs the claim; created if it does not exist. Without this option, a new key is used, and the claim cannot be repeated or extended",
+            Description = "File with the private key that signs the claim; created if it does not exist. "
+                + "Without this option, a new key is used, and the claim cannot be repeated or extended",
             HelpName = "FILE",
         };
         var options = new TransientPeerOptions();
-        var command = new Command("claim", "Claims a value for a key, for things that may happen only once. All peers are notified of a contradicting claim.") { key, value, until, keyFile };
+        var command =
+            new Command(
+                "claim",
+                "Claims a value for a key, for things that may happen only once. All peers are notified of a contradicting claim.")
+                {
+                    key,
+                    value,
+                    until,
+                    keyFile,
+                };
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var (error, claimKey, claimed) = (parsed.InvocationConfiguration.Error, parsed.GetValue(key)!, Encoding.UTF8.GetBytes(parsed.GetValue(value)!));
+            var (error, claimKey, claimed) =
+                (parsed.InvocationConfiguration.Error, parsed.GetValue(key)!, Encoding.UTF8.GetBytes(parsed.GetValue(value)!));
             var expiresAt = UntilOption.TryParse(parsed.GetValue(until), DateTimeOffset.UtcNow)!.Value;
             var run = options.Read(parsed);
             using var author = PeerSetup.OpenKeys(parsed.GetValue(keyFile), warning => error.WriteLine($"hypertoken: {warning}"));
             using var signals = new StopSignals(cancellation);
             return await run.RunAsync(
-                command.Name, claimKey, peer => new EnteredKey(claimKey, error).ClaimAsync(spelling => peer.ClaimAsync(spelling, claimed, expiresAt, author)), signals.Token);
+                command.Name,
+                claimKey,
+                peer => new EnteredKey(claimKey, error).ClaimAsync(spelling => peer.ClaimAsync(spelling, claimed, expiresAt, author)),
+                signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

@@ -6,7 +6,9 @@ using HyperToken.Overlay.Claims;
 
 namespace HyperToken.Node.Claims;
 
-/// <summary>The claims that the network stores for a key. Printed by <c>claim</c>, <c>find</c> and the matching commands of <c>up</c>.</summary>
+/// <summary>
+/// The claims that the network stores for a key. Printed by <c>claim</c>, <c>find</c> and the matching commands of <c>up</c>.
+/// </summary>
 /// <param name="Name"><c>claim</c> or <c>find</c>.</param>
 /// <param name="Key">The claimed key.</param>
 /// <param name="Values">No value, one, or two that contradict each other.</param>
@@ -37,7 +39,8 @@ internal sealed record ClaimsEvent(
             _ => $"CONTRADICTION: {string.Join(" and ", Values.Select(value => $"\"{value}\""))}",
         };
         var reason = Refusal is null ? "" : $": {Refusal}";
-        return [string.Create(CultureInfo.InvariantCulture, $"{Name} {Key}: {values}, kept by {Keepers} of {Figure.Count(Answers, "peer")}{reason}")];
+        return [string.Create(
+            CultureInfo.InvariantCulture, $"{Name} {Key}: {values}, kept by {Keepers} of {Figure.Count(Answers, "peer")}{reason}")];
     }
 
     private static string ReasonOf(ClaimOutcome refusal) => refusal switch

@@ -12,10 +12,14 @@ namespace HyperToken.Node.Claims;
 /// <param name="error">Receives a warning if the key is not normalized or was not valid UTF-8.</param>
 internal sealed class EnteredKey(string entered, TextWriter error)
 {
-    /// <summary>The key, trimmed and normalized to NFC. <see cref="string.Normalize()"/> does nothing in a program that runs without ICU.</summary>
+    /// <summary>
+    /// The key, trimmed and normalized to NFC. <see cref="string.Normalize()"/> does nothing in a program that runs without ICU.
+    /// </summary>
     private readonly string _normalized = ENSNormalize.NF.NFC(entered.TrimStart('\uFEFF').Trim());
 
-    /// <summary>Makes a claim under each spelling, and reports the lower number of keepers, which determines how safe the claim is.</summary>
+    /// <summary>
+    /// Makes a claim under each spelling, and reports the lower number of keepers, which determines how safe the claim is.
+    /// </summary>
     public async Task<ClaimResult> ClaimAsync(Func<string, Task<ClaimResult>> claim) =>
         Combine([.. (await ForEachSpellingAsync(claim)).OrderBy(result => result.Keepers)]);
 
@@ -26,17 +30,25 @@ internal sealed class EnteredKey(string entered, TextWriter error)
     private Task<ClaimResult[]> ForEachSpellingAsync(Func<string, Task<ClaimResult>> request)
     {
         if (_normalized != entered)
-            error.WriteLine($"hypertoken: the key {Quote(entered)} is usually spelt {Quote(_normalized)}. These are two keys for the network, so both are used.");
+            error.WriteLine(
+                $"hypertoken: the key {Quote(entered)} is usually spelt {Quote(_normalized)}. "
+                + "These are two keys for the network, so both are used.");
         if (entered.Contains('\uFFFD', StringComparison.Ordinal))
-            error.WriteLine($"hypertoken: the key {Quote(entered)} was not UTF-8, and has lost a character. Save your list of keys as UTF-8.");
+            error.WriteLine(
+                $"hypertoken: the key {Quote(entered)} was not UTF-8, and has lost a character. Save your list of keys as UTF-8.");
 
         return Task.WhenAll(new[] { _normalized, entered }.Distinct().Select(request));
     }
 
-    /// <summary>Combines the counts of the first result with the claims of all results. A spelling that got no response may hide a claim, so its counts take precedence.</summary>
+    /// <summary>
+    /// Combines the counts of the first result with the claims of all results. A spelling that got no response may hide a claim, so its
+    /// counts take precedence.
+    /// </summary>
     private static ClaimResult Combine(ClaimResult[] results) => results.FirstOrDefault(result => result.Answers == 0, results[0]) with
     {
-        Claims = [.. results.SelectMany(result => result.Claims).DistinctBy(claim => (claim.Author, Convert.ToHexString(claim.Value.Span))).Take(2)],
+        Claims = [.. results.SelectMany(result => result.Claims)
+            .DistinctBy(claim => (claim.Author, Convert.ToHexString(claim.Value.Span)))
+            .Take(2)],
     };
 
     /// <summary>Escapes make the difference between two spellings visible.</summary>

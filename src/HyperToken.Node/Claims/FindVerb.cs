@@ -34,7 +34,8 @@ internal static class FindVerb
             var claimKey = parsed.GetValue(key)!;
             var run = options.Read(parsed);
             using var signals = new StopSignals(cancellation);
-            return await run.RunAsync(command.Name, claimKey, new EnteredKey(claimKey, parsed.InvocationConfiguration.Error).FindAsync, signals.Token);
+            return await run.RunAsync(
+                command.Name, claimKey, new EnteredKey(claimKey, parsed.InvocationConfiguration.Error).FindAsync, signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

@@ -7,7 +7,10 @@ internal static class KeyArgument
 {
     public static Argument<string> Create()
     {
-        var key = new Argument<string>("KEY") { Description = "The key of the claim, such as a ticket number. Only its SHA-256 hash is sent to the network" };
+        var key = new Argument<string>("KEY")
+        {
+            Description = "The key of the claim, such as a ticket number. Only its SHA-256 hash is sent to the network",
+        };
         key.Validators.Add(result =>
         {
             // An empty key is most likely a variable that a script has not set.

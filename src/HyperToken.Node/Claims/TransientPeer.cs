@@ -19,7 +19,8 @@ internal sealed class TransientPeer(SeedOptions seeds, Config config)
         // A peer without an address is a leaf, so no other peer depends on it during its short life.
         using var keys = KeyPair.Generate();
         using var system = ActorSystem.Create("hypertoken", config);
-        var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys, Settings = system.HyperToken().Settings.WithoutLogFile });
+        var peer = await system.HyperToken()
+            .StartPeerAsync(new PeerOptions { Keys = keys, Settings = system.HyperToken().Settings.WithoutLogFile });
         try
         {
             await JoinAsync(peer, stop);

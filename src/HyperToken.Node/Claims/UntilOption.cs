@@ -11,13 +11,15 @@ internal static class UntilOption
     /// <summary>A claim must be valid for at least a minute when the network receives it, and joining the network takes time.</summary>
     private static readonly TimeSpan MinLifetime = 2 * Claim.MinLifetime;
 
-    private static readonly string[] DateFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ssK", "yyyy-MM-dd HH:mmK", "yyyy-MM-dd HH:mm:ssK"];
+    private static readonly string[] DateFormats =
+        ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ssK", "yyyy-MM-dd HH:mmK", "yyyy-MM-dd HH:mm:ssK"];
 
     public static Option<string> Create()
     {
         var option = new Option<string>("--until")
         {
-            Description = $"When the claim expires: a duration such as 30d, 12h or 90m, or a UTC date such as 2030-01-31 or 2030-01-31T18:00. Must be {MinLifetime.Minutes} minutes to {Claim.MaxLifetime.Days} days from now",
+            Description = $"When the claim expires: a duration such as 30d, 12h or 90m, or a UTC date such as 2030-01-31 or "
+                + $"2030-01-31T18:00. Must be {MinLifetime.Minutes} minutes to {Claim.MaxLifetime.Days} days from now",
             HelpName = "END",
             DefaultValueFactory = static _ => "30d",
         };
@@ -25,7 +27,9 @@ internal static class UntilOption
         {
             var text = result.GetValue(option);
             if (TryParse(text, DateTimeOffset.UtcNow) is null)
-                result.AddError($"--until is '{text}'; allowed: {MinLifetime.Minutes} minutes to {Claim.MaxLifetime.Days} days from now, as in 30d, 12h, 90m, or a date in UTC as in 2030-01-31 or 2030-01-31T18:00");
+                result.AddError(
+                    $"--until is '{text}'; allowed: {MinLifetime.Minutes} minutes to {Claim.MaxLifetime.Days} days from now, as in 30d, "
+                    + $"12h, 90m, or a date in UTC as in 2030-01-31 or 2030-01-31T18:00");
         });
         return option;
     }
@@ -38,5 +42,7 @@ internal static class UntilOption
     }
 
     private static DateTimeOffset? DateOf(string? text) =>
-        DateTimeOffset.TryParseExact(text, DateFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var date) ? date : null;
+        DateTimeOffset.TryParseExact(text, DateFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var date)
+            ? date
+            : null;
 }

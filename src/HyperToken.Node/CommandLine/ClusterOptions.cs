@@ -12,13 +12,15 @@ internal sealed class ClusterOptions
 
     private readonly Option<string?> _node = new("--cluster")
     {
-        Description = "Run as an Akka cluster node at this address, which the other nodes must be able to reach. The peer discovers the peers of the other nodes automatically",
+        Description = "Run as an Akka cluster node at this address, which the other nodes must be able to reach. "
+            + "The peer discovers the peers of the other nodes automatically",
         HelpName = "HOST:PORT",
     };
 
     private readonly Option<string[]> _seeds = new("--cluster-seed")
     {
-        Description = "A seed node of the Akka cluster. Give every node the same two or three, in the same order: the first one forms the cluster if none exists. To join the cluster of your own service, give its actor system name as SYSTEM",
+        Description = "A seed node of the Akka cluster. Give every node the same two or three, in the same order: the first one forms the "
+            + "cluster if none exists. To join the cluster of your own service, give its actor system name as SYSTEM",
         HelpName = "[SYSTEM@]HOST:PORT",
         CustomParser = JoinOptions.SplitAddresses,
     };
@@ -47,7 +49,9 @@ internal sealed class ClusterOptions
 
     /// <summary>The name of the actor system, which must be the same on all nodes of a cluster.</summary>
     public string SystemName(ParseResult parsed) =>
-        (parsed.GetValue(_seeds) ?? []).Append(parsed.GetValue(_node) ?? "").Select(node => Split(node).System).FirstOrDefault(system => system is not null) ?? DefaultSystem;
+        (parsed.GetValue(_seeds) ?? []).Append(parsed.GetValue(_node) ?? "")
+            .Select(node => Split(node).System)
+            .FirstOrDefault(system => system is not null) ?? DefaultSystem;
 
     /// <summary>Converts the options to Akka.NET settings in HOCON; empty without <c>--cluster</c>.</summary>
     /// <param name="parsed">The options.</param>
@@ -71,7 +75,8 @@ internal sealed class ClusterOptions
             """;
     }
 
-    private static (string? System, string Node) Split(string address) => address.Split('@', 2) is [var system, var node] ? (system, node) : (null, address);
+    private static (string? System, string Node) Split(string address) =>
+        address.Split('@', 2) is [var system, var node] ? (system, node) : (null, address);
 
     private static (string Host, int Port)? Parse(string text) =>
         text.LastIndexOf(':') is var colon and > 0 && !text.Contains('/', StringComparison.Ordinal)

@@ -14,9 +14,11 @@ internal static class CommonOptions
     /// <param name="extraHelp">Verb-specific text to insert into the description.</param>
     public static Option<string?> Secret(string extraHelp = "") => new("--secret-file")
     {
-        Description = $"File with the network secret, which all peers share and need in order to join{extraHelp}. To rotate the secret, list several, one per line: the first is used, and all are accepted",
+        Description = $"File with the network secret, which all peers share and need in order to join{extraHelp}. "
+            + "To rotate the secret, list several, one per line: the first is used, and all are accepted",
         HelpName = "FILE",
     };
 
-    public static Option<bool> Json() => new("--json") { Description = "Write one JSON object per line to standard output, and nothing else" };
+    public static Option<bool> Json() =>
+        new("--json") { Description = "Write one JSON object per line to standard output, and nothing else" };
 }

@@ -26,12 +26,16 @@ internal static class EndpointOption
         {
             var text = result.GetValue(option);
             if (TryParse(text) is null)
-                result.AddError($"{(result.Implicit ? Variable : name)} is '{text}'; allowed: an IP address and a port from 0 to 65535, as in 127.0.0.1:4100 or [::1]:4100; port 0 picks a free one");
+                result.AddError(
+                    $"{(result.Implicit ? Variable : name)} is '{text}'; allowed: "
+                    + "an IP address and a port from 0 to 65535, as in 127.0.0.1:4100 or [::1]:4100; port 0 picks a free one");
         });
         return option;
     }
 
     /// <summary>Parses an endpoint, or returns null if the text is invalid. The port is required.</summary>
     public static IPEndPoint? TryParse(string? text) =>
-        text is not null && text.LastIndexOf(':') > text.LastIndexOf(']') && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint) ? endpoint : null;
+        text is not null && text.LastIndexOf(':') > text.LastIndexOf(']') && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint)
+            ? endpoint
+            : null;
 }

@@ -18,21 +18,29 @@ namespace HyperToken.Node.CommandLine;
 internal sealed partial class EnvironmentOptions(IDictionary environment, TextWriter error)
 {
     /// <summary>Explains the variables in a verb's help.</summary>
-    public const string Help = "Every option can also be an environment variable: HYPERTOKEN_SECRET_FILE=FILE for --secret-file, HYPERTOKEN_JSON=true for --json. The command line takes precedence.";
+    public const string Help = "Every option can also be an environment variable: "
+        + "HYPERTOKEN_SECRET_FILE=FILE for --secret-file, HYPERTOKEN_JSON=true for --json. The command line takes precedence.";
 
     private const string Prefix = "HYPERTOKEN_";
 
-    /// <summary>These variables only supply defaults and do not count as given options, so an image can set them and still run a leaf.</summary>
+    /// <summary>
+    /// These variables only supply defaults and do not count as given options, so an image can set them and still run a leaf.
+    /// </summary>
     private static readonly string[] Defaults = [EndpointOption.Variable, NetworkOptions.AdvertiseVariable, AskOptions.TokenVariable];
 
     private readonly SortedDictionary<string, string> _variables = new(
-        environment.Keys.Cast<string>().Where(name => IsMeantAsOption(name, $"{environment[name]}")).ToDictionary(name => name, name => $"{environment[name]}".Trim()),
+        environment.Keys.Cast<string>()
+            .Where(name => IsMeantAsOption(name, $"{environment[name]}"))
+            .ToDictionary(name => name, name => $"{environment[name]}".Trim()),
         StringComparer.Ordinal);
 
     private readonly List<string> _inUse = [];
 
-    /// <summary>Appends the variables in use to an error message, because the error may concern an option that the user did not type.</summary>
-    public string Explain(string message) => _inUse.Count == 0 ? message : $"{message.TrimEnd('.')}. Variables in use: {string.Join(", ", _inUse)}.";
+    /// <summary>
+    /// Appends the variables in use to an error message, because the error may concern an option that the user did not type.
+    /// </summary>
+    public string Explain(string message) =>
+        _inUse.Count == 0 ? message : $"{message.TrimEnd('.')}. Variables in use: {string.Join(", ", _inUse)}.";
 
     /// <summary>Parses a command line together with the variables.</summary>
     public ParseResult Parse(RootCommand root, string[] args)
@@ -42,7 +50,9 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
         if (verb == root || (parsed.Action != verb.Action && parsed.Action is not ParseErrorAction))
             return parsed;
 
-        var pending = OptionsOf(verb).Where(option => _variables.ContainsKey(VariableOf(option)) && parsed.GetResult(option) is not { Implicit: false }).ToList();
+        var pending = OptionsOf(verb)
+            .Where(option => _variables.ContainsKey(VariableOf(option)) && parsed.GetResult(option) is not { Implicit: false })
+            .ToList();
 
         // Some options require another option, so retry the remaining ones after each addition.
         while (SinglesAndPairs(pending).FirstOrDefault(options => ErrorWith(options) is null) is { } accepted)
@@ -63,17 +73,23 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
 
         string? ErrorWith(Option[] options) => options.Any(option => option is Option<bool> && !bool.TryParse(ValueOf(option), out _))
             ? "it is neither true nor false"
-            : ParseOnly(root, With(options)).Errors.Select(wrong => wrong.Message).Except(parsed.Errors.Select(wrong => wrong.Message)).FirstOrDefault();
+            : ParseOnly(root, With(options))
+                .Errors.Select(wrong => wrong.Message)
+                .Except(parsed.Errors.Select(wrong => wrong.Message))
+                .FirstOrDefault();
     }
 
     /// <summary>Two options may need each other, as a public <c>--admin</c> and its token do.</summary>
     private static IEnumerable<Option[]> SinglesAndPairs(List<Option> options) =>
-        options.Select(one => new[] { one }).Concat(options.SelectMany((one, index) => options.Skip(index + 1).Select(other => new[] { one, other })));
+        options.Select(one => new[] { one })
+            .Concat(options.SelectMany((one, index) => options.Skip(index + 1).Select(other => new[] { one, other })));
 
-    private static ParseResult ParseOnly(RootCommand root, string[] args) => root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+    private static ParseResult ParseOnly(RootCommand root, string[] args) =>
+        root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
 
     /// <summary><c>simulate</c> takes no options from variables: the same command must produce the same run everywhere.</summary>
-    private static IEnumerable<Option> OptionsOf(Command verb) => verb.Name == "simulate" ? [] : verb.Options.Where(option => option is not HelpOption);
+    private static IEnumerable<Option> OptionsOf(Command verb) =>
+        verb.Name == "simulate" ? [] : verb.Options.Where(option => option is not HelpOption);
 
     private static string VariableOf(Option option) => Prefix + option.Name.TrimStart('-').Replace('-', '_').ToUpperInvariant();
 
@@ -94,18 +110,23 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
         var verb = parsed.CommandResult.Command;
         Command[] servers = [.. root.Subcommands.Where(command => command.Name is "peer" or "relay")];
         Command[] readers = servers.Contains(verb) ? [verb] : [verb, .. servers];
-        var config = verb.Options.FirstOrDefault(option => option.Name == "--config") is { } option ? parsed.GetResult(option)?.Tokens : null;
+        var config = verb.Options.FirstOrDefault(option => option.Name == "--config") is { } option
+            ? parsed.GetResult(option)?.Tokens
+            : null;
         foreach (var name in _variables.Keys.Except(readers.SelectMany(OptionsOf).Select(VariableOf)))
         {
             if (config is [var file] && ConfigFile.Uses(file.Value, name))
                 continue;
 
-            var similar = OptionsOf(verb).Select(VariableOf).FirstOrDefault(known => $"{known}_".StartsWith($"{name}_", StringComparison.OrdinalIgnoreCase));
+            var similar = OptionsOf(verb)
+                .Select(VariableOf)
+                .FirstOrDefault(known => $"{known}_".StartsWith($"{name}_", StringComparison.OrdinalIgnoreCase));
             Warn(name, $"'hypertoken {verb.Name}' reads no such variable{(similar is null ? "" : $", but it reads {similar}")}");
         }
     }
 
-    private void Warn(string variable, string reason) => error.WriteLine($"hypertoken: {variable} has no effect: {reason.TrimEnd('.').ReplaceLineEndings(" ")}.");
+    private void Warn(string variable, string reason) =>
+        error.WriteLine($"hypertoken: {variable} has no effect: {reason.TrimEnd('.').ReplaceLineEndings(" ")}.");
 
     private static bool IsMeantAsOption(string name, string value) =>
         name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) && !string.IsNullOrWhiteSpace(value)
@@ -115,7 +136,9 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     [GeneratedRegex($"^{Prefix}(_|IMAGE$|REQUIRE_)", RegexOptions.IgnoreCase)]
     private static partial Regex UsedElsewherePattern();
 
-    /// <summary>Kubernetes defines these variables for every service, including services whose names start with <c>hypertoken</c>.</summary>
+    /// <summary>
+    /// Kubernetes defines these variables for every service, including services whose names start with <c>hypertoken</c>.
+    /// </summary>
     [GeneratedRegex(@"^\w+_(SERVICE_(HOST|PORT)|PORT_[0-9]+_(TCP|UDP|SCTP)|PORT=(tcp|udp|sctp)://)")]
     private static partial Regex KubernetesPattern();
 }

@@ -9,14 +9,16 @@ internal sealed class JoinOptions
 {
     private readonly Option<string[]> _join = new("--join")
     {
-        Description = "Address of a bootstrap peer through which to join the network; the formats are listed below. Repeat the option or use commas to give several. They are tried until one responds",
+        Description = "Address of a bootstrap peer through which to join the network; the formats are listed below. "
+            + "Repeat the option or use commas to give several. They are tried until one responds",
         HelpName = "ADDRESS",
         CustomParser = SplitAddresses,
     };
 
     private readonly Option<string?> _contacts = new("--contacts")
     {
-        Description = "File in which to save the addresses of known peers, so that the peer can rejoin after a restart even if no bootstrap peer responds",
+        Description = "File in which to save the addresses of known peers, so that the peer can rejoin after a restart even if no "
+            + "bootstrap peer responds",
         HelpName = "FILE",
     };
 
@@ -37,7 +39,9 @@ internal sealed class JoinOptions
           file:PATH        a file with one address per line; read again while the peer has no contacts
         """;
 
-    /// <summary>Reads the values of an option, each of which may hold several addresses. An empty value stays, so that it is rejected.</summary>
+    /// <summary>
+    /// Reads the values of an option, each of which may hold several addresses. An empty value stays, so that it is rejected.
+    /// </summary>
     public static string[] SplitAddresses(ArgumentResult values) =>
         [.. values.Tokens.SelectMany(token => PeerAddress.Split(token.Value).DefaultIfEmpty(token.Value))];
 

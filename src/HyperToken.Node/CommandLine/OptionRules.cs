@@ -2,7 +2,10 @@ using System.CommandLine;
 
 namespace HyperToken.Node.CommandLine;
 
-/// <summary>Rules between options. The parser checks them, so that <see cref="EnvironmentOptions"/> can ignore an environment variable that breaks a rule.</summary>
+/// <summary>
+/// Rules between options. The parser checks them, so that <see cref="EnvironmentOptions"/> can ignore an environment variable that breaks a
+/// rule.
+/// </summary>
 internal static class OptionRules
 {
     /// <summary>Rejects an option that is given without another one.</summary>

@@ -27,8 +27,11 @@ internal static class SecretFile
             var problem = SavedText.ProblemOf(text) is { } encoding ? $"it {encoding}"
                 : secrets.Length > maxCount ? $"it has more than {(maxCount == 1 ? "one line" : $"{maxCount} lines")}. {Rule}"
                 : secrets is [var only] ? ProblemOf(only)
-                : secrets.Any(secret => secret is ['#', ..] or ['/', '/', ..]) ? "a line looks like a comment, but would count as a secret. Delete it."
-                : secrets.Select((secret, index) => ProblemOf(secret) is { } found ? $"in secret {index + 1} of {secrets.Length}, {found}" : null).FirstOrDefault(found => found is not null);
+                : secrets.Any(secret => secret is ['#', ..] or ['/', '/', ..])
+                    ? "a line looks like a comment, but would count as a secret. Delete it."
+                : secrets.Select((secret, index) => ProblemOf(secret) is { } found
+                    ? $"in secret {index + 1} of {secrets.Length}, {found}"
+                    : null).FirstOrDefault(found => found is not null);
             return problem is null ? secrets : throw new UsageException($"{option} {path} is not a good secret: {problem}");
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
@@ -39,7 +42,8 @@ internal static class SecretFile
 
     /// <summary>Converts the file of <see cref="CommonOptions.Secret"/> to a HOCON setting; empty if there is no file.</summary>
     /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>
-    public static string ToNetworkSecret(string? path) => ToSetting("hypertoken.network-secret", "--secret-file", path, SettingsReader.MaxSecrets);
+    public static string ToNetworkSecret(string? path) =>
+        ToSetting("hypertoken.network-secret", "--secret-file", path, SettingsReader.MaxSecrets);
 
     /// <summary>Converts the secrets in a file to a HOCON setting; empty if there is no file.</summary>
     /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>

@@ -21,11 +21,15 @@ internal sealed class StoreOption : Option<string?>
 
     /// <param name="extraHelp">Verb-specific text to append to the description.</param>
     public static StoreOption Claims(string extraHelp) =>
-        new("--claims", "hypertoken.claims.file", $"File in which stored claims persist across restarts; created if it does not exist. {extraHelp}");
+        new(
+            "--claims",
+            "hypertoken.claims.file",
+            $"File in which stored claims persist across restarts; created if it does not exist. {extraHelp}");
 
     public static StoreOption MessageLog() => new(
         "--message-log", "hypertoken.log.path",
-        "Log file that retains all broadcasts for the named subscriptions of this and other peers; created if it does not exist. The default retention is one day, up to 1 GiB. Print it with 'hypertoken log'");
+        "Log file that retains all broadcasts for the named subscriptions of this and other peers; created if it does not exist. "
+        + "The default retention is one day, up to 1 GiB. Print it with 'hypertoken log'");
 
     /// <summary>Converts the option to a HOCON setting; empty if the option is not given.</summary>
     public string ToSetting(ParseResult parsed) => parsed.GetValue(this) is { } path ? $"{_setting} = {HoconVariables.Quote(path)}\n" : "";

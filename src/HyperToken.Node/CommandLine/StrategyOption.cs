@@ -10,7 +10,10 @@ internal static class StrategyOption
     {
         var option = new Option<string?>("--strategy")
         {
-            Description = "Routing strategy: kademlia (default; each peer knows a few others), naive (full mesh, for fewer than 50 peers), supernode (most peers are leaves attached to a few supernodes), hybrid (like supernode, but leaves can be looked up by id) or auto (each peer chooses by network size)",
+            Description =
+                "Routing strategy: kademlia (default; each peer knows a few others), naive (full mesh, for fewer than 50 peers), supernode "
+                + "(most peers are leaves attached to a few supernodes), hybrid (like supernode, but leaves can be looked up by id) or "
+                + "auto (each peer chooses by network size)",
             HelpName = "NAME",
         };
         option.Validators.Add(result =>

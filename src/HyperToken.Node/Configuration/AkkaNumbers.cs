@@ -21,7 +21,8 @@ internal static class AkkaNumbers
     {
         var root = file.Root?.GetObject()?.Items;
         Normalize(root?.GetValueOrDefault("akka"), "akka", warn);
-        Normalize(root?.GetValueOrDefault("hypertoken")?.GetObject()?.Items.GetValueOrDefault("dispatcher"), HyperTokenSettings.Dispatcher, warn);
+        Normalize(
+            root?.GetValueOrDefault("hypertoken")?.GetObject()?.Items.GetValueOrDefault("dispatcher"), HyperTokenSettings.Dispatcher, warn);
     }
 
     private static void Normalize(HoconValue? section, string path, Action<string> warn)
@@ -47,7 +48,9 @@ internal static class AkkaNumbers
         }
     }
 
-    /// <summary>The default value shows whether the setting is a duration or a size. The ambiguous unit <c>m</c> is left to Akka.NET.</summary>
+    /// <summary>
+    /// The default value shows whether the setting is a duration or a size. The ambiguous unit <c>m</c> is left to Akka.NET.
+    /// </summary>
     private static string? Convert(string text, string defaultValue)
     {
         if (text.EndsWith('m'))

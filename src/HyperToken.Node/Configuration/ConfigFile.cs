@@ -51,12 +51,14 @@ internal static partial class ConfigFile
             TimeUnits.AddMissing(config, setting => $"--config {path}: {setting}", error);
             return config;
         }
-        catch (Exception wrong) when (wrong is FormatException or NotSupportedException or ArgumentException or ConfigurationException or HyperTokenConfigurationException)
+        catch (Exception wrong) when (wrong is FormatException or NotSupportedException or ArgumentException or ConfigurationException
+            or HyperTokenConfigurationException)
         {
             throw NotHocon(wrong.Message.TrimEnd('.'));
         }
 
-        UsageException NotHocon(string problem) => new($"--config {path} is not HOCON: {syntax.FirstMistake ?? problem}. See hocon/peer.conf for an example.");
+        UsageException NotHocon(string problem) =>
+            new($"--config {path} is not HOCON: {syntax.FirstMistake ?? problem}. See hocon/peer.conf for an example.");
     }
 
     /// <summary>Validates the file more strictly than at startup, because warnings from a running process go unnoticed.</summary>
@@ -108,12 +110,14 @@ internal static partial class ConfigFile
     {
         try
         {
-            return ConfigurationFactory.ParseString(hocon, _ => throw new ConfigurationException("it includes another file, which is not supported"));
+            return ConfigurationFactory.ParseString(
+                hocon, _ => throw new ConfigurationException("it includes another file, which is not supported"));
         }
         catch (FormatException wrong) when (UnknownToken().Match(wrong.Message) is { Success: true } token)
         {
             var position = int.Parse(token.Groups["position"].Value, CultureInfo.InvariantCulture);
-            throw new FormatException($"line {HoconSyntax.LineAt(hocon, position)} has a '{hocon[position]}' where a name is expected", wrong);
+            throw new FormatException(
+                $"line {HoconSyntax.LineAt(hocon, position)} has a '{hocon[position]}' where a name is expected", wrong);
         }
     }
 

@@ -6,8 +6,8 @@ using HyperToken.Relay.Clients;
 namespace HyperToken.Node.Configuration;
 
 /// <summary>
-/// Settings given by environment variables, for containers: <c>HYPERTOKEN__KADEMLIA__K=8</c> means <c>hypertoken.kademlia.k = 8</c>. Two underscores
-/// stand for a dot, one for a hyphen, in any letter case.
+/// Settings given by environment variables, for containers: <c>HYPERTOKEN__KADEMLIA__K=8</c> means <c>hypertoken.kademlia.k = 8</c>. Two
+/// underscores stand for a dot, one for a hyphen, in any letter case.
 /// </summary>
 internal sealed class EnvironmentSettings
 {
@@ -22,14 +22,17 @@ internal sealed class EnvironmentSettings
     public EnvironmentSettings(IDictionary variables)
     {
         var hocon = new List<string>();
-        foreach (var name in variables.Keys.Cast<string>().Where(name => name.Length > Prefix.Length && name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)).Order(StringComparer.Ordinal))
+        foreach (var name in variables.Keys.Cast<string>()
+            .Where(name => name.Length > Prefix.Length && name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))
+            .Order(StringComparer.Ordinal))
         {
             var path = name.ToLowerInvariant().Replace("__", ".", StringComparison.Ordinal).Replace('_', '-');
             var value = (string)variables[name]!;
             if (Known.GetValue(path)?.IsObject() == true)
                 throw new UsageException($"{name} names a section; set one of its settings, as in {name}__NAME.");
             if (Known.GetValue(path[..path.LastIndexOf('.')])?.IsObject() == false)
-                throw new UsageException($"{name} is no setting; {name[..name.LastIndexOf("__", StringComparison.Ordinal)]} is one by itself.");
+                throw new UsageException(
+                    $"{name} is no setting; {name[..name.LastIndexOf("__", StringComparison.Ordinal)]} is one by itself.");
             if (!_names.TryAdd(path, name))
                 throw new UsageException($"{name} and {_names[path]} mean the same setting; remove one of them.");
 
@@ -53,9 +56,13 @@ internal sealed class EnvironmentSettings
 
     /// <summary>Describes an invalid setting. If the value came from a variable, the message names the variable.</summary>
     public string Explain(HyperTokenConfigurationException wrong) =>
-        _names.TryGetValue(wrong.Path, out var name) ? new HyperTokenConfigurationException(name, wrong.Found, wrong.Allowed).Message : wrong.Message;
+        _names.TryGetValue(wrong.Path, out var name)
+            ? new HyperTokenConfigurationException(name, wrong.Found, wrong.Allowed).Message
+            : wrong.Message;
 
-    /// <summary>Quotes a value so that HOCON takes it literally. A value in brackets becomes a list, unless the setting is a string.</summary>
+    /// <summary>
+    /// Quotes a value so that HOCON takes it literally. A value in brackets becomes a list, unless the setting is a string.
+    /// </summary>
     private static string HoconOf(string path, string value)
     {
         if (!value.StartsWith('[') || !value.EndsWith(']') || Known.GetValue(path)?.IsString() == true)

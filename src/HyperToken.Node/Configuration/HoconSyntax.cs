@@ -34,7 +34,9 @@ internal sealed partial class HoconSyntax
                 _mistakes.Add((found.Index, problem));
         }
 
-        FirstMistake = _mistakes.OrderBy(mistake => mistake.At).Select(mistake => $"line {LineAt(hocon, mistake.At)} {mistake.Problem}").FirstOrDefault();
+        FirstMistake = _mistakes.OrderBy(mistake => mistake.At)
+            .Select(mistake => $"line {LineAt(hocon, mistake.At)} {mistake.Problem}")
+            .FirstOrDefault();
     }
 
     /// <summary>Describes the first mistake, with its line number and its fix; null if there is none.</summary>
@@ -50,7 +52,9 @@ internal sealed partial class HoconSyntax
     /// <summary>Returns the one-based line number of a position.</summary>
     public static int LineAt(string text, int position) => 1 + text.AsSpan(0, position).Count('\n');
 
-    /// <summary>Masks a comment, a quoted string or a substitution, so that its characters do not count as syntax. Positions are preserved.</summary>
+    /// <summary>
+    /// Masks a comment, a quoted string or a substitution, so that its characters do not count as syntax. Positions are preserved.
+    /// </summary>
     private string CheckAndMask(Match part)
     {
         var quoted = part.Groups["quoted"].Value;

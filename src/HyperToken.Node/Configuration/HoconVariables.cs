@@ -30,7 +30,8 @@ internal static class HoconVariables
                 Has(defined, name) ? $"${{{(isOptional ? "?" : "")}{name}}}"
                 : variable(name) is { } value ? Quote(value)
                 : isOptional ? null
-                : throw new ConfigurationException($"${{{name}}} is neither in the file nor in the environment; write ${{?{name}}} if it may be missing");
+                : throw new ConfigurationException(
+                    $"${{{name}}} is neither in the file nor in the environment; write ${{?{name}}} if it may be missing");
         }
     }
 
@@ -39,7 +40,8 @@ internal static class HoconVariables
     {
         var quoted = new StringBuilder("\"");
         foreach (var character in text)
-            quoted.Append(character is '"' or '\\' ? $"\\{character}" : char.IsControl(character) ? $"\\u{(int)character:x4}" : character.ToString());
+            quoted.Append(
+                character is '"' or '\\' ? $"\\{character}" : char.IsControl(character) ? $"\\u{(int)character:x4}" : character.ToString());
 
         return quoted.Append('"').ToString();
     }
@@ -70,7 +72,9 @@ internal static class HoconVariables
         private int? _rootEnd;
 
         /// <param name="text">The HOCON.</param>
-        /// <param name="valueOf">Takes a name and whether it is optional. Returns the replacement HOCON, or null if the name is undefined.</param>
+        /// <param name="valueOf">
+        /// Takes a name and whether it is optional. Returns the replacement HOCON, or null if the name is undefined.
+        /// </param>
         public Scanner(string text, Func<string, bool, string?> valueOf)
         {
             _text = text;
@@ -79,7 +83,8 @@ internal static class HoconVariables
                 Next();
 
             if (_rootEnd is { } end && !string.IsNullOrWhiteSpace(_result.ToString(end, _result.Length - end)))
-                throw new ConfigurationException($"line {HoconSyntax.LineAt(Result, end)} closes more than was opened, so nothing after it would count");
+                throw new ConfigurationException(
+                    $"line {HoconSyntax.LineAt(Result, end)} closes more than was opened, so nothing after it would count");
         }
 
         public string Result => _result.ToString();

@@ -39,7 +39,10 @@ internal static class MisplacedSettings
 
         // Another program may use the same section name. Treat the section as ours only if it contains one of our settings.
         if (value.GetObject() is { } section)
-            return Known.Any(known => known.Items.GetValueOrDefault(name)?.GetObject() is { } own && own.Items.Keys.Intersect(section.Items.Keys).Any()) ? $"{Root}.{name}" : null;
+            return Known.Any(known =>
+                known.Items.GetValueOrDefault(name)?.GetObject() is { } own && own.Items.Keys.Intersect(section.Items.Keys).Any())
+                ? $"{Root}.{name}"
+                : null;
 
         string[] paths = [.. Known.SelectMany(known => PathsOf(name, known, Root))];
         return paths.Contains($"{Root}.{name}") ? $"{Root}.{name}" : paths is [var only] ? only : null;
@@ -51,13 +54,19 @@ internal static class MisplacedSettings
         : Enumerable.Empty<string>());
 
     private static string FirstSettingIn(HoconValue value) =>
-        value.GetObject() is { Items.Count: > 0 } section && section.Items.First() is var (name, inner) ? $".{name}{FirstSettingIn(inner)}" : "";
+        value.GetObject() is { Items.Count: > 0 } section && section.Items.First() is var (name, inner)
+            ? $".{name}{FirstSettingIn(inner)}"
+            : "";
 
     private static HoconObject SectionOf(Config defaults) => defaults.Root.GetObject().Items[Root].GetObject();
 
-    /// <summary>Whether a name is a misspelling of another: about one edit per five letters, ignoring case, hyphens and underscores.</summary>
+    /// <summary>
+    /// Whether a name is a misspelling of another: about one edit per five letters, ignoring case, hyphens and underscores.
+    /// </summary>
     private static bool IsMisspellingOf(string name, string intended) =>
-        LevenshteinDistance(name.Replace("-", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal).ToLowerInvariant(), intended) <= Math.Max(1, intended.Length / 5);
+        LevenshteinDistance(
+            name.Replace("-", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal).ToLowerInvariant(),
+            intended) <= Math.Max(1, intended.Length / 5);
 
     private static int LevenshteinDistance(string one, string other)
     {

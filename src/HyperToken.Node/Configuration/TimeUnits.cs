@@ -5,10 +5,13 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Configuration;
 
-/// <summary>Warns about durations without a unit. Unlike the peer's own warning, this one names the file or variable and appears at every log level.</summary>
+/// <summary>
+/// Warns about durations without a unit. Unlike the peer's own warning, this one names the file or variable and appears at every log level.
+/// </summary>
 internal static class TimeUnits
 {
-    private static readonly Lazy<UnitlessDurations> Times = new(() => new(AkkaNumbers.Defaults.Value.WithFallback(ClientSettings.DefaultConfig)));
+    private static readonly Lazy<UnitlessDurations> Times = new(() =>
+        new(AkkaNumbers.Defaults.Value.WithFallback(ClientSettings.DefaultConfig)));
 
     /// <summary>Warns about each such duration and adds the unit, so that the peer does not warn again.</summary>
     /// <param name="given">The settings from one source.</param>

@@ -47,7 +47,9 @@ internal static class HealthCommand
         if (string.IsNullOrEmpty(text))
             throw new UsageException("health needs the ADDRESS:PORT where the peer or relay listens, as in 127.0.0.1:3000.");
         if (EndpointOption.TryParse(text) is not { } listener)
-            throw new UsageException($"{(given is null ? EndpointOption.Variable : "ADDRESS:PORT")} is '{text}'; allowed: an IP address and a port, as in 127.0.0.1:3000.");
+            throw new UsageException(
+                $"{(given is null ? EndpointOption.Variable : "ADDRESS:PORT")} is '{text}'; allowed: "
+                + "an IP address and a port, as in 127.0.0.1:3000.");
 
         // A peer that listens at all addresses listens at loopback, too.
         return listener.Address.Equals(IPAddress.Any) ? new IPEndPoint(IPAddress.Loopback, listener.Port)
@@ -70,12 +72,16 @@ internal static class HealthCommand
         {
             using var response = await GetHealthAsync(http, listener, stop);
             var body = Printable.Of((await response.Content.ReadAsStringAsync(stop)).Trim());
-            await (response.IsSuccessStatusCode ? output : error).WriteLineAsync(response.IsSuccessStatusCode ? body : $"hypertoken: {body}");
+            await (response.IsSuccessStatusCode ? output : error).WriteLineAsync(
+                response.IsSuccessStatusCode ? body : $"hypertoken: {body}");
             return response.IsSuccessStatusCode ? ExitCode.Success : ExitCode.Failure;
         }
-        catch (Exception failed) when (failed is HttpRequestException || (failed is OperationCanceledException && !stop.IsCancellationRequested))
+        catch (Exception failed)
+            when (failed is HttpRequestException || (failed is OperationCanceledException && !stop.IsCancellationRequested))
         {
-            var reason = failed is HttpRequestException ? failed.GetBaseException().Message.TrimEnd('.') : $"no answer within {RequestTimeout.TotalSeconds:0} s";
+            var reason = failed is HttpRequestException
+                ? failed.GetBaseException().Message.TrimEnd('.')
+                : $"no answer within {RequestTimeout.TotalSeconds:0} s";
             await error.WriteLineAsync($"hypertoken: no peer or relay answers at {listener}: {reason}.");
             return ExitCode.Failure;
         }
@@ -88,7 +94,8 @@ internal static class HealthCommand
         {
             return await http.GetAsync(new Uri($"http://{listener}/health"), stop);
         }
-        catch (HttpRequestException encrypted) when (encrypted.GetBaseException() is not SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        catch (HttpRequestException encrypted)
+            when (encrypted.GetBaseException() is not SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
             return await http.GetAsync(new Uri($"https://{listener}/health"), stop);
         }

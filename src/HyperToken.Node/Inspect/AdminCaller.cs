@@ -36,7 +36,9 @@ internal sealed class AdminCaller : IDisposable
     {
         try
         {
-            using var response = await (_settings.IsCommand ? _http.PostAsync(_settings.RequestUri, content: null, stop) : _http.GetAsync(_settings.RequestUri, stop));
+            using var response = await (_settings.IsCommand
+                ? _http.PostAsync(_settings.RequestUri, content: null, stop)
+                : _http.GetAsync(_settings.RequestUri, stop));
             var answer = Read(await response.Content.ReadAsByteArrayAsync(stop));
             if (response.IsSuccessStatusCode && answer is { } good)
                 return good;
@@ -45,7 +47,9 @@ internal sealed class AdminCaller : IDisposable
         }
         catch (HttpRequestException failed)
         {
-            throw new InspectFailure($"nobody answers at {_settings.Endpoint}: {failed.Message.TrimEnd('.')}. Start the process with --admin, and name the address it prints.");
+            throw new InspectFailure(
+                $"nobody answers at {_settings.Endpoint}: {failed.Message.TrimEnd('.')}. "
+                + "Start the process with --admin, and name the address it prints.");
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
@@ -57,17 +61,21 @@ internal sealed class AdminCaller : IDisposable
 
     private string Explain(HttpResponseMessage response, JsonElement? answer)
     {
-        var error = answer is { } json && json.TryGetProperty("error", out var text) && text.ValueKind == JsonValueKind.String ? Printable.Of(text.GetString()!) : null;
+        var error = answer is { } json && json.TryGetProperty("error", out var text) && text.ValueKind == JsonValueKind.String
+            ? Printable.Of(text.GetString()!)
+            : null;
         if (error is null)
         {
-            return $"{_settings.Endpoint} is not an admin endpoint: it answers {_settings.RequestUri.AbsolutePath} with {(int)response.StatusCode} and without the expected JSON. "
+            return $"{_settings.Endpoint} is not an admin endpoint: "
+                + $"it answers {_settings.RequestUri.AbsolutePath} with {(int)response.StatusCode} and without the expected JSON. "
                 + "Name the address that the process was given with --admin.";
         }
 
         if (_settings.Ability is { } ability && response.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound)
             return $"{_settings.Endpoint} cannot {ability}: it is an older version, or does not offer that. Ask another node.";
         if (_settings.IsCommand && response.StatusCode == HttpStatusCode.MethodNotAllowed)
-            return $"{_settings.Endpoint} cannot {_settings.Query}: it is an older version, or not a peer or relay of this program. Restart it instead.";
+            return $"{_settings.Endpoint} cannot {_settings.Query}: it is an older version, or not a peer or relay of this program. "
+                + "Restart it instead.";
         if (response.StatusCode != HttpStatusCode.Unauthorized)
             return $"{_settings.Endpoint} refuses: {error.TrimEnd('.')}.";
 

@@ -11,7 +11,8 @@ internal sealed class AdminOptions
 {
     private readonly Option<string?> _listen = new("--admin")
     {
-        Description = "Address at which to answer 'hypertoken inspect' and Prometheus, as in 127.0.0.1:9100; port 0 picks a free one. Any address but loopback requires a token",
+        Description = "Address at which to answer 'hypertoken inspect' and Prometheus, as in 127.0.0.1:9100; port 0 picks a free one. "
+            + "Any address but loopback requires a token",
         HelpName = "HOST:PORT",
     };
 
@@ -37,7 +38,8 @@ internal sealed class AdminOptions
         if (parsed.GetValue(_listen) is not { } listen)
             return null;
 
-        return parsed.GetValue(_tokenFile) is { } path && SecretFile.Read(_tokenFile.Name, path, SettingsReader.MaxSecrets) is [var token, .. var others]
+        return parsed.GetValue(_tokenFile) is { } path
+            && SecretFile.Read(_tokenFile.Name, path, SettingsReader.MaxSecrets) is [var token, .. var others]
             ? AdminSettings.Parse(listen, token) with { OtherTokens = others }
             : AdminSettings.Parse(listen);
     }

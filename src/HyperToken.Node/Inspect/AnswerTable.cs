@@ -10,8 +10,10 @@ internal static class AnswerTable
     public static IEnumerable<string> Of(IReadOnlyList<JsonElement> items)
     {
         string[] names = [.. items.SelectMany(item => item.EnumerateObject()).Select(field => field.Name).Distinct()];
-        string[][] cells = [[.. names.Select(Printable.Of)], .. items.Select(item => names.Select(name => item.TryGetProperty(name, out var value) ? AnswerText.InCell(value) : "").ToArray())];
-        bool[] areNumbers = [.. names.Select(name => items.All(item => !item.TryGetProperty(name, out var value) || value.ValueKind == JsonValueKind.Number))];
+        string[][] cells = [[.. names.Select(Printable.Of)], .. items.Select(item =>
+            names.Select(name => item.TryGetProperty(name, out var value) ? AnswerText.InCell(value) : "").ToArray())];
+        bool[] areNumbers = [.. names.Select(name =>
+            items.All(item => !item.TryGetProperty(name, out var value) || value.ValueKind == JsonValueKind.Number))];
         int[] widths = [.. names.Select((_, column) => cells.Max(row => row[column].Length))];
 
         yield return Line(cells[0]);
@@ -20,6 +22,7 @@ internal static class AnswerTable
             yield return Line(row);
 
         string Line(string[] row) => string.Join(
-            "  ", row.Select((cell, column) => areNumbers[column] ? cell.PadLeft(widths[column]) : cell.PadRight(widths[column]))).TrimEnd();
+            "  ", row.Select((cell, column) => areNumbers[column] ? cell.PadLeft(widths[column]) : cell.PadRight(widths[column])))
+                .TrimEnd();
     }
 }

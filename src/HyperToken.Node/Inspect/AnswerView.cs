@@ -4,8 +4,8 @@ using HyperToken.Node.Reporting;
 namespace HyperToken.Node.Inspect;
 
 /// <summary>
-/// Shows any answer of an admin endpoint as text: single values first, then lists and objects, all under their JSON names. It knows no query by
-/// name, so it can show those that are added later.
+/// Shows any answer of an admin endpoint as text: single values first, then lists and objects, all under their JSON names. It knows no
+/// query by name, so it can show those that are added later.
 /// </summary>
 internal static class AnswerView
 {
@@ -16,7 +16,11 @@ internal static class AnswerView
     public static IEnumerable<string> Of(JsonElement answer)
     {
         JsonProperty[] fields = [.. answer.EnumerateObject()];
-        return [.. Values(fields.Where(field => !IsNested(field.Value))), .. fields.Where(field => IsNested(field.Value)).SelectMany(Nested)];
+        return
+        [
+            .. Values(fields.Where(field => !IsNested(field.Value))),
+            .. fields.Where(field => IsNested(field.Value)).SelectMany(Nested),
+        ];
     }
 
     private static bool IsNested(JsonElement value) => value.ValueKind is JsonValueKind.Object or JsonValueKind.Array;
@@ -42,7 +46,9 @@ internal static class AnswerView
         JsonElement[] items = [.. field.Value.EnumerateArray()];
         return Indented(
             $"{name}: {items.Length}",
-            items.Length > 0 && items.All(item => item.ValueKind == JsonValueKind.Object) ? AnswerTable.Of(items) : items.Select(AnswerText.Of));
+            items.Length > 0 && items.All(item => item.ValueKind == JsonValueKind.Object)
+                ? AnswerTable.Of(items)
+                : items.Select(AnswerText.Of));
     }
 
     /// <summary>Shows counters. Most of them are 0, so those are listed together at the end.</summary>

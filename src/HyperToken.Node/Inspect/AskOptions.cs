@@ -14,11 +14,15 @@ internal sealed class AskOptions
     private const string TokenFileVariable = "HYPERTOKEN_ADMIN_TOKEN_FILE";
 
     private const int MaxWatchSeconds = 86_400;
-    private readonly Option<bool> _json = new("--json") { Description = "Write the answer as one line of JSON to standard output, and nothing else" };
+    private readonly Option<bool> _json = new("--json")
+    {
+        Description = "Write the answer as one line of JSON to standard output, and nothing else",
+    };
 
     private readonly Option<string?> _token = new("--token")
     {
-        Description = $"The token that the process requires. Other users can see it here; set the environment variable {TokenVariable} instead",
+        Description =
+            $"The token that the process requires. Other users can see it here; set the environment variable {TokenVariable} instead",
         HelpName = "TOKEN",
     };
 
@@ -59,10 +63,14 @@ internal sealed class AskOptions
     {
         var token = given ?? Environment.GetEnvironmentVariable(TokenVariable);
         if (string.IsNullOrEmpty(token))
-            return Environment.GetEnvironmentVariable(TokenFileVariable) is { Length: > 0 } path && File.Exists(path) ? SecretFile.Read(TokenFileVariable, path, SettingsReader.MaxSecrets)[0] : null;
+            return Environment.GetEnvironmentVariable(TokenFileVariable) is { Length: > 0 } path && File.Exists(path)
+                ? SecretFile.Read(TokenFileVariable, path, SettingsReader.MaxSecrets)[0]
+                : null;
 
         return token.All(character => character is > ' ' and <= '~')
             ? token
-            : throw new UsageException($"the token of {(given is null ? TokenVariable : "--token")} has invalid characters; a token is printable ASCII without spaces.");
+            : throw new UsageException(
+                $"the token of {(given is null ? TokenVariable : "--token")} has invalid characters; "
+                + "a token is printable ASCII without spaces.");
     }
 }

@@ -9,11 +9,15 @@ namespace HyperToken.Node.Inspect;
 /// <summary>The verb <c>inspect</c>: reads its options and runs it.</summary>
 internal sealed class InspectCommand
 {
-    private readonly Argument<string> _url = new("URL") { Description = $"The address that the process was given with --admin. A query alone goes to {InspectSettings.DefaultUrl}" };
+    private readonly Argument<string> _url = new("URL")
+    {
+        Description = $"The address that the process was given with --admin. A query alone goes to {InspectSettings.DefaultUrl}",
+    };
 
     private readonly Argument<string?> _query = new("QUERY")
     {
-        Description = "peer, table, links, roles, stats, log, topics, network, cluster, relay or lookup; without it, the process lists what it answers",
+        Description = "peer, table, links, roles, stats, log, topics, network, cluster, relay or lookup; "
+            + "without it, the process lists what it answers",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -46,7 +50,8 @@ internal sealed class InspectCommand
     {
         var settings = await ReadAsync(parsed);
         using var signals = StopSignals.OrClosedOutput(cancellation);
-        return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error).RunAsync(signals.Token);
+        return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
+            .RunAsync(signals.Token);
     }
 
     private async Task<InspectSettings> ReadAsync(ParseResult parsed)

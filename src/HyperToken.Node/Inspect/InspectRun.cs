@@ -16,7 +16,10 @@ internal sealed class InspectRun
         _settings = settings;
         _output = output;
         _error = error;
-        _isTerminal = !settings.Json && ReferenceEquals(output, Console.Out) && !Console.IsOutputRedirected && AnsiConsole.Profile.Capabilities.Ansi;
+        _isTerminal = !settings.Json
+            && ReferenceEquals(output, Console.Out)
+            && !Console.IsOutputRedirected
+            && AnsiConsole.Profile.Capabilities.Ansi;
     }
 
     /// <summary>Runs until the answer is shown, or with <c>--watch</c> until <paramref name="stop"/>.</summary>

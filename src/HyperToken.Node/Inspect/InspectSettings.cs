@@ -50,7 +50,9 @@ internal sealed record InspectSettings
         "admin" + (Query is null ? "" : $"/{Uri.EscapeDataString(Query)}") + (Argument is null ? "" : $"/{Uri.EscapeDataString(Argument)}")
         + string.Concat(Parameters.Select((each, index) => $"{(index == 0 ? '?' : '&')}{each.Name}={Uri.EscapeDataString(each.Value)}")));
 
-    /// <summary>Puts the default URL before a query that stands alone, as in <c>inspect cluster</c>. If a host has that name, the word stays a URL.</summary>
+    /// <summary>
+    /// Puts the default URL before a query that stands alone, as in <c>inspect cluster</c>. If a host has that name, the word stays a URL.
+    /// </summary>
     public static async Task<(string Url, string? Query)> CompleteAsync(string first, string? second, Func<string, Task<bool>> isHost) =>
         second is null && PlainQueries.Contains(first) && !await isHost(first) ? (DefaultUrl, first) : (first, second);
 
@@ -59,7 +61,9 @@ internal sealed record InspectSettings
     public static Uri ReadEndpoint(string text)
     {
         var hasScheme = text.Contains("://", StringComparison.Ordinal);
-        if (!Uri.TryCreate(hasScheme ? text : $"http://{text}", UriKind.Absolute, out var uri) || uri.Host.Length == 0 || (uri.Scheme != "http" && uri.Scheme != "https"))
+        if (!Uri.TryCreate(hasScheme ? text : $"http://{text}", UriKind.Absolute, out var uri)
+            || uri.Host.Length == 0
+            || (uri.Scheme != "http" && uri.Scheme != "https"))
             throw new UsageException($"URL is '{text}'; name the address that the process was given with --admin, as in 127.0.0.1:9100.");
 
         var path = uri.AbsolutePath.TrimEnd('/');

@@ -22,7 +22,8 @@ internal sealed class LogLevelOption
         _default = defaultLevel;
         _option = new Option<string?>("--log-level")
         {
-            Description = $"Write log messages of this level and above to standard error: {string.Join(", ", Levels)} [default: {defaultLevel}, or {Setting} of --config]",
+            Description = $"Write log messages of this level and above to standard error: {string.Join(", ", Levels)} [default: "
+                + $"{defaultLevel}, or {Setting} of --config]",
             HelpName = "LEVEL",
         };
         _option.Validators.Add(result =>
@@ -40,7 +41,9 @@ internal sealed class LogLevelOption
     public string Read(ParseResult parsed, Config config)
     {
         var level = parsed.GetValue(_option) ?? config.GetString(Setting) ?? _default;
-        return IsLevel(level) ? level.ToLowerInvariant() : throw new HyperTokenConfigurationException(Setting, $"'{level}'", string.Join(", ", Levels.Reverse()).ToUpperInvariant());
+        return IsLevel(level)
+            ? level.ToLowerInvariant()
+            : throw new HyperTokenConfigurationException(Setting, $"'{level}'", string.Join(", ", Levels.Reverse()).ToUpperInvariant());
     }
 
     /// <summary>Turns logging on.</summary>
@@ -52,7 +55,8 @@ internal sealed class LogLevelOption
     /// actor, such as ours. Log sources read their level only once, so they must emit everything if the level may change.
     /// </summary>
     public static Config Apply(string level, Config config, bool mayChange) =>
-        ConfigurationFactory.ParseString($"akka {{ loglevel = {(mayChange ? "debug" : level)}, stdout-loglevel = {level} }}").WithFallback(config);
+        ConfigurationFactory.ParseString($"akka {{ loglevel = {(mayChange ? "debug" : level)}, stdout-loglevel = {level} }}")
+            .WithFallback(config);
 
     /// <summary>Changes the level of a running actor system.</summary>
     public static void Change(ActorSystem system, string level)

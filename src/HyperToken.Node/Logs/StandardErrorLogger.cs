@@ -12,14 +12,17 @@ public sealed class StandardErrorLogger : MinimalLogger
 {
     private static readonly string[] SourceRoots = ["/user/hypertoken/", "/user/", "/system/"];
 
-    /// <summary>With <c>--log-json</c>, receives the log instead of standard error. Static because the actor system logs during its creation.</summary>
+    /// <summary>
+    /// With <c>--log-json</c>, receives the log instead of standard error. Static because the actor system logs during its creation.
+    /// </summary>
     internal static EventWriter? Events { get; set; }
 
     /// <inheritdoc />
     protected override void Log(object message)
     {
         if (Events is { } events && message is LogEvent entry)
-            events.Report(new LogLineEvent(LevelOf(entry).ToLowerInvariant(), ShortSource(entry.LogSource), MessageOf(entry), entry.Cause?.ToString()));
+            events.Report(new LogLineEvent(
+                LevelOf(entry).ToLowerInvariant(), ShortSource(entry.LogSource), MessageOf(entry), entry.Cause?.ToString()));
         else
             Console.Error.WriteLine(message is LogEvent logged ? Format(logged) : OnOneLine($"{message}"));
     }
@@ -55,8 +58,8 @@ public sealed class StandardErrorLogger : MinimalLogger
     }
 
     /// <summary>
-    /// Turns <c>akka://hypertoken/user/hypertoken/3ed2b061/transport</c> into <c>3ed2b061/transport</c>, and <c>SeedKeeper (akka://hypertoken)</c> into
-    /// <c>SeedKeeper</c>.
+    /// Turns <c>akka://hypertoken/user/hypertoken/3ed2b061/transport</c> into <c>3ed2b061/transport</c>, and
+    /// <c>SeedKeeper (akka://hypertoken)</c> into <c>SeedKeeper</c>.
     /// </summary>
     private static string ShortSource(string source)
     {
@@ -78,7 +81,8 @@ public sealed class StandardErrorLogger : MinimalLogger
 
 /// <summary>A log entry in the event output, for <c>--log-json</c>.</summary>
 internal sealed record LogLineEvent(
-    string Level, string Source, string Message, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Exception) : ProgramEvent("log")
+    string Level, string Source, string Message, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Exception)
+        : ProgramEvent("log")
 {
     public override IEnumerable<string> ToLines() => [$"{Level} {Source}: {Message}"];
 }

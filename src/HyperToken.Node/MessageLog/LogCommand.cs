@@ -10,7 +10,9 @@ namespace HyperToken.Node.MessageLog;
 /// <summary>The verb <c>log</c>: prints the messages in a peer's log file.</summary>
 internal static class LogCommand
 {
-    /// <summary>A peer reads this variable as its option <c>--message-log</c>, so the command finds the file in the peer's container.</summary>
+    /// <summary>
+    /// A peer reads this variable as its option <c>--message-log</c>, so the command finds the file in the peer's container.
+    /// </summary>
     private const string Variable = "HYPERTOKEN_MESSAGE_LOG";
 
     private const string Help = """
@@ -31,11 +33,24 @@ internal static class LogCommand
 
     public static Command Create()
     {
-        var file = new Argument<string?>("FILE") { Description = $"The log file. Defaults to the environment variable {Variable}, then to the setting hypertoken.log.path", Arity = ArgumentArity.ZeroOrOne };
+        var file = new Argument<string?>("FILE")
+        {
+            Description = $"The log file. Defaults to the environment variable {Variable}, then to the setting hypertoken.log.path",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var topic = new Option<string?>("--topic") { Description = "Print only the messages published to this topic", HelpName = "TOPIC" };
         var follow = new Option<bool>("--follow") { Description = "Keep printing new messages until Ctrl-C" };
-        var (since, config, json) = (SinceOption.Create("Print only the messages that arrived since this time"), CommonOptions.Config(), CommonOptions.Json());
-        var command = new Command("log", "Prints the messages in a peer's log file (see --message-log).") { file, topic, since, follow, config, json };
+        var (since, config, json) =
+            (SinceOption.Create("Print only the messages that arrived since this time"), CommonOptions.Config(), CommonOptions.Json());
+        var command = new Command("log", "Prints the messages in a peer's log file (see --message-log).")
+        {
+            file,
+            topic,
+            since,
+            follow,
+            config,
+            json,
+        };
         file.Validators.Add(result =>
         {
             if (result.GetValue(file) is ['-', ..] mistyped)
@@ -57,7 +72,8 @@ internal static class LogCommand
         return command;
     }
 
-    private static string? ConfiguredPath(string? configFile) => Environment.GetEnvironmentVariable(Variable)?.Trim() is { Length: > 0 } path
-        ? path
-        : UpSettings.Compose(configFile, strategy: null, links: null, k: null, alpha: null, ttl: null).GetString("hypertoken.log.path");
+    private static string? ConfiguredPath(string? configFile) =>
+        Environment.GetEnvironmentVariable(Variable)?.Trim() is { Length: > 0 } path
+            ? path
+            : UpSettings.Compose(configFile, strategy: null, links: null, k: null, alpha: null, ttl: null).GetString("hypertoken.log.path");
 }

@@ -25,7 +25,9 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
         {
             await new LogFileView(path, since ?? DateTimeOffset.UnixEpoch, OnMessage, OnDamage).ReadAsync(follows, stop);
             if (!_hasShown)
-                Warn($"{path} keeps no message{(topic is null ? "" : $" of the topic '{topic}'")}{(since is { } time && time > DateTimeOffset.UnixEpoch ? $" since {Timestamp.Of(time.UtcDateTime)}" : "")}.");
+                Warn(
+                    $"{path} keeps no message{(topic is null ? "" : $" of the topic '{topic}'")}"
+                    + (since is { } time && time > DateTimeOffset.UnixEpoch ? $" since {Timestamp.Of(time.UtcDateTime)}." : "."));
         }
         catch (LogFileException failure)
         {
@@ -43,7 +45,9 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
     private void OnMessage(EnvelopeBody message, DateTime at)
     {
         var published = TopicMessage.TryRead(message);
-        var isWanted = topic is null ? published is not null || !Interest.IsInternal(message.Type, message.ClientId) : published?.Topic == topic;
+        var isWanted = topic is null
+            ? published is not null || !Interest.IsInternal(message.Type, message.ClientId)
+            : published?.Topic == topic;
         if (isWanted)
             output.Report(StoredMessageEvent.Of(message, published, at));
 

@@ -35,13 +35,15 @@ internal sealed class PrintedSubscription(string name, string? since)
         try
         {
             var subscriber = NamedStreams.SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), _start, OnGap)
-                .To(Sink.ForEachAsync<Confirmable<EnvelopeBody>>(parallelism: 1, message => PrintAsync(message, eventsOf(message), peer, output)))
+                .To(Sink.ForEachAsync<Confirmable<EnvelopeBody>>(
+                    parallelism: 1, message => PrintAsync(message, eventsOf(message), peer, output)))
                 .Run(peer.Extension.Materializer);
             await subscriber.WaitUntilStartedAsync();
             if (since is not null && subscriber.HadCursor)
             {
                 output.Report(new PeerWarningEvent(
-                    $"--since has no effect, because subscription '{name}' exists and resumes from its cursor. To move it, start the peer " +
+                    $"--since has no effect, because subscription '{name}' exists and resumes from its cursor. To move it, start the peer "
+                    +
                     $"with --admin and run 'hypertoken subscriptions rewind {SubscriptionTroubles.ShellSafeName(name)} TIME'."));
             }
 
@@ -66,7 +68,8 @@ internal sealed class PrintedSubscription(string name, string? since)
                     return;
 
                 _stallReason = $"Its standard output cannot be written: {failure}. Fix that; no restart is needed.";
-                peer.Extension.Limits.WarnOf(nameof(PrintedSubscription), $"Subscription '{name}' waits, because standard output cannot be written: {failure}.");
+                peer.Extension.Limits.WarnOf(
+                    nameof(PrintedSubscription), $"Subscription '{name}' waits, because standard output cannot be written: {failure}.");
                 await Task.Delay(RetryInterval);
             }
         }
@@ -88,5 +91,7 @@ internal sealed record SubscribedEvent(string Name) : ProgramEvent("subscribed")
 /// <param name="Count">Their number, if that is known.</param>
 internal sealed record GapEvent(string? From, long? Count) : ProgramEvent("gap")
 {
-    public override IEnumerable<string> ToLines() => [$"gap: nobody keeps {(Count is { } count ? $"{count}" : "some")} of the broadcasts{(From is null ? "" : $" of {From[..8]}")} any more"];
+    public override IEnumerable<string> ToLines() =>
+        [$"gap: nobody keeps {(Count is { } count ? $"{count}" : "some")} of the "
+            + $"broadcasts{(From is null ? "" : $" of {From[..8]}")} any more"];
 }

@@ -38,7 +38,9 @@ internal sealed record StoredMessageEvent(
     public static StoredMessageEvent Of(EnvelopeBody message, TopicMessage? published, DateTime at)
     {
         var content = (published?.Content ?? message.Payload).Span;
-        var text = message.ClientId is not null ? PeerMessageEvent.TextOf(message) : Utf8.IsValid(content) ? Encoding.UTF8.GetString(content) : null;
+        var text = message.ClientId is not null ? PeerMessageEvent.TextOf(message)
+            : Utf8.IsValid(content) ? Encoding.UTF8.GetString(content)
+            : null;
         var id = ObjectStamp.Format(ObjectStamp.Of(message, arrivedAt: default).Id);
         return new StoredMessageEvent(
             Timestamp.Of(at), message.Origin.ToString(), message.Sequence, id, message.Type, published?.Topic, published?.Manifest,

@@ -10,7 +10,8 @@ internal sealed class SubscriptionOptions
 {
     private readonly Option<string?> _name = new("--subscription")
     {
-        Description = "Receive broadcasts through a named subscription, which resumes where the last run with this name stopped. Its cursor is saved in --message-log, or on the other nodes of --cluster",
+        Description = "Receive broadcasts through a named subscription, which resumes where the last run with this name stopped. "
+            + "Its cursor is saved in --message-log, or on the other nodes of --cluster",
         HelpName = "NAME",
     };
 

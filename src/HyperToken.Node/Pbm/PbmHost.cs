@@ -21,7 +21,8 @@ internal static class PbmHost
     /// <summary>Overrides the host's address in a configuration, if an address is given.</summary>
     public static Config Configure(IPEndPoint? endpoint, Config config) => endpoint is null
         ? config
-        : ConfigurationFactory.ParseString($$"""petabridge.cmd { host = "{{endpoint.Address}}", port = {{endpoint.Port}} }""").WithFallback(config);
+        : ConfigurationFactory.ParseString($$"""petabridge.cmd { host = "{{endpoint.Address}}", port = {{endpoint.Port}} }""")
+            .WithFallback(config);
 
     /// <summary>Starts the host, if one is configured. It ends with the actor system.</summary>
     /// <exception cref="UsageException">The port is in use by now, for example by <c>--admin</c>.</exception>
@@ -49,10 +50,15 @@ internal static class PbmHost
 
         output.Report(new PbmEvent(endpoint.ToString()));
         if (!IPAddress.IsLoopback(endpoint.Address))
-            output.Report(new PeerWarningEvent($"anybody who reaches {endpoint} can use pbm's commands without a password; --pbm 127.0.0.1:{endpoint.Port} keeps other machines out."));
+            output.Report(
+                new PeerWarningEvent(
+                    $"anybody who reaches {endpoint} can use pbm's commands without a password; "
+                    + $"--pbm 127.0.0.1:{endpoint.Port} keeps other machines out."));
     }
 
-    /// <summary>Binds the address briefly to test it. The host binds inside an actor, so its caller sees neither a failure nor the chosen port.</summary>
+    /// <summary>
+    /// Binds the address briefly to test it. The host binds inside an actor, so its caller sees neither a failure nor the chosen port.
+    /// </summary>
     /// <returns>The address, with a free port instead of 0.</returns>
     /// <exception cref="UsageException">The address cannot be used.</exception>
     public static IPEndPoint Probe(IPEndPoint endpoint)
@@ -65,7 +71,8 @@ internal static class PbmHost
         }
         catch (SocketException unusable)
         {
-            throw new UsageException($"--pbm {endpoint} cannot be used: {unusable.Message}. Name an address of this machine and a free port; port 0 picks one.");
+            throw new UsageException(
+                $"--pbm {endpoint} cannot be used: {unusable.Message}. Name an address of this machine and a free port; port 0 picks one.");
         }
     }
 }

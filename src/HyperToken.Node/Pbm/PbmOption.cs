@@ -4,10 +4,13 @@ using HyperToken.Node.CommandLine;
 
 namespace HyperToken.Node.Pbm;
 
-/// <summary>The option <c>--pbm</c>. A build without Petabridge.Cmd also recognises the option, and explains how to build with it.</summary>
+/// <summary>
+/// The option <c>--pbm</c>. A build without Petabridge.Cmd also recognises the option, and explains how to build with it.
+/// </summary>
 internal sealed class PbmOption
 {
-    private const string HowToBuild = "In a clone of the repository, run 'dotnet publish src/HyperToken.Node -o artifacts/pbm -p:PetabridgeCmd=true', "
+    private const string HowToBuild = "In a clone of the repository, run 'dotnet publish src/HyperToken.Node -o artifacts/pbm "
+        + "-p:PetabridgeCmd=true', "
         + "or build the image with '--build-arg PetabridgeCmd=true'. --admin and 'hypertoken inspect' work in every build";
 
     private readonly Option<string?> _option = new("--pbm")
@@ -33,5 +36,6 @@ internal sealed class PbmOption
 
     /// <summary>The address at which pbm's host will listen; null for no host.</summary>
     /// <exception cref="UsageException">The address cannot be used.</exception>
-    public IPEndPoint? Read(ParseResult parsed) => EndpointOption.TryParse(parsed.GetValue(_option)) is { } given ? PbmHost.Probe(given) : null;
+    public IPEndPoint? Read(ParseResult parsed) =>
+        EndpointOption.TryParse(parsed.GetValue(_option)) is { } given ? PbmHost.Probe(given) : null;
 }

@@ -57,7 +57,8 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
         {
             await peer.BroadcastAsync("line", Encoding.UTF8.GetBytes(line));
         }
-        catch (Exception refused) when (refused is PeerBusyException or ArgumentException or PeerUnavailableException or AskTimeoutException or LogFileException)
+        catch (Exception refused)
+            when (refused is PeerBusyException or ArgumentException or PeerUnavailableException or AskTimeoutException or LogFileException)
         {
             Report(refused.Message);
         }

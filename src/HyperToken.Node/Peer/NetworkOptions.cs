@@ -23,21 +23,26 @@ internal sealed class NetworkOptions
           2  wrong usage, a port in use or an unusable file; one line on standard error says what is wrong and how to fix it
         """;
 
-    /// <summary>The environment variable with the default of <c>--advertise</c>. Docker Swarm can put the name of a task there, but not into a command.</summary>
+    /// <summary>
+    /// The environment variable with the default of <c>--advertise</c>. Docker Swarm can put the name of a task there, but not into a
+    /// command.
+    /// </summary>
     public const string AdvertiseVariable = "HYPERTOKEN_ADVERTISE";
 
     private readonly Option<string> _listen;
     private readonly JoinOptions _join = new();
     private readonly Option<string?> _advertise = new("--advertise")
     {
-        Description = $"Address at which other peers reach this peer, if it differs from --listen, for example behind a proxy or in a container [default: the environment variable {AdvertiseVariable}]",
+        Description = $"Address at which other peers reach this peer, if it differs from --listen, for example behind a proxy or in a "
+            + $"container [default: the environment variable {AdvertiseVariable}]",
         HelpName = "URL",
         DefaultValueFactory = static _ => Environment.GetEnvironmentVariable(AdvertiseVariable) is { Length: > 0 } given ? given : null,
     };
 
     private readonly Option<string?> _key = new("--key")
     {
-        Description = "File with the peer's private key, which determines its id; created if it does not exist. Without this option, the peer gets a new id at each start",
+        Description = "File with the peer's private key, which determines its id; created if it does not exist. "
+            + "Without this option, the peer gets a new id at each start",
         HelpName = "FILE",
     };
 
@@ -52,7 +57,10 @@ internal sealed class NetworkOptions
     private readonly Option<string?> _secret = CommonOptions.Secret(". Without a secret, anyone who can reach this peer can join");
     private readonly Option<string?> _config = CommonOptions.Config();
     private readonly Option<bool> _json = CommonOptions.Json();
-    private readonly Option<bool> _logJson = new("--log-json") { Description = "Like --json, but also write log messages to standard output, as events named 'log', instead of to standard error" };
+    private readonly Option<bool> _logJson = new("--log-json")
+    {
+        Description = "Like --json, but also write log messages to standard output, as events named 'log', instead of to standard error",
+    };
     private readonly LogLevelOption _logLevel;
     private readonly AdminOptions _admin = new();
     private readonly PbmOption _pbm = new();
@@ -88,7 +96,9 @@ internal sealed class NetworkOptions
         _advertise.Validators.Add(result =>
         {
             if (result.GetValue(_advertise) is { } address && !IsAddress(FirstOf(address)))
-                result.AddError($"{AdvertiseName(result)} is '{address}'; allowed: an address of at most {Contact.MaxAddressLength} characters that begins with ws:// or wss://, as in ws://127.0.0.1:4100/overlay");
+                result.AddError(
+                    $"{AdvertiseName(result)} is '{address}'; allowed: an address of at most {Contact.MaxAddressLength} characters that "
+                    + "begins with ws:// or wss://, as in ws://127.0.0.1:4100/overlay");
         });
     }
 
@@ -121,7 +131,8 @@ internal sealed class NetworkOptions
     /// <exception cref="UsageException">The file of the secret cannot be read.</exception>
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
-            _cluster.ToSettings(parsed, config) + _claims.ToSetting(parsed) + _messageLog.ToSetting(parsed) + SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
+            _cluster.ToSettings(parsed, config) + _claims.ToSetting(parsed) + _messageLog.ToSetting(parsed)
+            + SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
             .WithFallback(config);
 
     /// <summary>The validated options.</summary>
@@ -156,7 +167,8 @@ internal sealed class NetworkOptions
 
         var first = FirstOf(given);
         if (first != given)
-            parsed.InvocationConfiguration.Error.WriteLine($"hypertoken: {AdvertiseName(parsed.GetResult(_advertise))} has several addresses; only the first is used, {first}.");
+            parsed.InvocationConfiguration.Error.WriteLine(
+                $"hypertoken: {AdvertiseName(parsed.GetResult(_advertise))} has several addresses; only the first is used, {first}.");
 
         return first;
     }

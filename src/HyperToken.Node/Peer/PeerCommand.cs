@@ -13,10 +13,14 @@ namespace HyperToken.Node.Peer;
 /// <summary>The verb <c>peer</c>: reads its options and runs it.</summary>
 internal sealed class PeerCommand
 {
-    private readonly NetworkOptions _network = new("Address to listen on for connections from other peers", "127.0.0.1:4100", defaultLogLevel: "warning");
+    private readonly NetworkOptions _network = new(
+        "Address to listen on for connections from other peers", "127.0.0.1:4100", defaultLogLevel: "warning");
     private readonly Option<string?> _strategy = StrategyOption.Create();
 
-    private readonly Option<bool> _leaf = new("--leaf") { Description = "Run as a leaf, which makes only outgoing connections, for example behind a firewall. Requires --join or --contacts" };
+    private readonly Option<bool> _leaf = new("--leaf")
+    {
+        Description = "Run as a leaf, which makes only outgoing connections, for example behind a firewall. Requires --join or --contacts",
+    };
     private readonly FileTransferOptions _files = new();
     private readonly SubscriptionOptions _subscription = new();
 
@@ -27,7 +31,8 @@ internal sealed class PeerCommand
     public static Command Create()
     {
         var peer = new PeerCommand();
-        var command = new Command("peer", "Runs one peer on the network. It broadcasts the lines you type and prints the broadcasts of other peers.");
+        var command = new Command(
+            "peer", "Runs one peer on the network. It broadcasts the lines you type and prints the broadcasts of other peers.");
         peer._network.AddTo(command, [peer._leaf, peer._strategy, .. peer._subscription.All, .. peer._files.All]);
         command.Validators.Add(result =>
         {
@@ -46,14 +51,16 @@ internal sealed class PeerCommand
         var folder = _files.OpenFolder(parsed);
         using var signals = StopSignals.OrClosedOutput(cancellation);
         using var output = _network.OpenOutput(parsed);
-        return await new PeerRun(settings, parsed.GetValue(_leaf), files, folder, _subscription.Read(parsed), output).RunAsync(signals.Token);
+        return await new PeerRun(settings, parsed.GetValue(_leaf), files, folder, _subscription.Read(parsed), output)
+            .RunAsync(signals.Token);
     }
 
     /// <summary>Reads the configuration, and rejects invalid settings before anything runs with them.</summary>
     private Config Compose(ParseResult parsed)
     {
         var config = _network.Configure(
-            parsed, UpSettings.Compose(_network.ConfigPath(parsed), parsed.GetValue(_strategy), links: null, k: null, alpha: null, ttl: null));
+            parsed,
+            UpSettings.Compose(_network.ConfigPath(parsed), parsed.GetValue(_strategy), links: null, k: null, alpha: null, ttl: null));
         OverlayListenerSettings.Create(config);
         return config;
     }

@@ -11,7 +11,8 @@ namespace HyperToken.Node.Peer;
 
 /// <summary>The peer is running. Other peers can connect to it, unless it is a leaf, which has no address.</summary>
 internal sealed record PeerReadyEvent(
-    string Engine, string Id, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Address) : ProgramEvent("ready")
+    string Engine, string Id, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Address)
+        : ProgramEvent("ready")
 {
     /// <summary>The admin endpoint's address, if there is one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -19,7 +20,9 @@ internal sealed record PeerReadyEvent(
 
     public override IEnumerable<string> ToLines() =>
     [
-        Address is null ? $"peer {Id[..8]} is a leaf: it connects to others, and nobody connects to it" : $"peer {Id[..8]} listens at {Address}",
+        Address is null
+            ? $"peer {Id[..8]} is a leaf: it connects to others, and nobody connects to it"
+            : $"peer {Id[..8]} listens at {Address}",
         $"  type a line to broadcast it{(Address is null ? "" : $"; other peers join with --join {Address}")}; engine {Engine}",
         .. AdminLine.Of(Admin),
     ];
@@ -34,7 +37,8 @@ internal sealed record PeerJoinedEvent(string Seed, int Contacts) : ProgramEvent
 /// <summary>A bootstrap peer could not be reached, or the contacts could not be saved; the peer tries again.</summary>
 internal sealed record SeedFailedEvent(string Message, double RetrySeconds, bool HasJoined) : ProgramEvent("seedFailed")
 {
-    public override IEnumerable<string> ToLines() => [$"{(HasJoined ? "joined, but" : "not joined yet")}: {Message} Trying again in {RetrySeconds:0.#} s."];
+    public override IEnumerable<string> ToLines() =>
+        [$"{(HasJoined ? "joined, but" : "not joined yet")}: {Message} Trying again in {RetrySeconds:0.#} s."];
 }
 
 /// <summary>The peer has received a message.</summary>
@@ -54,7 +58,8 @@ internal sealed record PeerMessageEvent(string From, string Type, string Text, i
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? MayBeRepeated { get; init; }
 
-    public override IEnumerable<string> ToLines() => [$"{Client ?? From[..8]}{(MayBeRepeated == true ? " (may be repeated)" : "")}: {Text}"];
+    public override IEnumerable<string> ToLines() =>
+        [$"{Client ?? From[..8]}{(MayBeRepeated == true ? " (may be repeated)" : "")}: {Text}"];
 
     /// <summary>Shows a client's MessagePack as JSON.</summary>
     public static string TextOf(EnvelopeBody body)
@@ -70,9 +75,11 @@ internal sealed record PeerMessageEvent(string From, string Type, string Text, i
 
 /// <summary>A link to another peer has opened or closed.</summary>
 internal sealed record PeerLinkEvent(
-    string Peer, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Address, bool IsOpen) : ProgramEvent("link")
+    string Peer, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Address, bool IsOpen)
+        : ProgramEvent("link")
 {
-    public static PeerLinkEvent Of(Contact contact, bool isOpen) => new(contact.Id.ToString(), contact.IsDialable ? contact.Address : null, isOpen);
+    public static PeerLinkEvent Of(Contact contact, bool isOpen) =>
+        new(contact.Id.ToString(), contact.IsDialable ? contact.Address : null, isOpen);
 
     public override IEnumerable<string> ToLines() =>
         [$"{(IsOpen ? "connected to" : "disconnected from")} peer {Peer[..8]}{(Address is null ? "" : $" at {Address}")}"];

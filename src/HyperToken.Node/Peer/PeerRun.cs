@@ -26,7 +26,13 @@ internal sealed class PeerRun
     /// <param name="folder">Stores received files; null if they are not saved.</param>
     /// <param name="subscription">Prints the broadcasts; null: they are printed as they arrive.</param>
     /// <param name="output">Standard output.</param>
-    public PeerRun(PeerSettings settings, bool isLeaf, IReadOnlyList<FileToSend> files, DownloadFolder? folder, PrintedSubscription? subscription, EventWriter output)
+    public PeerRun(
+        PeerSettings settings,
+        bool isLeaf,
+        IReadOnlyList<FileToSend> files,
+        DownloadFolder? folder,
+        PrintedSubscription? subscription,
+        EventWriter output)
     {
         _settings = settings;
         _isLeaf = isLeaf;
@@ -49,10 +55,14 @@ internal sealed class PeerRun
         await using var telemetry = await Telemetry.StartAsync(peer, _settings.Name);
         string? failure = null;
         await using (await peer.SubscribeAsync(OnPeerEvent))
-        await using (var admin = await PeerSetup.OpenAdminAsync(_settings, peer, new Reloader(_settings, peer, config => listener?.Reload(OverlayListenerSettings.Create(config)), _output)))
+        await using (var admin = await PeerSetup.OpenAdminAsync(
+            _settings, peer, new Reloader(_settings, peer, config => listener?.Reload(OverlayListenerSettings.Create(config)), _output)))
         {
             PbmHost.Start(_settings, system);
-            _output.Report(new PeerReadyEvent(Engine.Name, peer.Id.ToString(), address is null ? null : PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
+            _output.Report(new PeerReadyEvent(Engine.Name, peer.Id.ToString(), address is null ? null : PeerSetup.AddressOf(peer))
+            {
+                Admin = admin?.Address.ToString(),
+            });
             PbmHost.Announce(_settings.Pbm, _output);
             if (!_isLeaf)
                 PeerSetup.WarnAboutListenAddress(_settings, HyperTokenExtension.For(system).Settings, _output);
@@ -85,7 +95,8 @@ internal sealed class PeerRun
         switch (peerEvent)
         {
             case MessageReceived message when _subscription is null || message.Body.Target is not null:
-                Array.ForEach(IsFile(message.Body) ? Save(message.Body) : [PeerMessageEvent.Of(message.Body, message.Hops)], _output.Report);
+                Array.ForEach(
+                    IsFile(message.Body) ? Save(message.Body) : [PeerMessageEvent.Of(message.Body, message.Hops)], _output.Report);
                 break;
             case MembershipChanged { Change: MembershipChange.LinkOpened } opened:
                 _output.Report(PeerLinkEvent.Of(opened.Contact, isOpen: true));
@@ -99,13 +110,16 @@ internal sealed class PeerRun
         }
     }
 
-    /// <summary>A subscription also delivers the peer's own broadcasts, which are not printed. The log does not record hop counts.</summary>
+    /// <summary>
+    /// A subscription also delivers the peer's own broadcasts, which are not printed. The log does not record hop counts.
+    /// </summary>
     private ProgramEvent[] EventsOf(Confirmable<EnvelopeBody> received, HyperTokenPeer peer) =>
         received.Message.Origin == peer.Id ? []
         : IsFile(received.Message) ? Save(received.Message)
         : [PeerMessageEvent.Of(received.Message, hops: 0) with { MayBeRepeated = received.MayBeRepeated }];
 
-    private static bool IsFile(EnvelopeBody message) => message.ClientId is null && message.Type.StartsWith(FileToSend.TypePrefix, StringComparison.Ordinal);
+    private static bool IsFile(EnvelopeBody message) =>
+        message.ClientId is null && message.Type.StartsWith(FileToSend.TypePrefix, StringComparison.Ordinal);
 
     /// <summary>Saves a file if it should be saved, and returns the events that report it.</summary>
     private ProgramEvent[] Save(EnvelopeBody file)

@@ -19,7 +19,8 @@ namespace HyperToken.Node.Peer;
 /// <summary>The startup and shutdown steps that <c>peer</c> and <c>relay</c> share. An unusable port or file is a usage error.</summary>
 internal static class PeerSetup
 {
-    public const string ClaimsNeedKey = "--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.";
+    public const string ClaimsNeedKey =
+        "--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.";
 
     private static readonly TimeSpan ClusterLeaveTimeout = TimeSpan.FromSeconds(15);
 
@@ -31,7 +32,9 @@ internal static class PeerSetup
             throw new UsageException(ClaimsNeedKey);
 
         if (settings.IsInCluster && Cluster.Get(system) is var cluster && cluster.Settings.SeedNodes.All(cluster.SelfAddress.Equals))
-            system.Log.Warning("This node knows no other seed node, so after a restart it begins a second cluster. Give every node the same --cluster-seed options: this node first, then one or two others.");
+            system.Log.Warning(
+                "This node knows no other seed node, so after a restart it begins a second cluster. "
+                + "Give every node the same --cluster-seed options: this node first, then one or two others.");
 
         var peer = await (settings.IsInCluster ? ClusterPeer.StartPeerAsync(system, options) : system.HyperToken().StartPeerAsync(options));
         _ = IdleCollector.RunAsync(peer.Stopped);
@@ -43,7 +46,9 @@ internal static class PeerSetup
         return peer;
     }
 
-    /// <summary>The address at which others connect to a peer. It leaves out the part after a #, which only members of the same cluster need.</summary>
+    /// <summary>
+    /// The address at which others connect to a peer. It leaves out the part after a #, which only members of the same cluster need.
+    /// </summary>
     public static string AddressOf(HyperTokenPeer peer) => peer.Contact.Address.Split('#')[0];
 
     /// <summary>Leaves the network gracefully, if the peer is still running.</summary>
@@ -98,7 +103,9 @@ internal static class PeerSetup
         }
         catch (Exception unusable) when (unusable is IOException or SocketException)
         {
-            throw new UsageException($"--listen {settings.Listen} cannot be used: {unusable.GetBaseException().Message}. Name an address of this machine and a free port; port 0 picks one.");
+            throw new UsageException(
+                $"--listen {settings.Listen} cannot be used: {unusable.GetBaseException().Message}. "
+                + "Name an address of this machine and a free port; port 0 picks one.");
         }
     }
 
@@ -118,10 +125,16 @@ internal static class PeerSetup
     public static void WarnAboutListenAddress(PeerSettings settings, HyperTokenSettings network, EventWriter output)
     {
         if (network.NetworkSecret is null && network.AllowedPeers.Count == 0 && !IPAddress.IsLoopback(settings.Listen.Address))
-            output.Report(new PeerWarningEvent($"anybody who reaches {settings.Listen} can join this network, read all broadcasts and publish; --secret-file keeps others out."));
+            output.Report(
+                new PeerWarningEvent(
+                    $"anybody who reaches {settings.Listen} can join this network, read all broadcasts and publish; "
+                    + "--secret-file keeps others out."));
 
         if (settings.Advertise is null && IsWildcard(settings.Listen.Address) && OwnAddress.FindSingle() is null)
-            output.Report(new PeerWarningEvent($"other machines cannot connect to {settings.Listen.Address}; use --advertise to name the address at which they reach this one."));
+            output.Report(
+                new PeerWarningEvent(
+                    $"other machines cannot connect to {settings.Listen.Address}; "
+                    + "use --advertise to name the address at which they reach this one."));
     }
 
     /// <summary>Joins the network, and joins again whenever the peer is alone.</summary>
@@ -130,7 +143,8 @@ internal static class PeerSetup
         try
         {
             var sources = settings.IsInCluster ? [.. settings.Seeds.Sources, new ClusterMembers(system)] : settings.Seeds.Sources;
-            return await SeedKeeper.StartAsync(peer, settings.Seeds with { Sources = sources, Report = seedEvent => output.Report(EventOf(seedEvent)) });
+            return await SeedKeeper.StartAsync(
+                peer, settings.Seeds with { Sources = sources, Report = seedEvent => output.Report(EventOf(seedEvent)) });
         }
         catch (SeedException wrong)
         {
@@ -139,13 +153,15 @@ internal static class PeerSetup
     }
 
     /// <summary>Starts responding to the status requests of other peers, and opens the admin endpoint if one is configured.</summary>
-    public static async Task<AdminServer?> OpenAdminAsync(PeerSettings settings, HyperTokenPeer peer, Reloader reloader, params IReadOnlyList<IInspectionQuery> extraQueries)
+    public static async Task<AdminServer?> OpenAdminAsync(
+        PeerSettings settings, HyperTokenPeer peer, Reloader reloader, params IReadOnlyList<IInspectionQuery> extraQueries)
     {
         var status = await NetworkStatus.StartAsync(peer, settings.Name);
         try
         {
             return settings.Admin is { } admin
-                ? reloader.Admin = await AdminServer.StartAsync(admin, peer, [new NetworkQuery(status), new ClusterQuery(peer.Extension.System), reloader, .. extraQueries])
+                ? reloader.Admin = await AdminServer.StartAsync(
+                    admin, peer, [new NetworkQuery(status), new ClusterQuery(peer.Extension.System), reloader, .. extraQueries])
                 : null;
         }
         catch (AdminSettingsException wrong)

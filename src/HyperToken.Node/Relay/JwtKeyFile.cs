@@ -55,7 +55,8 @@ internal static class JwtKeyFile
         {
             foreach (var line in text[from..to].Split('\n'))
             {
-                if (!line.TrimStart().StartsWith('#') && (line.Contains(PemDelimiter, StringComparison.Ordinal) || LooksLikeSecret(line.Trim())))
+                if (!line.TrimStart().StartsWith('#')
+                    && (line.Contains(PemDelimiter, StringComparison.Ordinal) || LooksLikeSecret(line.Trim())))
                     throw NoKey(from);
 
                 from += line.Length + 1;

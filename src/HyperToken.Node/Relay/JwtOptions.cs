@@ -12,8 +12,10 @@ internal sealed class JwtOptions
         HelpName = "FILE",
     };
 
-    private readonly Option<string?> _issuer = new("--jwt-issuer") { Description = "Required issuer ('iss') of client JWTs", HelpName = "TEXT" };
-    private readonly Option<string?> _audience = new("--jwt-audience") { Description = "Required audience ('aud') of client JWTs", HelpName = "TEXT" };
+    private readonly Option<string?> _issuer =
+        new("--jwt-issuer") { Description = "Required issuer ('iss') of client JWTs", HelpName = "TEXT" };
+    private readonly Option<string?> _audience =
+        new("--jwt-audience") { Description = "Required audience ('aud') of client JWTs", HelpName = "TEXT" };
 
     public Option[] All => [_keyFile, _issuer, _audience];
 

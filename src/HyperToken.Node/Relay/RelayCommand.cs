@@ -18,26 +18,34 @@ namespace HyperToken.Node.Relay;
 internal sealed class RelayCommand
 {
     /// <summary>Relays run all the time, so they are supernodes; peers without an address attach to them.</summary>
-    private static readonly Config Defaults = ConfigurationFactory.ParseString("hypertoken { strategy = hybrid, supernode.permanent = on }");
+    private static readonly Config Defaults = ConfigurationFactory.ParseString(
+        "hypertoken { strategy = hybrid, supernode.permanent = on }");
 
-    private readonly NetworkOptions _network = new("Address to listen on for clients. Other relays and peers connect to the same address, at the path /overlay", "127.0.0.1:3000", defaultLogLevel: "info");
+    private readonly NetworkOptions _network = new(
+        "Address to listen on for clients. Other relays and peers connect to the same address, at the path /overlay",
+        "127.0.0.1:3000",
+        defaultLogLevel: "info");
     private readonly Option<string?> _rateLimit = new("--rate-limit")
     {
-        Description = "Maximum messages per second from one client, or 'off'. The relay disconnects a client that sends more [default: 100, or relay.rate-limit of --config]",
+        Description = "Maximum messages per second from one client, or 'off'. The relay disconnects a client that sends more [default: "
+            + "100, or relay.rate-limit of --config]",
         HelpName = "N",
     };
 
     private readonly Option<string?> _certificate = new("--certificate")
     {
-        Description = "Certificate for TLS, so that clients connect to wss://…: a PEM file together with --certificate-key, or a PFX file without a password",
+        Description = "Certificate for TLS, so that clients connect to wss://…: "
+            + "a PEM file together with --certificate-key, or a PFX file without a password",
         HelpName = "FILE",
     };
 
-    private readonly Option<string?> _certificateKey = new("--certificate-key") { Description = "PEM file with the certificate's private key", HelpName = "FILE" };
+    private readonly Option<string?> _certificateKey =
+        new("--certificate-key") { Description = "PEM file with the certificate's private key", HelpName = "FILE" };
 
     private readonly Option<string?> _clientToken = new("--client-token-file")
     {
-        Description = "File with the accepted client tokens, one per line. A client must present one, as in ws://127.0.0.1:3000?token=…. Without a token or JWT keys, clients are not authenticated",
+        Description = "File with the accepted client tokens, one per line. A client must present one, as in ws://127.0.0.1:3000?token=…. "
+            + "Without a token or JWT keys, clients are not authenticated",
         HelpName = "FILE",
     };
 
@@ -62,11 +70,13 @@ internal sealed class RelayCommand
     public static Command Create()
     {
         var relay = new RelayCommand();
-        var command = new Command("relay", "Runs a relay for HyperToken clients such as browsers. Relays that join each other act as one relay.");
+        var command = new Command(
+            "relay", "Runs a relay for HyperToken clients such as browsers. Relays that join each other act as one relay.");
         relay._rateLimit.Validators.Add(result =>
         {
             var text = result.GetValue(relay._rateLimit);
-            if (text is not (null or "off") && !(int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= 100_000))
+            if (text is not (null or "off")
+                && !(int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= 100_000))
                 result.AddError($"--rate-limit is '{text}'; allowed: a whole number from 1 to 100000, or off");
         });
         command.Validators.Add(result =>
@@ -111,10 +121,12 @@ internal sealed class RelayCommand
     /// <summary>Reads the configuration, and rejects invalid settings before anything runs with them.</summary>
     private Config Compose(ParseResult parsed)
     {
-        var baseConfig = _network.Configure(parsed, UpSettings.Compose(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
+        var baseConfig = _network.Configure(
+            parsed, UpSettings.Compose(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
             .WithFallback(Defaults);
         var clientHocon = RateLimit(parsed.GetValue(_rateLimit), baseConfig)
-            + SecretFile.ToSetting("hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
+            + SecretFile.ToSetting(
+                "hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
             + SecretFile.ToSetting("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)
             + (parsed.GetValue(_roomFolder) is { } folder ? $"hypertoken.relay.room.folder = {HoconVariables.Quote(folder)}\n" : "");
         var config = ConfigurationFactory.ParseString(clientHocon).WithFallback(baseConfig);
@@ -131,7 +143,8 @@ internal sealed class RelayCommand
         {
             null => "",
             "off" => $"{OnExceeded} = off\n",
-            _ => $"hypertoken.relay.rate-limit {{ max-messages = {limit}, window = 1 s }}\n" + (baseConfig.GetString(OnExceeded) == "off" ? $"{OnExceeded} = close\n" : ""),
+            _ => $"hypertoken.relay.rate-limit {{ max-messages = {limit}, window = 1 s }}\n"
+                + (baseConfig.GetString(OnExceeded) == "off" ? $"{OnExceeded} = close\n" : ""),
         };
     }
 }

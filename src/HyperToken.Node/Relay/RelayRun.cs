@@ -43,7 +43,10 @@ internal sealed class RelayRun
         await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, ReloaderOf(server, peer, relay), new RelayQuery(relay)))
         {
             PbmHost.Start(peerSettings, system);
-            _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), clientAddress, PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
+            _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), clientAddress, PeerSetup.AddressOf(peer))
+            {
+                Admin = admin?.Address.ToString(),
+            });
             PbmHost.Announce(peerSettings.Pbm, _output);
             PeerSetup.WarnAboutListenAddress(peerSettings, HyperTokenExtension.For(system).Settings, _output);
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, relay.Stopped, peer.Stopped);
@@ -63,9 +66,12 @@ internal sealed class RelayRun
         {
             return await RelayServer.StartAsync(endpoint, _settings.Certificate);
         }
-        catch (Exception wrong) when (_settings.Certificate is { } certificate && wrong is not (IOException { InnerException: not null } or SocketException))
+        catch (Exception wrong)
+            when (_settings.Certificate is { } certificate && wrong is not (IOException { InnerException: not null } or SocketException))
         {
-            throw new UsageException($"--certificate {certificate.Path} cannot be used: {wrong.Message.TrimEnd('.')}. Name a PEM file, and its key with --certificate-key; or a PFX file without a password.");
+            throw new UsageException(
+                $"--certificate {certificate.Path} cannot be used: {wrong.Message.TrimEnd('.')}. "
+                + "Name a PEM file, and its key with --certificate-key; or a PFX file without a password.");
         }
     }
 
@@ -76,7 +82,8 @@ internal sealed class RelayRun
     private void Reload(RelayServer server, ClientRelay relay, Config config)
     {
         var (running, reloaded) = (relay.Memory.Settings, ClientSettings.Create(config));
-        if ((running.ClientToken is not null && reloaded.ClientToken is null) || (running.AllowedOrigins.Count > 0 && reloaded.AllowedOrigins.Count == 0))
+        if ((running.ClientToken is not null && reloaded.ClientToken is null)
+            || (running.AllowedOrigins.Count > 0 && reloaded.AllowedOrigins.Count == 0))
             throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");
 
         server.Reload(_settings.Jwt?.ApplyTo(reloaded) ?? reloaded, OverlayListenerSettings.Create(config));

@@ -42,11 +42,13 @@ internal static class ReloadCommand
         {
             var settings = requestOptions.Read(parsed, parsed.GetValue(url)!) with { Query = "reload", IsCommand = true, View = LinesOf };
             using var signals = StopSignals.OrClosedOutput(cancellation);
-            return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error).RunAsync(signals.Token);
+            return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
+                .RunAsync(signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;
     }
 
-    private static IEnumerable<string> LinesOf(JsonElement response) => response.Deserialize<ReloadedEvent>(JsonSerializerOptions.Web)!.ToLines().Select(Printable.Of);
+    private static IEnumerable<string> LinesOf(JsonElement response) =>
+        response.Deserialize<ReloadedEvent>(JsonSerializerOptions.Web)!.ToLines().Select(Printable.Of);
 }

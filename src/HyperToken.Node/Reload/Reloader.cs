@@ -12,19 +12,23 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Reload;
 
-/// <summary>Reloads the settings of a running peer or relay. Validates all settings first, then applies those that can change at run time.</summary>
+/// <summary>
+/// Reloads the settings of a running peer or relay. Validates all settings first, then applies those that can change at run time.
+/// </summary>
 /// <param name="startupSettings">The settings with which the process has started.</param>
 /// <param name="peer">Its peer.</param>
 /// <param name="applyLimits">Applies the limits in a configuration to the server, or throws and changes nothing.</param>
 /// <param name="output">Standard output.</param>
-internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer, Action<Config> applyLimits, EventWriter output) : IAdminCommand
+internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer, Action<Config> applyLimits, EventWriter output)
+    : IAdminCommand
 {
     private const string Secret = "hypertoken.network-secret", AllowedPeers = "hypertoken.allowed-peers", AdminToken = "--admin-token-file";
 
     private static readonly string[] Reloadable =
     [
         Secret, AllowedPeers, AdminToken, LogLevelOption.Setting, "hypertoken.listener",
-        .. "client-token allowed-origins max-clients max-clients-per-address rate-limit queue stall-limit keep-alive ice".Split(' ').Select(name => $"hypertoken.relay.{name}"),
+        .. "client-token allowed-origins max-clients max-clients-per-address rate-limit queue stall-limit keep-alive ice".Split(' ')
+        .Select(name => $"hypertoken.relay.{name}"),
     ];
 
     private readonly Lock _lock = new();
@@ -64,7 +68,10 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
     {
         var network = HyperTokenSettings.Create(newSettings.Config);
         var values = ValuesOf(newSettings);
-        var changed = values.Keys.Union(_inEffect.Keys).Where(name => values.GetValueOrDefault(name) != _inEffect.GetValueOrDefault(name)).Order(StringComparer.Ordinal).ToArray();
+        var changed = values.Keys.Union(_inEffect.Keys)
+            .Where(name => values.GetValueOrDefault(name) != _inEffect.GetValueOrDefault(name))
+            .Order(StringComparer.Ordinal)
+            .ToArray();
 
         // Switching between an open and a private network needs a restart: the peer decides at startup who may read its log.
         var keepsPrivacy = IsPrivate(network) == IsPrivate(peer.Settings);
@@ -87,7 +94,8 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
 
     private static bool IsPrivate(HyperTokenSettings settings) => settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0;
 
-    private static bool IsReloadable(string name) => Reloadable.Any(known => name == known || name.StartsWith($"{known}.", StringComparison.Ordinal));
+    private static bool IsReloadable(string name) =>
+        Reloadable.Any(known => name == known || name.StartsWith($"{known}.", StringComparison.Ordinal));
 
     /// <summary>Lists all settings, so that one which returns to its default counts as changed too.</summary>
     private static Dictionary<string, string> ValuesOf(PeerSettings settings)

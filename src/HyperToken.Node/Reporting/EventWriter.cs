@@ -42,5 +42,6 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
         return new EventWriter(output, isJson);
     }
 
-    private static IEnumerable<string> LinesOf(ProgramEvent programEvent, bool isJson) => isJson ? [programEvent.ToJson()] : programEvent.ToLines().Select(Printable.Of);
+    private static IEnumerable<string> LinesOf(ProgramEvent programEvent, bool isJson) =>
+        isJson ? [programEvent.ToJson()] : programEvent.ToLines().Select(Printable.Of);
 }

@@ -24,7 +24,10 @@ internal static class Figure
         _ => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1_000_000_000} GB"),
     };
 
-    /// <summary>Formats a fraction as a percentage, rounded down so that less than 1 never shows as 100 %. The epsilon compensates for floating-point error in values such as 0.57.</summary>
+    /// <summary>
+    /// Formats a fraction as a percentage, rounded down so that less than 1 never shows as 100 %. The epsilon compensates for
+    /// floating-point error in values such as 0.57.
+    /// </summary>
     public static string Percent(double fraction) =>
         string.Create(CultureInfo.InvariantCulture, $"{Math.Floor((fraction * 10_000) + 1e-6) / 100:0.##} %");
 }

@@ -3,7 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace HyperToken.Node.Reporting;
 
-/// <summary>An event that the program reports on standard output. With <c>--json</c>, it is one object on one line, with the name first and the time last.</summary>
+/// <summary>
+/// An event that the program reports on standard output. With <c>--json</c>, it is one object on one line, with the name first and the time
+/// last.
+/// </summary>
 /// <param name="Event">The name.</param>
 internal abstract record ProgramEvent([property: JsonPropertyOrder(-1)] string Event)
 {

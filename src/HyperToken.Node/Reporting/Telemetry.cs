@@ -60,7 +60,8 @@ internal sealed class Telemetry : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            Console.Error.WriteLine($"hypertoken: the collector did not take the last metrics and traces within {FlushTimeout.TotalSeconds} s.");
+            Console.Error.WriteLine(
+                $"hypertoken: the collector did not take the last metrics and traces within {FlushTimeout.TotalSeconds} s.");
         }
     }
 
@@ -68,7 +69,8 @@ internal sealed class Telemetry : IAsyncDisposable
     {
         // The operator's variables override our description of the service.
         var sdk = new Builder(new ServiceCollection())
-            .ConfigureResource(resource => resource.AddService("hypertoken", serviceVersion: Engine.Version, serviceInstanceId: name).AddEnvironmentVariableDetector())
+            .ConfigureResource(resource =>
+                resource.AddService("hypertoken", serviceVersion: Engine.Version, serviceInstanceId: name).AddEnvironmentVariableDetector())
             .WithMetrics(metrics => metrics.AddMeter(PeerMetrics.MeterName, RuntimeMeter))
             .WithTracing(traces => traces.AddSource(PeerMetrics.MeterName));
         if (!hasSampler)

@@ -36,7 +36,8 @@ internal sealed class TelemetryVariables
 
     private string? Value(string variable) => _read(variable)?.Trim() is { Length: > 0 } value ? value : null;
 
-    private bool IsSetForAnySignal(string name) => (Value($"{Otlp}{name}") ?? Value($"{Otlp}METRICS_{name}") ?? Value($"{Otlp}TRACES_{name}")) is not null;
+    private bool IsSetForAnySignal(string name) =>
+        (Value($"{Otlp}{name}") ?? Value($"{Otlp}METRICS_{name}") ?? Value($"{Otlp}TRACES_{name}")) is not null;
 
     private bool IsExported(string signal)
     {

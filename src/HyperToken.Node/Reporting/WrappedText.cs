@@ -44,7 +44,9 @@ internal static class WrappedText
         return gap < 0 ? null : line.Length - line[gap..].TrimStart().Length;
     }
 
-    /// <summary>The last space that keeps the line short enough, or else the first one after a word that is too long; -1: there is none.</summary>
+    /// <summary>
+    /// The last space that keeps the line short enough, or else the first one after a word that is too long; -1: there is none.
+    /// </summary>
     private static int BreakOf(string line, int start, int width)
     {
         var last = line.LastIndexOf(' ', width);

@@ -11,7 +11,9 @@ internal sealed class IdleCollector
     /// <summary>A process that allocates less than this between two checks is idle, so a GC pause does no harm.</summary>
     private const long IdleBytes = 4 << 20;
 
-    /// <summary>Retained messages expire later, so collect again after 2, 4, 8 … checks, backing off to about once in three hours.</summary>
+    /// <summary>
+    /// Retained messages expire later, so collect again after 2, 4, 8 … checks, backing off to about once in three hours.
+    /// </summary>
     private const int MaxBackoffChecks = 1024;
 
     private long _allocated;

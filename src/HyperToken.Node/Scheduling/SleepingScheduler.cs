@@ -39,7 +39,9 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
-    /// <summary>Runs the remaining jobs once, as Akka.NET's scheduler does, so that no caller waits for a time-out that never fires.</summary>
+    /// <summary>
+    /// Runs the remaining jobs once, as Akka.NET's scheduler does, so that no caller waits for a time-out that never fires.
+    /// </summary>
     public void Dispose()
     {
         lock (_gate)
@@ -52,7 +54,8 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
             Log.Warning("The scheduler has not stopped within {Timeout}, because a job is still running", _shutdownTimeout);
     }
 
-    protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
+    protected override void InternalScheduleTellOnce(
+        TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
         InternalScheduleOnce(delay, () => receiver.Tell(message, sender), cancelable);
 
     protected override void InternalScheduleTellRepeatedly(
@@ -62,7 +65,8 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable cancelable) =>
         InternalScheduleOnce(delay, action.Run, cancelable);
 
-    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
+    protected override void InternalScheduleRepeatedly(
+        TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
         InternalScheduleRepeatedly(initialDelay, interval, action.Run, cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>

@@ -2,7 +2,9 @@ using Akka.Actor;
 
 namespace HyperToken.Node.Scheduling;
 
-/// <summary>Holds the jobs of a scheduler. A job is due at the first tick after its delay; jobs of one tick keep the order in which they were added.</summary>
+/// <summary>
+/// Holds the jobs of a scheduler. A job is due at the first tick after its delay; jobs of one tick keep the order in which they were added.
+/// </summary>
 /// <param name="tick">The time between two ticks.</param>
 internal sealed class TimerQueue(TimeSpan tick)
 {
@@ -22,7 +24,8 @@ internal sealed class TimerQueue(TimeSpan tick)
     public TimeSpan NextDeadline => _jobs.TryPeek(out _, out var priority) ? TimeSpan.FromTicks(priority.Deadline) : TimeSpan.MaxValue;
 
     /// <summary>The pending jobs, in the order in which they are due.</summary>
-    public IEnumerable<Job> Remaining => _jobs.UnorderedItems.OrderBy(item => item.Priority).Select(item => item.Element).Where(job => !job.IsCancelled);
+    public IEnumerable<Job> Remaining =>
+        _jobs.UnorderedItems.OrderBy(item => item.Priority).Select(item => item.Element).Where(job => !job.IsCancelled);
 
     public void Add(Job job, TimeSpan now, TimeSpan delay)
     {
@@ -33,7 +36,9 @@ internal sealed class TimerQueue(TimeSpan tick)
         _jobs.Enqueue(job, (earliest - (earliest % tick.Ticks) + tick.Ticks, _added++));
     }
 
-    /// <summary>Takes the next job that is due, if any. A repeating job is added again, and does not make up for runs that it has missed.</summary>
+    /// <summary>
+    /// Takes the next job that is due, if any. A repeating job is added again, and does not make up for runs that it has missed.
+    /// </summary>
     public Job? TakeDue(TimeSpan now)
     {
         while (_jobs.TryPeek(out var job, out _) && (job.IsCancelled || NextDeadline <= now))

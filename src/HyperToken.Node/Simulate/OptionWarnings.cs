@@ -14,7 +14,8 @@ internal static partial class OptionWarnings
 
     /// <summary>Warns about options that are set but affect none of the runs.</summary>
     public static IEnumerable<string> ForIneffectiveOptions(IReadOnlyList<PlannedRun> runs) => SimulationSettings.All
-        .Where(setting => runs.All(run => WhyIneffective(setting, run.Options) is not null) && runs.Any(run => setting.Get(run.Options) != setting.Get(Defaults)))
+        .Where(setting => runs.All(run => WhyIneffective(setting, run.Options) is not null)
+            && runs.Any(run => setting.Get(run.Options) != setting.Get(Defaults)))
         .Select(setting => $"{setting.OptionName} changes nothing here: {WhyIneffective(setting, runs[0].Options)}.");
 
     /// <summary>Warns about lists that look like one number, such as <c>1,500</c> or <c>2,5</c>.</summary>
@@ -24,7 +25,8 @@ internal static partial class OptionWarnings
         foreach (var (setting, text) in given.Where(one => one.Key is { Kind: SettingKind.Number, Name: not "seed" }))
         {
             if (string.Join(" or ", InterpretationsOf(text).Where(number => Allows(setting, number))) is { Length: > 0 } meant)
-                yield return $"{setting.OptionName} {text} is a list of {text.Split(',').Length} values, each for a run of its own; for one number, write {meant}.";
+                yield return $"{setting.OptionName} {text} is a list of {text.Split(',').Length} values, each for a run of its own; "
+                    + $"for one number, write {meant}.";
         }
     }
 
@@ -48,7 +50,8 @@ internal static partial class OptionWarnings
     private static string? WhyIneffective(SimulationSetting setting, SimulationOptions run) => setting.Name switch
     {
         "fanOut" when run.EffectivePlan != BroadcastPlan.Epidemic => "only --plan epidemic uses it",
-        "ttl" when run.EffectivePlan is BroadcastPlan.Tree or BroadcastPlan.Supernode => "broadcasts along a tree always have 64 hops; try --plan epidemic",
+        "ttl" when run.EffectivePlan is BroadcastPlan.Tree or BroadcastPlan.Supernode =>
+            "broadcasts along a tree always have 64 hops; try --plan epidemic",
         "crashWindow" or "crashBefore" when run is { Crash: 0, CrashSupernodes: 0, CrashRegion: false } => "nobody crashes without --crash",
         "ignoreRegions" when run.Regions is null => "there are none without --regions",
         "claimTime" or "hostileKeepers" when run.Claims == 0 => "nothing is claimed without --claims",
@@ -56,7 +59,8 @@ internal static partial class OptionWarnings
         "publishers" when run.Publishers >= run.Peers => "all peers may publish anyway",
         "rate" when run.Broadcasts < 2 => "there is no second broadcast",
         "large" when run.Large is null || run.Large.Every > run.Broadcasts => "the broadcasts end before the first large one",
-        "maxWhole" when Math.Max(run.Size, run.Large?.Size ?? 0) <= Math.Min(run.MaxWholeBytes, Defaults.MaxWholeBytes) => "no broadcast is that long",
+        "maxWhole" when Math.Max(run.Size, run.Large?.Size ?? 0) <= Math.Min(run.MaxWholeBytes, Defaults.MaxWholeBytes) =>
+            "no broadcast is that long",
         _ => null,
     };
 

@@ -36,13 +36,20 @@ internal sealed class SimulateCommand
     };
 
     private readonly Option<bool> _csv = new("--csv") { Description = "Write comma-separated values to standard output, and nothing else" };
-    private readonly Option<bool> _decimalComma = new("--decimal-comma") { Description = "With --csv: write 80,987 for 80.987, and semicolons between the values, as spreadsheets in much of Europe expect" };
+    private readonly Option<bool> _decimalComma = new("--decimal-comma")
+    {
+        Description = "With --csv: write 80,987 for 80.987, and semicolons between the values, as spreadsheets in much of Europe expect",
+    };
     private readonly Option<bool> _json = new("--json") { Description = "Write a JSON array to standard output, and nothing else" };
 
-    private readonly Option<int?> _seeds = NumberOption.Of("--seeds", "Repeat every run with N consecutive random seeds, starting at --seed", 1, 10_000);
+    private readonly Option<int?> _seeds = NumberOption.Of(
+        "--seeds", "Repeat every run with N consecutive random seeds, starting at --seed", 1, 10_000);
 
     private readonly Option<int?> _search = NumberOption.Of(
-        "--search", "Search for protocol faults: run N random scenarios and check the protocol's invariants in each", 1, SearchSettings.MaxSeeds);
+        "--search",
+        "Search for protocol faults: run N random scenarios and check the protocol's invariants in each",
+        1,
+        SearchSettings.MaxSeeds);
 
     private SimulateCommand(SimulationRunner? simulator, FaultSearcher searcher) => (_simulator, _searcher) = (simulator, searcher);
 
@@ -106,22 +113,30 @@ internal sealed class SimulateCommand
         if (json && csv)
             throw new UsageException("--json and --csv cannot both be written to standard output; give one of them.");
 
-        var format = json ? OutputFormat.Json : decimalComma ? OutputFormat.CsvWithDecimalComma : csv ? OutputFormat.Csv : OutputFormat.Tables;
+        var format = json
+            ? OutputFormat.Json
+            : decimalComma ? OutputFormat.CsvWithDecimalComma : csv ? OutputFormat.Csv : OutputFormat.Tables;
         var plots = parsed.GetValue(_plot) is { } path ? new ResultFolder(path, $"--plot {path}") : null;
-        var settings = SimulateSettings.Compose(parsed.GetValue(_scenario), WithSeeds([.. Given(parsed)], parsed.GetValue(_seeds)), format, plots);
-        return parsed.GetValue(_report) is { } report ? settings with { Report = ReportFile.Of(report, parsed.Tokens.Select(token => token.Value)) } : settings;
+        var settings = SimulateSettings.Compose(
+            parsed.GetValue(_scenario), WithSeeds([.. Given(parsed)], parsed.GetValue(_seeds)), format, plots);
+        return parsed.GetValue(_report) is { } report
+            ? settings with { Report = ReportFile.Of(report, parsed.Tokens.Select(token => token.Value)) }
+            : settings;
     }
 
     /// <summary>Expands <c>--seeds N</c> into a list of values for <c>--seed</c>.</summary>
-    private static IEnumerable<KeyValuePair<SimulationSetting, string>> WithSeeds(IReadOnlyList<KeyValuePair<SimulationSetting, string>> given, int? count)
+    private static IEnumerable<KeyValuePair<SimulationSetting, string>> WithSeeds(
+        IReadOnlyList<KeyValuePair<SimulationSetting, string>> given, int? count)
     {
         if (count is null)
             return given;
 
         var seed = SimulationSettings.Find("seed")!;
         var first = given.Where(one => one.Key == seed).Select(one => one.Value).FirstOrDefault(seed.Default);
-        if (!ulong.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > ulong.MaxValue - (ulong)count)
-            throw new UsageException($"--seeds counts from --seed, which is '{first}'; give --seed one whole number, or leave out --seeds.");
+        if (!ulong.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            || number > ulong.MaxValue - (ulong)count)
+            throw new UsageException(
+                $"--seeds counts from --seed, which is '{first}'; give --seed one whole number, or leave out --seeds.");
 
         var seeds = string.Join(',', Enumerable.Range(0, count.Value).Select(after => number + (ulong)after));
         return [.. given.Where(one => one.Key != seed), KeyValuePair.Create(seed, seeds)];

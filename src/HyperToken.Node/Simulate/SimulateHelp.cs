@@ -115,6 +115,8 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
     {
         string[] notes = [setting.Limits, setting.Default.Length == 0 ? "" : $"default: {setting.Default}"];
         var joinedNotes = string.Join("; ", notes.Where(note => note.Length > 0));
-        return ($"{setting.OptionName} {setting.ValueName}".TrimEnd(), joinedNotes.Length == 0 ? setting.Description : $"{setting.Description} [{joinedNotes}]");
+        return (
+            $"{setting.OptionName} {setting.ValueName}".TrimEnd(),
+            joinedNotes.Length == 0 ? setting.Description : $"{setting.Description} [{joinedNotes}]");
     }
 }

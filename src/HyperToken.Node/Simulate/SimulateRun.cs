@@ -54,9 +54,12 @@ internal sealed class SimulateRun(
     {
         try
         {
-            var results = simulator is null ? SimulationBatch.RunSimulationBatch(Options, progress, stop) : SimulationBatch.RunSimulationBatch(Options, simulator, progress, stop);
+            var results = simulator is null
+                ? SimulationBatch.RunSimulationBatch(Options, progress, stop)
+                : SimulationBatch.RunSimulationBatch(Options, simulator, progress, stop);
             var swept = Sweep.Of(settings.Runs);
-            return [.. results.Select((result, i) => result with { Case = settings.Runs[i].Case, Swept = Sweep.ValuesOf(settings.Runs[i], swept) })];
+            return [.. results.Select((result, i) =>
+                result with { Case = settings.Runs[i].Case, Swept = Sweep.ValuesOf(settings.Runs[i], swept) })];
         }
         finally
         {
@@ -82,7 +85,8 @@ internal sealed class SimulateRun(
 
     private void Write(ReportFile file, IReadOnlyList<SimulationResult> results, ExpectationCheck check)
     {
-        var page = new HtmlReport(settings.Title, file.Command, Engine.Version).Format(Options, results, check.Broken.Select(limit => $"{limit}"));
+        var page = new HtmlReport(settings.Title, file.Command, Engine.Version)
+            .Format(Options, results, check.Broken.Select(limit => $"{limit}"));
         error.WriteLine($"report: {file.Folder.Write(file.Name, Encoding.UTF8.GetBytes(page))}");
     }
 

@@ -38,10 +38,22 @@ internal sealed record SimulateSettings
         {
             var run = ScenarioRun.Parse(given);
             if (scenario is null)
-                return new SimulateSettings { Runs = [.. run.ToOptions().Select(options => new PlannedRun(options, null, Expectations.None))], Format = format, Plots = plots };
+                return new SimulateSettings
+                {
+                    Runs = [.. run.ToOptions().Select(options => new PlannedRun(options, null, Expectations.None))],
+                    Format = format,
+                    Plots = plots,
+                };
 
             var loaded = Scenario.Load(scenario);
-            return new SimulateSettings { Runs = loaded.ToRuns(run), Format = format, Plots = plots, Title = TitleOf(loaded), ScenarioWarning = loaded.Warning };
+            return new SimulateSettings
+            {
+                Runs = loaded.ToRuns(run),
+                Format = format,
+                Plots = plots,
+                Title = TitleOf(loaded),
+                ScenarioWarning = loaded.Warning,
+            };
         }
         catch (SimulationOptionsException wrong)
         {

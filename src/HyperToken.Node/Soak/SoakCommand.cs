@@ -29,14 +29,21 @@ internal static class SoakCommand
         var peers = NumberOption.Of("--peers", "Number of peers to run in this process", 10, 10_000, 100);
         var minutes = NumberOption.Of("--minutes", "Duration of the measurement, in minutes", 1, 100_000, 10);
         var seed = NumberOption.OfAny("--seed", "Random seed", 1);
-        var command = new Command("soak", "Checks for leaks: runs a network in this process with crashes, joins and unreliable links, and verifies that memory, handles, timers and queues do not grow.");
+        var command = new Command(
+            "soak",
+            "Checks for leaks: runs a network in this process with crashes, joins and unreliable links, and verifies that memory, handles, "
+            + "timers and queues do not grow.");
         foreach (var option in (Option[])[peers, minutes, seed])
             command.Options.Add(option);
 
         command.SetAction(async (parsed, cancellation) =>
         {
             using var signals = StopSignals.OrClosedOutput(cancellation);
-            var run = new SoakRun(parsed.GetValue(peers), TimeSpan.FromMinutes(parsed.GetValue(minutes)), parsed.GetValue(seed), parsed.InvocationConfiguration.Output);
+            var run = new SoakRun(
+                parsed.GetValue(peers),
+                TimeSpan.FromMinutes(parsed.GetValue(minutes)),
+                parsed.GetValue(seed),
+                parsed.InvocationConfiguration.Output);
             return await run.RunAsync(signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });

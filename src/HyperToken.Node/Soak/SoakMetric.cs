@@ -47,7 +47,8 @@ internal sealed class SoakSeries
     {
         var max = Math.Max(_values.Max(), 1);
         var plot = string.Concat(_values.Select(value => Bars[(int)Math.Min(Bars.Length - 1, Bars.Length * value / max)]));
-        return string.Create(CultureInfo.InvariantCulture, $"{_metric.Name,-18} {_first,12:0} {_last,12:0}  {(IsFlat ? "flat " : "GROWS")} {plot}");
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{_metric.Name,-18} {_first,12:0} {_last,12:0}  {(IsFlat ? "flat " : "GROWS")} {plot}");
     }
 
     private static double Median(double[] values)

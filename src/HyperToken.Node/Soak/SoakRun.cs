@@ -15,7 +15,9 @@ internal sealed class SoakRun
     private static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ChurnInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>The default repair window. Short runs use a shorter window, so that the number of retained messages levels off early enough.</summary>
+    /// <summary>
+    /// The default repair window. Short runs use a shorter window, so that the number of retained messages levels off early enough.
+    /// </summary>
     private static readonly TimeSpan MaxRepairWindow = TimeSpan.FromMinutes(2);
 
     private readonly UpSettings _settings;
@@ -35,8 +37,12 @@ internal sealed class SoakRun
         _duration = duration;
         _output = output;
         _repairWindow = TimeSpan.FromSeconds(Math.Clamp(duration.TotalSeconds / 6, 10, MaxRepairWindow.TotalSeconds));
-        var window = string.Create(CultureInfo.InvariantCulture, $"hypertoken.broadcast.repair {{ window = {_repairWindow.TotalSeconds:0} s, retention = {2 * _repairWindow.TotalSeconds:0} s }}");
-        var config = ConfigurationFactory.ParseString(window).WithFallback(UpSettings.Compose(null, strategy: null, links: "pipe", null, null, null));
+        var window = string.Create(
+            CultureInfo.InvariantCulture,
+            $"hypertoken.broadcast.repair {{ window = {_repairWindow.TotalSeconds:0} s, retention = "
+            + $"{2 * _repairWindow.TotalSeconds:0} s }}");
+        var config = ConfigurationFactory.ParseString(window)
+            .WithFallback(UpSettings.Compose(null, strategy: null, links: "pipe", null, null, null));
         _settings = new UpSettings
         {
             Peers = peers,
@@ -56,7 +62,9 @@ internal sealed class SoakRun
         try
         {
             await network.StartAsync(new StartProgress(_settings.Peers), stop);
-            _output.WriteLine($"{_settings.Peers} peers have joined; the measurement begins in {2 * _repairWindow.TotalSeconds:0} s and takes {_duration.TotalMinutes:0} min");
+            _output.WriteLine(
+                $"{_settings.Peers} peers have joined; "
+                + $"the measurement begins in {2 * _repairWindow.TotalSeconds:0} s and takes {_duration.TotalMinutes:0} min");
             await SoakAsync(network, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -113,7 +121,8 @@ internal sealed class SoakRun
         _output.WriteLine();
         _output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{_totals.Broadcasts} lines, {Figure.Percent(_totals.DeliveryRate)} delivered ({missing} missing, {_tracker.DeliveredAgain} twice), {_totals.CopiesPerPeer:0.00} copies a peer; {_tracker.KilledCount} peers crashed and were replaced"));
+            $"{_totals.Broadcasts} lines, {Figure.Percent(_totals.DeliveryRate)} delivered ({missing} missing, {_tracker.DeliveredAgain} "
+            + $"twice), {_totals.CopiesPerPeer:0.00} copies a peer; {_tracker.KilledCount} peers crashed and were replaced"));
         return allSeries.All(series => series.IsFlat) && missing == 0 && _tracker.DeliveredAgain == 0 ? ExitCode.Success : ExitCode.Failure;
     }
 }

@@ -66,7 +66,8 @@ internal static class StatusCommand
                 ? settings with { Query = "relay", Argument = "clients", View = StatusText.OfClients }
                 : settings with { Query = "network", View = StatusText.Of };
             using var signals = StopSignals.OrClosedOutput(cancellation);
-            return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error).RunAsync(signals.Token);
+            return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
+                .RunAsync(signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

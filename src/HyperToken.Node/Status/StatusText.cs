@@ -11,7 +11,11 @@ internal static class StatusText
 {
     private const int MaxTopics = 20, MaxNames = 10;
     private static readonly string[] TopicColumns = ["topic", "on", "subscribers"];
-    private static readonly string[] Columns = ["name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory", "encryption"];
+    private static readonly string[] Columns =
+    [
+        "name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory",
+        "encryption",
+    ];
     private static readonly string[] ClientColumns =
         ["client", "from", "since", "sends/s", "has sent", "gets/s", "has got", "waiting", "dropped", "room"];
 
@@ -34,7 +38,12 @@ internal static class StatusText
         foreach (var line in nodes.Concat(Topics(network.Nodes)).Concat(Subscriptions(network.Nodes)).Concat(Unattended(network.Nodes)))
             yield return line;
 
-        string[] notes = [.. Secrets(network.Nodes), .. Absent(network), .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}")];
+        string[] notes =
+        [
+            .. Secrets(network.Nodes),
+            .. Absent(network),
+            .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}"),
+        ];
         if (notes.Length > 0)
             yield return "";
         foreach (var note in notes)
@@ -46,7 +55,8 @@ internal static class StatusText
     {
         var view = answer.Deserialize<ClientsView>(JsonSerializerOptions.Web)!;
         var (count, clients) = view;
-        var summary = Figure.Count(count, "client") + (count > clients.Count ? $", of which these {clients.Count} are the busiest" : count > 1 ? ", the busiest first" : "");
+        var summary = Figure.Count(count, "client")
+            + (count > clients.Count ? $", of which these {clients.Count} are the busiest" : count > 1 ? ", the busiest first" : "");
         IEnumerable<string> table = count == 0 ? [] : ["", .. Table([ClientColumns, .. clients.Select(Row)], textColumns: 2)];
         return [summary, .. table, .. Rooms(view)];
     }
@@ -63,16 +73,20 @@ internal static class StatusText
         foreach (var left in network.Left)
             yield return $"left: {left.Name} ({left.Id[..8]}) shut down gracefully {Span(TimeSpan.FromSeconds(left.Seconds))} ago";
         foreach (var missing in network.Missing)
-            yield return $"missing: {missing.Name} ({missing.Id[..8]}) answered {Span(TimeSpan.FromSeconds(missing.Seconds))} ago, and does not now";
+            yield return $"missing: {missing.Name} ({missing.Id[..8]}) answered {Span(TimeSpan.FromSeconds(missing.Seconds))} ago, and "
+                + $"does not now";
         if (network.Missing.Count > 0)
-            yield return "Restart what has crashed. If the missing still run, the network is partitioned: restore the connection to them, and they rejoin by themselves.";
+            yield return "Restart what has crashed. If the missing still run, the network is partitioned: "
+                + "restore the connection to them, and they rejoin by themselves.";
     }
 
     /// <summary>Shows the progress of a secret rotation. Earlier releases report no fingerprints.</summary>
     private static IEnumerable<string> Secrets(IReadOnlyList<NodeView> nodes)
     {
         var groups = nodes.Where(node => node.Secrets.Count > 0).ToLookup(node => string.Join(", ", node.Secrets), node => node.Name);
-        return groups.Count < 2 && nodes.All(node => node.Secrets.Count < 2) ? [] : groups.Select(names => $"secrets {names.Key}: " + names.Count() switch
+        return groups.Count < 2 && nodes.All(node => node.Secrets.Count < 2)
+            ? []
+            : groups.Select(names => $"secrets {names.Key}: " + names.Count() switch
         {
             var all when all == nodes.Count => "all",
             > MaxNames and var count => $"{string.Join(", ", names.Take(MaxNames))} and {count - MaxNames} more",
@@ -85,18 +99,28 @@ internal static class StatusText
     private static IEnumerable<string> Table(string[][] rows, int textColumns)
     {
         int[] widths = [.. rows[0].Select((_, column) => rows.Max(row => row[column].Length))];
-        return rows.Select(row => string.Join("  ", row.Select((cell, column) => column < textColumns ? cell.PadRight(widths[column]) : cell.PadLeft(widths[column]))).TrimEnd());
+        return rows.Select(row =>
+            string.Join("  ", row.Select((cell, column) =>
+                column < textColumns ? cell.PadRight(widths[column]) : cell.PadLeft(widths[column]))).TrimEnd());
     }
 
     private static IEnumerable<string> Topics(IReadOnlyList<NodeView> nodes)
     {
         var topics = nodes.SelectMany(node => node.Topics, (node, topic) => (Name: topic.Key, Node: node.Name, Count: (long)topic.Value))
-            .GroupBy(each => each.Name, (name, all) => (Name: name, Nodes: all.Select(each => each.Node).ToArray(), Count: all.Sum(each => each.Count)))
+            .GroupBy(
+                each => each.Name,
+                (name, all) => (Name: name, Nodes: all.Select(each => each.Node).ToArray(), Count: all.Sum(each => each.Count)))
             .OrderByDescending(topic => topic.Count).ThenBy(topic => topic.Name, StringComparer.Ordinal)
             .ToArray();
         var rows = topics.Take(MaxTopics).Select(topic => (string[])
-            [Printable.Of(topic.Name), topic.Nodes.Length > 2 ? Text($"{topic.Nodes.Length} nodes") : Printable.Of(string.Join(", ", topic.Nodes)), Text($"{topic.Count}")]);
-        string[] omission = topics.Length > MaxTopics || nodes.Any(node => node.TopicCount > node.Topics.Count) ? ["There are more: 'hypertoken inspect topics' shows all"] : [];
+            [
+                Printable.Of(topic.Name),
+                topic.Nodes.Length > 2 ? Text($"{topic.Nodes.Length} nodes") : Printable.Of(string.Join(", ", topic.Nodes)),
+                Text($"{topic.Count}"),
+            ]);
+        string[] omission = topics.Length > MaxTopics || nodes.Any(node => node.TopicCount > node.Topics.Count)
+            ? ["There are more: 'hypertoken inspect topics' shows all"]
+            : [];
         return topics.Length == 0 ? [] : ["", .. Table([TopicColumns, .. rows], textColumns: 2), .. omission];
     }
 
@@ -115,7 +139,9 @@ internal static class StatusText
         var failures = nodes.SelectMany(node => node.Subscriptions.Where(each => each.OldestFailed is not null), (node, each) =>
             Printable.Of($"oldest failed message of {each.Name} on {node.Name}: {each.OldestFailed}, " +
                 $"{Figure.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));
-        return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], textColumns: 4), .. failures, .. cursorWarnings, .. omissions];
+        return rows.Length == 0
+            ? []
+            : ["", .. Table([SubscriptionColumns, .. rows], textColumns: 4), .. failures, .. cursorWarnings, .. omissions];
     }
 
     private static IEnumerable<string> Unattended(IReadOnlyList<NodeView> nodes)
@@ -136,7 +162,9 @@ internal static class StatusText
             return $"{peers}, of which {network.Nodes.Count} were asked and have answered";
 
         var silent = network.Peers - network.Nodes.Count;
-        var whole = network.IsWhole ? "in one piece" : network.Missing.Count > 0 ? $"{network.Missing.Count} missing" : "and perhaps more: some parts did not report in time";
+        var whole = network.IsWhole ? "in one piece"
+            : network.Missing.Count > 0 ? $"{network.Missing.Count} missing"
+            : "and perhaps more: some parts did not report in time";
         return $"{peers}, {whole}{(silent > 0 ? $"; {silent} did not answer" : "")}";
     }
 

@@ -43,7 +43,8 @@ internal sealed class FileDescriptor(int number)
     public bool WaitToRead(TimeSpan timeout) => Wait(PollEvents.Readable, timeout) != PollEvents.None;
 
     /// <summary>Waits until the other end is closed, and returns false if the system cannot tell.</summary>
-    public bool WaitForClose() => (Wait(PollEvents.None, Timeout.InfiniteTimeSpan) & (PollEvents.Broken | PollEvents.HungUp)) != PollEvents.None;
+    public bool WaitForClose() =>
+        (Wait(PollEvents.None, Timeout.InfiniteTimeSpan) & (PollEvents.Broken | PollEvents.HungUp)) != PollEvents.None;
 
     /// <summary>Reads some bytes and returns their number, which is 0 at the end.</summary>
     /// <exception cref="IOException">The read failed.</exception>
@@ -73,7 +74,9 @@ internal sealed class FileDescriptor(int number)
         return (int)count;
     }
 
-    /// <summary>Returns the other descriptors of this process for the same pipe, on Linux. The runtime keeps a copy of each standard stream.</summary>
+    /// <summary>
+    /// Returns the other descriptors of this process for the same pipe, on Linux. The runtime keeps a copy of each standard stream.
+    /// </summary>
     public FileDescriptor[] FindDuplicates()
     {
         var all = new DirectoryInfo("/proc/self/fd");
@@ -81,11 +84,15 @@ internal sealed class FileDescriptor(int number)
             return [];
 
         // One socket may serve as input and as output, and the output has to stay open.
-        var copies = all.EnumerateFileSystemInfos().Where(link => link.LinkTarget == pipe).Select(link => int.Parse(link.Name, CultureInfo.InvariantCulture));
+        var copies = all.EnumerateFileSystemInfos()
+            .Where(link => link.LinkTarget == pipe)
+            .Select(link => int.Parse(link.Name, CultureInfo.InvariantCulture));
         return [.. copies.Where(copy => copy > 2).Select(copy => new FileDescriptor(copy))];
     }
 
-    /// <summary>Closes this end by replacing it with another file. A plain close would free the descriptor number for the next socket.</summary>
+    /// <summary>
+    /// Closes this end by replacing it with another file. A plain close would free the descriptor number for the next socket.
+    /// </summary>
     public void ReplaceWith(SafeFileHandle file)
     {
         if (SystemDuplicate((int)file.DangerousGetHandle(), number) < 0)

@@ -17,9 +17,13 @@ internal sealed class InputPipe(FileDescriptor pipe, CancellationToken stop) : O
 
     /// <summary>Opens standard input; null if it is a file or a terminal, and on Windows.</summary>
     public static InputPipe? Open(CancellationToken stop) =>
-        OperatingSystem.IsWindows() || !Console.IsInputRedirected || FileDescriptor.Input.IsFile ? null : new InputPipe(FileDescriptor.Input, stop);
+        OperatingSystem.IsWindows() || !Console.IsInputRedirected || FileDescriptor.Input.IsFile
+            ? null
+            : new InputPipe(FileDescriptor.Input, stop);
 
-    /// <exception cref="OperationCanceledException">The pipe is drained, but the writer had not finished, so its last line may be truncated.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// The pipe is drained, but the writer had not finished, so its last line may be truncated.
+    /// </exception>
     /// <exception cref="IOException">The pipe cannot be read, or was not empty when it was closed.</exception>
     public override int Read(byte[] buffer, int offset, int count)
     {
@@ -34,7 +38,9 @@ internal sealed class InputPipe(FileDescriptor pipe, CancellationToken stop) : O
         if (read > 0 || _hasWriterEnded)
             return read;
 
-        throw _drained.Length < MaxDrainBytes ? new OperationCanceledException(stop) : new IOException("the peer has stopped, and the rest was not broadcast.");
+        throw _drained.Length < MaxDrainBytes
+            ? new OperationCanceledException(stop)
+            : new IOException("the peer has stopped, and the rest was not broadcast.");
     }
 
     private MemoryStream DrainAndClose()

@@ -18,7 +18,9 @@ internal sealed class LineQueue
     private long _lostSinceNotice;
     private string? _reason;
 
-    /// <summary>A full queue drops all new lines until it is empty. This produces one gap with one notice, instead of a notice after every line.</summary>
+    /// <summary>
+    /// A full queue drops all new lines until it is empty. This produces one gap with one notice, instead of a notice after every line.
+    /// </summary>
     private bool _isFull;
 
     /// <param name="output">The stream to write to.</param>

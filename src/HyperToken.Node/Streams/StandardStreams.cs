@@ -4,7 +4,9 @@ using HyperToken.Node.Logs;
 
 namespace HyperToken.Node.Streams;
 
-/// <summary>Standard output and standard error of the process. Writing to them never throws, and never blocks once they are queued.</summary>
+/// <summary>
+/// Standard output and standard error of the process. Writing to them never throws, and never blocks once they are queued.
+/// </summary>
 internal static class StandardStreams
 {
     private const int MaxOutputBytes = 64 << 20;
@@ -49,7 +51,8 @@ internal static class StandardStreams
         {
             OnGap = reason => Console.Error.WriteLine($"hypertoken: standard output loses lines: {reason}."),
         };
-        OutputClosed.Register(() => Console.Error.WriteLine("hypertoken: stopping, because the program that read standard output has ended."));
+        OutputClosed.Register(() =>
+            Console.Error.WriteLine("hypertoken: stopping, because the program that read standard output has ended."));
         return new LineWriter(_outputQueue.Add);
     }
 

@@ -12,12 +12,15 @@ internal sealed class SubscriptionsCommand
 {
     private readonly Argument<string[]> _words = new("URL VERB NAME ID|TIME")
     {
-        Description = $"The --admin address of the process (default: {InspectSettings.DefaultUrl}), followed by one of the verbs below and its arguments",
+        Description = $"The --admin address of the process (default: "
+            + $"{InspectSettings.DefaultUrl}), followed by one of the verbs below and its arguments",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private readonly Option<string?> _topic = new("--topic") { Description = "Select only the subscriptions to this topic or pattern", HelpName = "TOPIC" };
-    private readonly Option<string?> _node = new("--node") { Description = "Select only the subscriptions on this node", HelpName = "NODE" };
+    private readonly Option<string?> _topic =
+        new("--topic") { Description = "Select only the subscriptions to this topic or pattern", HelpName = "TOPIC" };
+    private readonly Option<string?> _node =
+        new("--node") { Description = "Select only the subscriptions on this node", HelpName = "NODE" };
     private readonly AskOptions _requestOptions = new();
 
     private SubscriptionsCommand()

@@ -14,18 +14,29 @@ namespace HyperToken.Node.Up;
 /// <summary>The verb <c>up</c>: reads its options and runs it.</summary>
 internal sealed class UpCommand
 {
-    private readonly Option<int> _peers = NumberOption.Of("--peers", "Number of peers to start in this process", 1, UpSettings.MaxPeers, 100);
+    private readonly Option<int> _peers = NumberOption.Of(
+        "--peers", "Number of peers to start in this process", 1, UpSettings.MaxPeers, 100);
     private readonly Option<int> _joinRate = NumberOption.Of("--join-rate", "Maximum number of peers to start per second", 1, 100_000, 200);
     private readonly Option<string?> _strategy = StrategyOption.Create();
     private readonly Option<string?> _preset = PresetOption();
     private readonly Option<string?> _links = LinksOption();
-    private readonly Option<int?> _k = NumberOption.Of("--k", "Kademlia's k: the bucket size of the routing table and the number of results of a lookup. Also sets the fan-out of epidemic broadcasts", 1, 255);
-    private readonly Option<int?> _alpha = NumberOption.Of("--alpha", "Kademlia's alpha: the number of concurrent queries in a lookup", 1, 32);
-    private readonly Option<int?> _ttl = NumberOption.Of("--ttl", "Hop limit of epidemic broadcasts. Tree broadcasts, the default, always have a limit of 64", 1, 255);
-    private readonly Option<ulong> _seed = NumberOption.OfAny("--seed", "Random seed. Runs with the same seed have the same peer ids and random choices, but not the same timing", 1);
-    private readonly StoreOption _claims = StoreOption.Claims("All peers of this process share the file. Use the same --seed to give them the same ids again");
+    private readonly Option<int?> _k = NumberOption.Of(
+        "--k",
+        "Kademlia's k: the bucket size of the routing table and the number of results of a lookup. "
+        + "Also sets the fan-out of epidemic broadcasts",
+        1,
+        255);
+    private readonly Option<int?> _alpha = NumberOption.Of(
+        "--alpha", "Kademlia's alpha: the number of concurrent queries in a lookup", 1, 32);
+    private readonly Option<int?> _ttl = NumberOption.Of(
+        "--ttl", "Hop limit of epidemic broadcasts. Tree broadcasts, the default, always have a limit of 64", 1, 255);
+    private readonly Option<ulong> _seed = NumberOption.OfAny(
+        "--seed", "Random seed. Runs with the same seed have the same peer ids and random choices, but not the same timing", 1);
+    private readonly StoreOption _claims = StoreOption.Claims(
+        "All peers of this process share the file. Use the same --seed to give them the same ids again");
     private readonly Option<string?> _config = CommonOptions.Config();
-    private readonly Option<string?> _input = new("--input") { Description = "Read lines from this file, not from standard input", HelpName = "FILE" };
+    private readonly Option<string?> _input =
+        new("--input") { Description = "Read lines from this file, not from standard input", HelpName = "FILE" };
     private readonly Option<bool> _json = CommonOptions.Json();
 
     private readonly LogLevelOption _logLevel = new("warning");
@@ -38,8 +49,13 @@ internal sealed class UpCommand
     public static Command Create()
     {
         var up = new UpCommand();
-        var command = new Command("up", "Starts a network of peers in this process. Each line you type is broadcast by a random peer and reaches all others.");
-        foreach (var option in (Option[])[up._peers, up._strategy, up._preset, up._links, up._joinRate, up._k, up._alpha, up._ttl, up._seed, up._claims, up._config, up._input, up._json])
+        var command = new Command(
+            "up", "Starts a network of peers in this process. Each line you type is broadcast by a random peer and reaches all others.");
+        foreach (var option in (Option[])
+        [
+            up._peers, up._strategy, up._preset, up._links, up._joinRate, up._k, up._alpha, up._ttl, up._seed, up._claims, up._config,
+            up._input, up._json,
+        ])
             command.Options.Add(option);
 
         up._logLevel.AddTo(command);
@@ -76,8 +92,11 @@ internal sealed class UpCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var settings = Read(parsed);
-        if (parsed.GetValue(_ttl) is not null && settings.HyperToken.Peer is { Strategy: not (RoutingStrategy.Naive or RoutingStrategy.Auto), Broadcast.Plan: not BroadcastPlan.Epidemic })
-            await parsed.InvocationConfiguration.Error.WriteLineAsync("hypertoken: --ttl changes nothing here: broadcasts along a tree always have 64 hops.");
+        if (parsed.GetValue(_ttl) is not null
+            && settings.HyperToken.Peer
+                is { Strategy: not (RoutingStrategy.Naive or RoutingStrategy.Auto), Broadcast.Plan: not BroadcastPlan.Epidemic })
+            await parsed.InvocationConfiguration.Error.WriteLineAsync(
+                "hypertoken: --ttl changes nothing here: broadcasts along a tree always have 64 hops.");
 
         var terminal = new UpTerminal(settings);
         using var signals = StopSignals.OrClosedOutput(cancellation);
@@ -90,14 +109,16 @@ internal sealed class UpCommand
     {
         var option = new Option<string?>("--supernode-preset")
         {
-            Description = "How soon a peer may become a supernode: quick (after seconds, default) or standard (after an hour; until then, peers elect supernodes)",
+            Description = "How soon a peer may become a supernode: quick (after seconds, default) or standard (after an hour; "
+                + "until then, peers elect supernodes)",
             HelpName = "NAME",
         };
         option.Validators.Add(result =>
         {
             var text = result.GetValue(option);
             if (SupernodePreset.All.All(preset => preset.Name != text))
-                result.AddError($"--supernode-preset is '{text}'; allowed: {string.Join(", ", SupernodePreset.All.Select(preset => preset.Name))}");
+                result.AddError(
+                    $"--supernode-preset is '{text}'; allowed: {string.Join(", ", SupernodePreset.All.Select(preset => preset.Name))}");
         });
         return option;
     }
@@ -106,7 +127,8 @@ internal sealed class UpCommand
     {
         var option = new Option<string?>("--links")
         {
-            Description = "How the peers of this process exchange messages: direct (as objects, default) or pipe (as bytes, like over a network)",
+            Description =
+                "How the peers of this process exchange messages: direct (as objects, default) or pipe (as bytes, like over a network)",
             HelpName = "KIND",
         };
         option.Validators.Add(result =>

@@ -12,7 +12,8 @@ internal static class UpQueries
 
         // The peers of a run have no subscriptions.
         .. PeerQueries.Of(network.Live[0].Peer).Where(query => query is not SubscriptionsQuery)
-            .Select(query => query.Argument is null ? (IInspectionQuery)new AnyPeerQuery(query, network) : new FirstPeerQuery(query, network)),
+            .Select(query =>
+                query.Argument is null ? (IInspectionQuery)new AnyPeerQuery(query, network) : new FirstPeerQuery(query, network)),
     ];
 
     private static IInspectionQuery Find(UpPeer peer, string name) => PeerQueries.Of(peer.Peer).Single(query => query.Name == name);

@@ -39,7 +39,8 @@ internal sealed record UpSettings
 
     /// <summary>Merges the command line, the environment, the configuration file and the defaults, in that order of precedence.</summary>
     /// <exception cref="UsageException">The file or an environment variable cannot be used.</exception>
-    public static Config Compose(string? path, string? strategy, string? links, int? k, int? alpha, int? ttl, string? supernodePreset = null)
+    public static Config Compose(
+        string? path, string? strategy, string? links, int? k, int? alpha, int? ttl, string? supernodePreset = null)
     {
         var commandLine = new StringBuilder();
         Set(commandLine, "hypertoken.strategy", strategy);

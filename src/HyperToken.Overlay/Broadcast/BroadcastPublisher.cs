@@ -107,7 +107,8 @@ internal sealed class BroadcastPublisher(
             // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
             var reachLimit = message.IsSent ? message.ReachLimit : null;
             var firstHop = reachLimit is null && Forwarder.UsesTree(message.Plan)
-                ? (message.FirstHops ??= new FirstHopSelector(turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, message.Chunks, random)).Next()
+                ? (message.FirstHops ??= new FirstHopSelector(
+                    turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, message.Chunks, random)).Next()
                 : null;
             sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, firstHop, turn);
         }

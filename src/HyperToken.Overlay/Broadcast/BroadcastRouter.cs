@@ -99,8 +99,8 @@ public sealed class BroadcastRouter : IPeerFeature
     public int OwnUnacknowledged => Publisher.OwnUnacknowledged;
 
     /// <summary>
-    /// Tree plan: whether so many messages of this peer are in flight that the next one should wait. The limit follows how long acknowledgements
-    /// take.
+    /// Tree plan: whether so many messages of this peer are in flight that the next one should wait. The limit follows how long
+    /// acknowledgements take.
     /// </summary>
     public bool IsWindowFull => Publisher.IsWindowFull;
 
@@ -123,7 +123,8 @@ public sealed class BroadcastRouter : IPeerFeature
     public bool IsSending(in MessageId id) => _large.Own.Contains(id);
 
     /// <summary>Publishes a message of this peer, and returns the number of contacts that it was sent to.</summary>
-    public int Publish(EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    public int Publish(
+        EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, PeerNeighbours neighbours, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(body);
         return Publisher.Publish(body, plan, reachLimit, new Turn(neighbours, now, output));

@@ -81,8 +81,8 @@ public sealed record PublishSettings
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The number of this peer's messages that may be in flight without being fully acknowledged, at least 1. By default it is 1,024, and 16,384
-    /// in an Akka cluster.
+    /// The number of this peer's messages that may be in flight without being fully acknowledged, at least 1. By default it is 1,024, and
+    /// 16,384 in an Akka cluster.
     /// </summary>
     public int MaxUnacknowledged
     {

@@ -71,7 +71,9 @@ public sealed class Envelope
     {
         ArgumentNullException.ThrowIfNull(body);
         if (body.Type.Length > EnvelopeBody.MaxTypeLength)
-            throw new ArgumentException($"A message type can have at most {EnvelopeBody.MaxTypeLength} characters, but this one has {body.Type.Length}.", nameof(body));
+            throw new ArgumentException(
+                $"A message type can have at most {EnvelopeBody.MaxTypeLength} characters, but this one has {body.Type.Length}.",
+                nameof(body));
 
         return new Envelope(EnvelopeCodec.Encode(body), body);
     }
@@ -100,7 +102,9 @@ public sealed class Envelope
         ? Seal(proof is null ? single : single with { Proof = proof })
         : new Envelope(PackCodec.Encode(messages, proof), body: null) { _ids = new EnvelopeIds(messages) };
 
-    /// <summary>Decodes the messages of a pack, or the only one. Those of a pack are not cached, because most peers read them once.</summary>
+    /// <summary>
+    /// Decodes the messages of a pack, or the only one. Those of a pack are not cached, because most peers read them once.
+    /// </summary>
     /// <returns>False if the bytes are not a valid envelope.</returns>
     internal bool TryOpenAll([NotNullWhen(true)] out EnvelopeBody[]? messages)
     {

@@ -205,5 +205,6 @@ internal static class EnvelopeCodec
     }
 
     private static int LengthOfMerklePath(MessageProof proof) =>
-        ProtobufWriter.LengthOfField((ulong)proof.Index) + ProtobufWriter.LengthOfField((ulong)proof.Count) + ProtobufWriter.LengthOfContent(proof.Path.Length);
+        ProtobufWriter.LengthOfField((ulong)proof.Index) + ProtobufWriter.LengthOfField((ulong)proof.Count)
+        + ProtobufWriter.LengthOfContent(proof.Path.Length);
 }

@@ -42,7 +42,9 @@ internal sealed class Forwarder(
     /// <summary>Sends a new message to the leaves of this supernode.</summary>
     public int ToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn)
     {
-        if (turn.Neighbours.Role is not { } role || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0) || !memory.MayForward(held))
+        if (turn.Neighbours.Role is not { } role
+            || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0)
+            || !memory.MayForward(held))
             return 0;
 
         var sentTo = LeafService.SendToLeaves(held, role, origin, from, turn);

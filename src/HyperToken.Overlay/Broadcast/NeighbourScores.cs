@@ -46,7 +46,9 @@ internal sealed class NeighbourScores(bool isEnabled = true)
     public void RecordSuccess(in PeerId neighbour, Instant now)
     {
         if (_histories is not null && _histories.TryGetValue(neighbour, out var history))
-            _histories[neighbour] = history.At(now) is var known && known.Successes < MaxSuccesses ? known with { Successes = known.Successes + 1 } : known;
+            _histories[neighbour] = history.At(now) is var known && known.Successes < MaxSuccesses
+                ? known with { Successes = known.Successes + 1 }
+                : known;
     }
 
     /// <summary>Records that a neighbour has failed to do what it had promised.</summary>

@@ -35,7 +35,8 @@ public sealed class Claim
     private object? _tag;
     private object? _isGenuine;
 
-    private Claim(in PeerId key, long untilSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature)
+    private Claim(
+        in PeerId key, long untilSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature)
     {
         Key = key;
         UntilSeconds = untilSeconds;
@@ -106,7 +107,8 @@ public sealed class Claim
         ArgumentNullException.ThrowIfNull(author);
         ArgumentOutOfRangeException.ThrowIfLessThan(until, DateTimeOffset.UnixEpoch);
         if (value.Length > MaxValueLength)
-            throw new ArgumentException($"The value of a claim can have at most {MaxValueLength} bytes, but this one has {value.Length}.", nameof(value));
+            throw new ArgumentException(
+                $"The value of a claim can have at most {MaxValueLength} bytes, but this one has {value.Length}.", nameof(value));
 
         var unsigned = new Claim(key, until.ToUnixTimeSeconds(), value.ToArray(), author.PublicKey, default);
         return new Claim(key, unsigned.UntilSeconds, unsigned.Value, author.PublicKey, author.Sign(unsigned.SignedBytes()));
@@ -119,7 +121,9 @@ public sealed class Claim
     {
         try
         {
-            return ClaimFrameCodec.TryReadAll([Messages.Claim.Parser.ParseFrom(bytes.Span)]) is [var claim] && claim.Verify() ? claim : null;
+            return ClaimFrameCodec.TryReadAll([Messages.Claim.Parser.ParseFrom(bytes.Span)]) is [var claim] && claim.Verify()
+                ? claim
+                : null;
         }
         catch (InvalidProtocolBufferException)
         {

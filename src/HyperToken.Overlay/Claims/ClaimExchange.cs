@@ -23,7 +23,8 @@ internal sealed class ClaimExchange : IPeerFeature
     private readonly ClaimSearches _searches;
     private readonly ClaimFetcher _fetcher;
 
-    public ClaimExchange(PeerId self, ClaimSettings settings, LookupStarter lookups, PeerCounters counters, Action<byte[], Turn> broadcastConflict)
+    public ClaimExchange(
+        PeerId self, ClaimSettings settings, LookupStarter lookups, PeerCounters counters, Action<byte[], Turn> broadcastConflict)
     {
         (_self, _counters) = (self, counters);
         _store = new ClaimStore(self, settings, counters);
@@ -57,7 +58,8 @@ internal sealed class ClaimExchange : IPeerFeature
     {
         var left = claim.Until - DateOf(turn.Now);
         if (left < Claim.MinLifetime - LifetimeTolerance || left > Claim.MaxLifetime)
-            throw new ArgumentException($"A claim must last for 1 minute to {Claim.MaxLifetime.Days} days, but this one ends at {claim.Until:u}.", nameof(claim));
+            throw new ArgumentException(
+                $"A claim must last for 1 minute to {Claim.MaxLifetime.Days} days, but this one ends at {claim.Until:u}.", nameof(claim));
 
         return _searches.Start(claim.Key, claim, turn);
     }
@@ -263,7 +265,8 @@ internal sealed class ClaimExchange : IPeerFeature
             return true;
         }
 
-        if (claims.Count == 0 || (claims[^1].Key == claims[0].Key && Keep(claims, from.Id, turn, areRequested: true) != ClaimOutcome.BadSignature))
+        if (claims.Count == 0
+            || (claims[^1].Key == claims[0].Key && Keep(claims, from.Id, turn, areRequested: true) != ClaimOutcome.BadSignature))
             return true;
 
         _counters.ClaimsRejected++;

@@ -58,7 +58,9 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
             var responses = (_keepers ?? [.. _responses.Keys]).Where(_responses.ContainsKey).Select(keeper => _responses[keeper]).ToList();
             var keepers = responses.Count(response => response.Claims.Any(IsWanted));
             var counted = Math.Min(keepers, ClaimResult.MaxKeepers);
-            var refusals = responses.Where(response => response.Outcome != ClaimOutcome.Kept).CountBy(response => response.Outcome).ToList();
+            var refusals = responses.Where(response => response.Outcome != ClaimOutcome.Kept)
+                .CountBy(response => response.Outcome)
+                .ToList();
             return new ClaimResult(Key, _claims, counted, counted + responses.Count - keepers)
             {
                 Contacts = Contacts,
@@ -118,7 +120,8 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     }
 
     /// <summary>Whether a response is expected: the first from a keeper, or from any peer while the lookup is running.</summary>
-    public bool Expects(in PeerId from) => !_responses.ContainsKey(from) && (_keepers is null ? _responses.Count < MaxResponses : Awaited.Contains(from));
+    public bool Expects(in PeerId from) =>
+        !_responses.ContainsKey(from) && (_keepers is null ? _responses.Count < MaxResponses : Awaited.Contains(from));
 
     /// <summary>
     /// Whether a keeper's claim matches the claim that was made or found, and lasts at least as long. Otherwise a single keeper could

@@ -11,7 +11,9 @@ namespace HyperToken.Overlay.Claims;
 /// <item><description>A claim is never replaced by another. Two prove the conflict, so a third is rejected.</description></item>
 /// <item><description>Claims are not evicted by age, and new claims of an author at the limit are rejected. Otherwise authors could flush
 /// out their own first claim, and then contradict it undetected.</description></item>
-/// <item><description>Cheap checks come first and the signature last. A claim that is already kept is not verified again.</description></item>
+/// <item>
+/// <description>Cheap checks come first and the signature last. A claim that is already kept is not verified again.</description>
+/// </item>
 /// </list>
 /// </summary>
 internal sealed class ClaimStore

@@ -155,7 +155,8 @@ internal static class Contradiction
     {
         try
         {
-            return ClaimFrameCodec.TryReadAll(Messages.Contradiction.Parser.ParseFrom(payload.Span).Claims) is [var first, var second] claims
+            return ClaimFrameCodec.TryReadAll(Messages.Contradiction.Parser.ParseFrom(payload.Span).Claims)
+                is [var first, var second] claims
                 && first.Key == second.Key
                 && !first.HasSameStatement(second)
                 ? claims

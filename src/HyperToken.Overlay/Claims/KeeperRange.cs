@@ -23,7 +23,9 @@ internal readonly record struct KeeperRange(double Density)
     /// <summary>The number of contacts from which the density is estimated.</summary>
     private const int SampleSize = 20;
 
-    /// <summary>The number of closest contacts to estimate from. There are more than the estimate needs, because some may be hostile.</summary>
+    /// <summary>
+    /// The number of closest contacts to estimate from. There are more than the estimate needs, because some may be hostile.
+    /// </summary>
     public const int CandidateCount = 8 * SampleSize;
 
     /// <summary>Leaving out the densest bucket makes estimates too low by this factor, on average.</summary>
@@ -57,7 +59,8 @@ internal readonly record struct KeeperRange(double Density)
         // keepers' share.
         var share = (double)known.Count(contact => contact.Plans.HasFlag(PlanSet.Claims)) / known.Length;
         var distances = Array.ConvertAll(known, contact => self.DistanceTo(contact.Id));
-        return new KeeperRange(distances.Select(distance => distance.BucketIndex).Distinct().Min(bucket => EstimateWithout(bucket, distances)) * share / Bias);
+        return new KeeperRange(
+            distances.Select(distance => distance.BucketIndex).Distinct().Min(bucket => EstimateWithout(bucket, distances)) * share / Bias);
     }
 
     /// <summary>Returns the expected number of keepers that are closer to a key than a peer.</summary>

@@ -131,7 +131,8 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     }
 
     /// <summary>Sends a digest of the keys that both this peer and the contact should keep. Returns false if there are none.</summary>
-    private bool SendDigest(Contact to, Func<PeerId, bool> isWanted, ClaimStore store, Contact[] nearby, KeeperRange range, IPeerOutput output)
+    private bool SendDigest(
+        Contact to, Func<PeerId, bool> isWanted, ClaimStore store, Contact[] nearby, KeeperRange range, IPeerOutput output)
     {
         var shared = new List<(PeerId Key, ClaimTag Tag)>(store.Count);
         foreach (var (key, kept) in store.All)
@@ -160,7 +161,8 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
 
     private bool IsKeeper(Contact contact, in PeerId key, Contact[] nearby, KeeperRange range) =>
         range.Contains(key, contact.Id)
-        || CountCloser(key, contact.Id, nearby, ClaimResult.MaxKeepers) + (key.CompareDistance(self, contact.Id) < 0 ? 1 : 0) < ClaimResult.MaxKeepers;
+        || CountCloser(key, contact.Id, nearby, ClaimResult.MaxKeepers) + (key.CompareDistance(self, contact.Id) < 0 ? 1 : 0)
+            < ClaimResult.MaxKeepers;
 
     /// <summary>Counts the contacts that are closer to a key than a peer, up to a limit.</summary>
     private static int CountCloser(in PeerId key, in PeerId peer, Contact[] nearby, int limit, Contact? except = null)

@@ -131,9 +131,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <param name="cause">The reason for the operator.</param>
     /// <param name="retryDelay">The time before the next attempt, or null for the back-off.</param>
     /// <param name="now">The time.</param>
-    public void Fail(Attempt attempt, string cause, TimeSpan? retryDelay, Instant now) => End(attempt, now, attempt.Number >= rules.MaxAttempts
-        ? new Outcome(OutcomeKind.Parked) { Cause = cause }
-        : new Outcome(OutcomeKind.Failed) { Cause = cause, RetryDelay = retryDelay ?? rules.BackoffAfter(attempt.Number) });
+    public void Fail(Attempt attempt, string cause, TimeSpan? retryDelay, Instant now) =>
+        End(attempt, now, attempt.Number >= rules.MaxAttempts
+            ? new Outcome(OutcomeKind.Parked) { Cause = cause }
+            : new Outcome(OutcomeKind.Failed) { Cause = cause, RetryDelay = retryDelay ?? rules.BackoffAfter(attempt.Number) });
 
     public void Park(Attempt attempt, string cause, Instant now) => End(attempt, now, new Outcome(OutcomeKind.Parked) { Cause = cause });
 
@@ -220,7 +221,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private void FailOverdue(Attempt attempt, Instant now)
     {
         if (attempt.IsOpen)
-            Fail(attempt, FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."), retryDelay: null,
+            Fail(
+                attempt,
+                FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."),
+                retryDelay: null,
                 now);
     }
 
@@ -313,7 +317,9 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private void ReportCapacity()
     {
         var free = rules.MaxRunning - _counts.Cancelled;
-        var wanted = _averageHandlingTime is { } average ? Math.Min(free * PrefetchTime.Ticks / Math.Max(1, average.Ticks), MaxPrefetch) : 0;
+        var wanted = _averageHandlingTime is { } average
+            ? Math.Min(free * PrefetchTime.Ticks / Math.Max(1, average.Ticks), MaxPrefetch)
+            : 0;
 
         // Each change costs a message, and a power of two changes rarely.
         var prefetch = wanted == 0 ? 0 : 1 << BitOperations.Log2((ulong)wanted);

@@ -4,10 +4,10 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Handshake;
 
 /// <summary>
-/// Mutual authentication of a network link, before anything else is sent (docs/reference/protocol.md, "Handshake"). Each side sends a challenge with
-/// its protocol versions, a fresh nonce and its public key. It answers the other side's challenge with a proof: a signature over both
-/// nonces, both ids and its own role on the link. A proof is therefore valid on one link in one direction, and can be neither replayed nor
-/// reflected. If the network has a secret, the proof also shows that the sender knows the secret.
+/// Mutual authentication of a network link, before anything else is sent (docs/reference/protocol.md, "Handshake"). Each side sends a
+/// challenge with its protocol versions, a fresh nonce and its public key. It answers the other side's challenge with a proof: a signature
+/// over both nonces, both ids and its own role on the link. A proof is therefore valid on one link in one direction, and can be neither
+/// replayed nor reflected. If the network has a secret, the proof also shows that the sender knows the secret.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LinkHandshake
@@ -154,7 +154,8 @@ public sealed class LinkHandshake
         return frame;
     }
 
-    private static byte[] SignedBytes(bool isDialler, in PeerId signer, in PeerId other, ReadOnlySpan<byte> signersNonce, ReadOnlySpan<byte> othersNonce)
+    private static byte[] SignedBytes(
+        bool isDialler, in PeerId signer, in PeerId other, ReadOnlySpan<byte> signersNonce, ReadOnlySpan<byte> othersNonce)
     {
         var bytes = new byte[Domain.Length + 2 + (2 * PeerId.Size) + (2 * NonceBytes)];
         Domain.CopyTo(bytes);

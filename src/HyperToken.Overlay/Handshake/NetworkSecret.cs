@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace HyperToken.Overlay.Handshake;
 
 /// <summary>
-/// A secret that all peers of a network share. In a <see cref="LinkHandshake"/> each side proves that it knows the secret, without sending it. So
-/// only those who know it can join, and networks with different secrets stay apart.
+/// A secret that all peers of a network share. In a <see cref="LinkHandshake"/> each side proves that it knows the secret, without sending
+/// it. So only those who know it can join, and networks with different secrets stay apart.
 /// </summary>
 public sealed class NetworkSecret
 {
@@ -49,7 +49,8 @@ public sealed class NetworkSecret
     {
         ArgumentNullException.ThrowIfNull(text);
         if (text.Length < MinLength)
-            throw new ArgumentException($"A network secret must have at least {MinLength} characters, but this one has {text.Length}.", nameof(text));
+            throw new ArgumentException(
+                $"A network secret must have at least {MinLength} characters, but this one has {text.Length}.", nameof(text));
 
         var key = Rfc2898DeriveBytes.Pbkdf2(text, "hypertoken network v1"u8, Iterations, HashAlgorithmName.SHA256, ProofBytes);
         return (key, Convert.ToHexStringLower(HMACSHA256.HashData(key, "fingerprint"u8).AsSpan(0, 4)));

@@ -20,7 +20,9 @@ internal static class SecondLink
         DuplicateIdentity,
     }
 
-    /// <summary>If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead.</summary>
+    /// <summary>
+    /// If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead.
+    /// </summary>
     public static Verdict Decide(in PeerId self, (Contact Remote, bool IsDialled) first, (Contact Remote, bool IsDialled) second)
     {
         var keepsOwnDial = self.CompareTo(second.Remote.Id) < 0;

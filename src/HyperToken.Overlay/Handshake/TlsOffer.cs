@@ -30,8 +30,11 @@ internal static class TlsOffer
     public static bool IsAgreed(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> otherNonce)
     {
         var (own, other) = (Read(nonce), Read(otherNonce));
-        return own != TlsPreference.Unsupported && other != TlsPreference.Unsupported && (own >= TlsPreference.Preferred || other >= TlsPreference.Preferred);
+        return own != TlsPreference.Unsupported
+            && other != TlsPreference.Unsupported
+            && (own >= TlsPreference.Preferred || other >= TlsPreference.Preferred);
     }
 
-    private static TlsPreference Read(ReadOnlySpan<byte> nonce) => nonce[..^1].EndsWith(Mark) ? (TlsPreference)nonce[^1] : TlsPreference.Unsupported;
+    private static TlsPreference Read(ReadOnlySpan<byte> nonce) =>
+        nonce[..^1].EndsWith(Mark) ? (TlsPreference)nonce[^1] : TlsPreference.Unsupported;
 }

@@ -47,7 +47,8 @@ public sealed class Contact
     {
         ArgumentNullException.ThrowIfNull(address);
         if (address.Length > MaxAddressLength)
-            throw new ArgumentException($"An address can have at most {MaxAddressLength} characters, but this one has {address.Length}.", nameof(address));
+            throw new ArgumentException(
+                $"An address can have at most {MaxAddressLength} characters, but this one has {address.Length}.", nameof(address));
 
         if (address.Length == 0 && mode != ContactMode.Leaf)
             throw new ArgumentException("A peer without an address must be a leaf, because other peers cannot dial it.", nameof(address));

@@ -53,7 +53,8 @@ public sealed class KeyPair : IDisposable
             var read = KeyImport.ImportPrivate(key, privateKey);
             var pair = new KeyPair(key);
             if (read != privateKey.Length || !IsPublicKey(pair._publicKey))
-                throw new CryptographicException("A peer's key must be a single PKCS #8 private key on the curve P-256, without further data.");
+                throw new CryptographicException(
+                    "A peer's key must be a single PKCS #8 private key on the curve P-256, without further data.");
 
             return pair;
         }

@@ -143,7 +143,10 @@ internal sealed class TableFill
                     continue;
 
                 _foundThin = true;
-                return (Distance.InBucket(bucket, subPrefix, KademliaSettings.SubPrefixBits, _random).From(_self), _settings.RefreshWidth, bucket);
+                return (
+                    Distance.InBucket(bucket, subPrefix, KademliaSettings.SubPrefixBits, _random).From(_self),
+                    _settings.RefreshWidth,
+                    bucket);
             }
         }
 

@@ -35,7 +35,9 @@ internal static class AddressNetwork
         if (ip.AddressFamily == AddressFamily.InterNetwork)
             return IsPrivate(bytes) ? null : Convert.ToHexString(bytes, 0, Ipv4Bytes);
 
-        return IPAddress.IsLoopback(ip) || ip.IsIPv6LinkLocal || ip.IsIPv6UniqueLocal || ip.IsIPv6SiteLocal ? null : Convert.ToHexString(bytes, 0, Ipv6Bytes);
+        return IPAddress.IsLoopback(ip) || ip.IsIPv6LinkLocal || ip.IsIPv6UniqueLocal || ip.IsIPv6SiteLocal
+            ? null
+            : Convert.ToHexString(bytes, 0, Ipv6Bytes);
     }
 
     private static bool IsPrivate(byte[] ip) => ip is

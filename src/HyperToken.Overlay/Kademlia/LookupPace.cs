@@ -4,7 +4,9 @@ namespace HyperToken.Overlay.Kademlia;
 /// The timing of a lookup that a caller waits for. It is derived from the size of the network and the measured round trips.
 /// </summary>
 /// <param name="RetryAfter">The time after which an unanswered query is sent again, and another contact is queried as well.</param>
-/// <param name="FailAfter">The time after which a contact that has answered neither query has failed. It is longer than <paramref name="RetryAfter"/>.</param>
+/// <param name="FailAfter">
+/// The time after which a contact that has answered neither query has failed. It is longer than <paramref name="RetryAfter"/>.
+/// </param>
 /// <param name="Radius">
 /// The first 64 bits of the distance within which the closest contacts probably are. They all have to respond, so the lookup queries them
 /// as soon as it learns of them.
@@ -14,7 +16,9 @@ internal sealed record LookupPace(TimeSpan RetryAfter, TimeSpan FailAfter, ulong
     /// <summary>Whether the next closest contact is queried as well while one is silent.</summary>
     public bool ReplacesSilent { get; init; } = true;
 
-    /// <summary>Whether the lookup waits for the last silent contact. Otherwise three quarters of the closest contacts are enough.</summary>
+    /// <summary>
+    /// Whether the lookup waits for the last silent contact. Otherwise three quarters of the closest contacts are enough.
+    /// </summary>
     public bool WaitsForAll { get; init; } = true;
 
     /// <summary>The number of contacts to query beyond the closest ones, because as many will probably fail.</summary>
@@ -56,7 +60,8 @@ internal sealed record LookupPace(TimeSpan RetryAfter, TimeSpan FailAfter, ulong
     /// <summary>Extends a time-out while responses are slow because a connection is busy.</summary>
     /// <param name="timeout">The normal time-out.</param>
     /// <param name="longestResponse">The longest response time in this lookup.</param>
-    public static TimeSpan ExtendTimeout(TimeSpan timeout, TimeSpan longestResponse) => Margin * longestResponse > timeout ? Margin * longestResponse : timeout;
+    public static TimeSpan ExtendTimeout(TimeSpan timeout, TimeSpan longestResponse) =>
+        Margin * longestResponse > timeout ? Margin * longestResponse : timeout;
 
     private static TimeSpan? LongestRoundTrip(NeighbourSnapshot table)
     {

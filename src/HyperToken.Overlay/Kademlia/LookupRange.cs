@@ -16,7 +16,8 @@ internal sealed record LookupRange(ulong Radius, Frame Request, PlanSet Required
     public bool WaitsForAll { get; init; } = true;
 
     /// <summary>Whether a contact gets the request together with the query.</summary>
-    public bool SendsRequestTo(Contact contact, in PeerId target) => Contains(contact.Id, target) && (contact.Plans & RequiredPlans) == RequiredPlans;
+    public bool SendsRequestTo(Contact contact, in PeerId target) =>
+        Contains(contact.Id, target) && (contact.Plans & RequiredPlans) == RequiredPlans;
 
     public bool Contains(in PeerId id, in PeerId target) => target.DistanceTo(id).Prefix < Radius;
 }

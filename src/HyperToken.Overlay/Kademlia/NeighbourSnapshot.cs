@@ -69,7 +69,8 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
         for (var depth = 0; depth < buckets.Length; depth++)
         {
             if (buckets[depth].Length > k)
-                throw new ArgumentException($"Bucket {PeerId.Bits - 1 - depth} has {buckets[depth].Length} contacts, but only {k} are allowed.", nameof(buckets));
+                throw new ArgumentException(
+                    $"Bucket {PeerId.Bits - 1 - depth} has {buckets[depth].Length} contacts, but only {k} are allowed.", nameof(buckets));
 
             foreach (ref readonly var entry in buckets[depth].AsSpan())
             {

@@ -69,7 +69,9 @@ public sealed class NodeLookup
     public int Failures { get; private set; }
 
     /// <summary>Whether the closest contacts have all answered, or the query limit is reached and no query is in flight.</summary>
-    public bool IsComplete => (IsAtQueryLimit && _inFlight == 0) || FirstPending(static _ => true) < 0 || (Pace is { WaitsForAll: false } && HasEnoughResponses());
+    public bool IsComplete => (IsAtQueryLimit && _inFlight == 0)
+        || FirstPending(static _ => true) < 0
+        || (Pace is { WaitsForAll: false } && HasEnoughResponses());
 
     /// <summary>The timed-out contacts that the lookup does not wait for, if it does not need all responses.</summary>
     internal IEnumerable<Contact> Stragglers => Pace is { WaitsForAll: false } ? _candidates.ContactsIn(CandidateState.Late) : [];

@@ -14,7 +14,8 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
     where TTime : struct, IComparable<TTime>
 {
     // No two keys have the same distance, so neither order has ties.
-    private static readonly Comparer<Entry> ClosestFirst = Comparer<Entry>.Create(static (left, right) => left.Distance.CompareTo(right.Distance));
+    private static readonly Comparer<Entry> ClosestFirst = Comparer<Entry>.Create(static (left, right) =>
+        left.Distance.CompareTo(right.Distance));
     private static readonly Comparer<Entry> EarliestFirst = Comparer<Entry>.Create(static (left, right) =>
     {
         var byExpiry = left.Expiry.CompareTo(right.Expiry);

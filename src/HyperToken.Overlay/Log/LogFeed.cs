@@ -90,7 +90,8 @@ internal sealed class LogFeed
 /// <summary>An update from a peer to its log.</summary>
 /// <param name="Envelopes">The broadcasts that the peer has received or published. Each chunk is still an entry of its own.</param>
 /// <param name="Evicted">For each stream, the last message that was evicted from the peer's memory before the log started.</param>
-internal sealed record LogUpdate(IReadOnlyList<(LogEntry Entry, MessageForm Form)> Envelopes, IReadOnlyList<(StreamId Stream, TimestampedSequence Last)> Evicted)
+internal sealed record LogUpdate(
+    IReadOnlyList<(LogEntry Entry, MessageForm Form)> Envelopes, IReadOnlyList<(StreamId Stream, TimestampedSequence Last)> Evicted)
 {
     public static readonly LogUpdate None = new([], []);
 }

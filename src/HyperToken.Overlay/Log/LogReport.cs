@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Log;
 /// <param name="FileFailure">Why the file cannot be written, or null if it can.</param>
 /// <param name="Counters">The totals since the start.</param>
 /// <param name="Subscriptions">The named subscriptions of this node, those that are furthest behind first.</param>
-internal sealed record LogReport(bool HasDuplicateName, long? FileBytes, string? FileFailure, LogCounters Counters, IReadOnlyList<SubscriptionReport> Subscriptions)
+internal sealed record LogReport(
+    bool HasDuplicateName, long? FileBytes, string? FileFailure, LogCounters Counters, IReadOnlyList<SubscriptionReport> Subscriptions)
 {
     /// <summary>The report of a log that has not started yet.</summary>
     public static readonly LogReport Idle = new(HasDuplicateName: false, FileBytes: null, FileFailure: null, new LogCounters(), []);

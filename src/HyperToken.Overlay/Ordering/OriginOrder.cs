@@ -250,7 +250,9 @@ internal sealed class OriginOrder<TItem>
         /// <summary>The first message of the origin that was passed on.</summary>
         public (ulong Incarnation, ulong Sequence) First { get; set; }
 
-        /// <summary>When counting starts with the earliest message that has arrived; <see cref="Instant.Never"/> if it has started.</summary>
+        /// <summary>
+        /// When counting starts with the earliest message that has arrived; <see cref="Instant.Never"/> if it has started.
+        /// </summary>
         public Instant BeginsAt
         {
             get => HasBegun ? Instant.Never : _beginsAt;

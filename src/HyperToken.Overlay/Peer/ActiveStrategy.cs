@@ -133,7 +133,9 @@ internal sealed class MeshLinks
                 .Take(find.Count),
         ]);
 
-    /// <summary>Requests the missing links. Each one counts towards the limit until <see cref="StopWaitingFor"/> is called for it.</summary>
+    /// <summary>
+    /// Requests the missing links. Each one counts towards the limit until <see cref="StopWaitingFor"/> is called for it.
+    /// </summary>
     public void RequestLinks(IReadOnlyList<Contact> contacts, Turn turn)
     {
         foreach (var contact in contacts)

@@ -20,7 +20,11 @@ public static class LinkBudget
     /// <param name="table">The peer's routing table.</param>
     /// <param name="role">The peer's role and attachments, or null in a network without roles.</param>
     public static IReadOnlyList<Contact> ExcessBeside(
-        PeerId newest, IEnumerable<(Contact Contact, Instant LastUsed)> links, int maxLinks, NeighbourSnapshot table, RoleSnapshot? role = null)
+        PeerId newest,
+        IEnumerable<(Contact Contact, Instant LastUsed)> links,
+        int maxLinks,
+        NeighbourSnapshot table,
+        RoleSnapshot? role = null)
     {
         var attached = AttachedTo(role);
         var rest = links.Where(link => link.Contact.Id != newest && !attached.Contains(link.Contact.Id));

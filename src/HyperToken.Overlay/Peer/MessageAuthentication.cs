@@ -12,7 +12,8 @@ namespace HyperToken.Overlay.Peer;
 internal readonly record struct MessageAuthentication(ContactVerifier? Verifier, MessageSigner? Signer, SignatureChecks? Signatures)
 {
     /// <summary>Creates the parts. <paramref name="cluster"/> is the state of an earlier run of this peer, or null.</summary>
-    public static MessageAuthentication Of(Contact self, KeyPair? keys, PeerSettings settings, ClosedCluster? cluster, PeerCounters counters)
+    public static MessageAuthentication Of(
+        Contact self, KeyPair? keys, PeerSettings settings, ClosedCluster? cluster, PeerCounters counters)
     {
         if (!self.IsSigned)
             return default;

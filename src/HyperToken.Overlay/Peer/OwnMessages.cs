@@ -32,7 +32,9 @@ internal sealed class OwnMessages
 
     /// <summary>Returns the exception for a payload that is too long, or null.</summary>
     public static ArgumentException? ValidateLength(ReadOnlyMemory<byte> payload, int maxBytes) =>
-        payload.Length > maxBytes ? new ArgumentException($"A payload can have at most {maxBytes} bytes, but this one has {payload.Length}.", nameof(payload)) : null;
+        payload.Length > maxBytes
+            ? new ArgumentException($"A payload can have at most {maxBytes} bytes, but this one has {payload.Length}.", nameof(payload))
+            : null;
 
     /// <summary>Whether a broadcast is valid, and short enough for the send buffer.</summary>
     public bool MayBuffer(string? type, ReadOnlyMemory<byte> payload) =>
@@ -51,7 +53,8 @@ internal sealed class OwnMessages
         if (ValidateLength(payload, _maxPayloadBytes) is { } refusal)
             throw refusal;
         if (type.Length > EnvelopeBody.MaxTypeLength)
-            throw new ArgumentException($"A message type can have at most {EnvelopeBody.MaxTypeLength} characters, but this one has {type.Length}.", nameof(type));
+            throw new ArgumentException(
+                $"A message type can have at most {EnvelopeBody.MaxTypeLength} characters, but this one has {type.Length}.", nameof(type));
 
         var sequence = target is null ? SharedCounter?.Invoke() ?? ++_sequence : ++_directSequence;
         return new EnvelopeBody(_self, _incarnation, sequence, now.Micros, type, payload, target, clientId);

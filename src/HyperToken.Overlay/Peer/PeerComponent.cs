@@ -236,7 +236,8 @@ public sealed class PeerComponent
     /// <summary>Sends a message to one peer. A <see cref="SendCompleted"/> signal follows.</summary>
     /// <returns>The message's id.</returns>
     /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
-    public MessageId Send(in PeerId target, string type, ReadOnlyMemory<byte> payload, Instant now, IPeerOutput output, string? clientId = null)
+    public MessageId Send(
+        in PeerId target, string type, ReadOnlyMemory<byte> payload, Instant now, IPeerOutput output, string? clientId = null)
     {
         var body = Messages.Compose(type, payload, target, now, clientId);
         var turn = _features.BeginTurn(now, output);

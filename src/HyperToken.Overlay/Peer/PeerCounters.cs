@@ -8,7 +8,9 @@ public sealed class PeerCounters
     /// <summary>Valid frames received.</summary>
     public long FramesReceived { get; internal set; }
 
-    /// <summary>Broadcast frames sent; here and below, a pack counts once for each of its messages. It includes those in <see cref="PayloadsLost"/>.</summary>
+    /// <summary>
+    /// Broadcast frames sent; here and below, a pack counts once for each of its messages. It includes those in <see cref="PayloadsLost"/>.
+    /// </summary>
     public long PayloadsSent { get; internal set; }
 
     /// <summary>Broadcast frames received, duplicates included.</summary>
@@ -124,7 +126,9 @@ public sealed class PeerCounters
     /// <summary>Responses that match no pending request.</summary>
     public long UnmatchedReplies { get; internal set; }
 
-    /// <summary>Contacts in other peers' responses that were ignored, because they were unsigned or their sender had sent too many.</summary>
+    /// <summary>
+    /// Contacts in other peers' responses that were ignored, because they were unsigned or their sender had sent too many.
+    /// </summary>
     public long ContactsRefused { get; internal set; }
 
     /// <summary>Times that the routing table rejected a live contact, because it has enough contacts in the same IP network.</summary>

@@ -206,7 +206,10 @@ public sealed record LocateCompleted(uint Number, LocateResult Result) : PeerSig
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClaimCompleted(uint Number, ClaimResult Result) : PeerSignal;
 
-/// <summary>Two claims contradict each other: they give the same key different values, or have different authors. The same two claims are reported once.</summary>
+/// <summary>
+/// Two claims contradict each other: they give the same key different values, or have different authors. The same two claims are reported
+/// once.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClaimConflict(Claim First, Claim Second) : PeerSignal
 {
@@ -340,13 +343,16 @@ public sealed record BroadcastProgressed(Broadcast.MessageId Id, int Bytes, int 
 /// <param name="Offset">The position of this part in the payload.</param>
 /// <param name="Bytes">The part.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartReceived(Broadcast.MessageId Id, PeerId Origin, string Type, int Length, int Offset, ReadOnlyMemory<byte> Bytes) : PeerSignal
+public sealed record PartReceived(Broadcast.MessageId Id, PeerId Origin, string Type, int Length, int Offset, ReadOnlyMemory<byte> Bytes)
+    : PeerSignal
 {
     internal static PartReceived Of(Broadcast.EnvelopeBody chunk) =>
         new(chunk.WholeId, chunk.Origin, chunk.Type, chunk.Chunk!.Length, chunk.Chunk.Offset, chunk.Payload);
 }
 
-/// <summary>A large broadcast will not be completed, because its missing parts cannot be found, or because there are too many others.</summary>
+/// <summary>
+/// A large broadcast will not be completed, because its missing parts cannot be found, or because there are too many others.
+/// </summary>
 /// <param name="Id">The message's id.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartsGivenUp(Broadcast.MessageId Id) : PeerSignal;

@@ -50,7 +50,8 @@ public static class PeerWiring
         RoleChanged => PeerPart.Application,
 
         JoinCompleted => PeerPart.Peer | PeerPart.Role | PeerPart.Application,
-        MaintenanceCompleted or SendCompleted or ReachKnown or BroadcastProgressed or PartReceived or PartsGivenUp or LocateCompleted => PeerPart.Application,
+        MaintenanceCompleted or SendCompleted or ReachKnown or BroadcastProgressed or PartReceived or PartsGivenUp or LocateCompleted =>
+            PeerPart.Application,
         ClaimCompleted or ClaimConflict => PeerPart.Application,
         KeptClaimsChanged => PeerPart.Storage,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any component."),

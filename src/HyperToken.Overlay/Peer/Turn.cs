@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>A turn is the handling of one input: a frame, a signal, a request or a deadline. The parts of a peer pass it to each other.</summary>
+/// <summary>
+/// A turn is the handling of one input: a frame, a signal, a request or a deadline. The parts of a peer pass it to each other.
+/// </summary>
 /// <param name="Neighbours">The peer's routing table and links.</param>
 /// <param name="Now">The current time, which is constant during a turn.</param>
 /// <param name="Output">Receives the resulting frames, signals and deliveries.</param>

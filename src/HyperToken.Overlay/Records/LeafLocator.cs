@@ -19,7 +19,8 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     private readonly Action<LocateResult, Turn> _onLocated;
     private readonly LocatedLeaves _located = new();
 
-    public LeafLocator(PeerSettings settings, RecordStore store, LookupStarter lookups, PeerCounters counters, Action<LocateResult, Turn> onLocated)
+    public LeafLocator(
+        PeerSettings settings, RecordStore store, LookupStarter lookups, PeerCounters counters, Action<LocateResult, Turn> onLocated)
         : base(lookups, LookupPurpose.Locate) =>
         (_settings, _store, _counters, _onLocated) = (settings, store, counters, onLocated);
 

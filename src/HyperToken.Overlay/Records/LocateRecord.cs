@@ -43,7 +43,8 @@ internal sealed class LocateRecord
     {
         ArgumentNullException.ThrowIfNull(supernodes);
         if (!IsAllowed(supernodes, leaf))
-            throw new ArgumentException($"A locate record must name 1 to {MaxSupernodes} different supernodes, and not the leaf itself.", nameof(supernodes));
+            throw new ArgumentException(
+                $"A locate record must name 1 to {MaxSupernodes} different supernodes, and not the leaf itself.", nameof(supernodes));
 
         var message = new Locate { Plans = (uint)plans };
         foreach (var supernode in supernodes)

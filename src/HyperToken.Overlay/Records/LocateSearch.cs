@@ -31,7 +31,8 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
 
     public IReadOnlyList<Contact> Supernodes { get; private set; } = [];
 
-    public LocateResult Result => new(Key, _target is null ? Supernodes : [_target], _queries, _rounds) { Plans = _target?.Plans ?? _plans };
+    public LocateResult Result =>
+        new(Key, _target is null ? Supernodes : [_target], _queries, _rounds) { Plans = _target?.Plans ?? _plans };
 
     /// <summary>
     /// Whether a record is better than the current one. Signed records win over unsigned ones, then the higher sequence wins.
@@ -41,7 +42,8 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         || (record.IsSigned && !Record.IsSigned)
         || (record.IsSigned == Record.IsSigned && record.Sequence > Record.Sequence);
 
-    public void Consider(SignedRecord record, LocateRecord located) => (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
+    public void Consider(SignedRecord record, LocateRecord located) =>
+        (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
 
     /// <summary>
     /// Takes the target's plans from a keeper's contacts. The target is among them if it is a server that missed the lookup's query.

@@ -99,7 +99,10 @@ internal sealed class RecordExchange : IPeerFeature
                 turn.Send(from, new StoreReplyFrame(store.Request, Put(store.Record, turn)));
                 break;
             case FindRecordFrame find:
-                turn.Send(from, new FindRecordReplyFrame(find.Request, _store.Find(find.Key, find.RecordKind, turn.Now), Closest(from, find, turn.Neighbours)));
+                turn.Send(
+                    from,
+                    new FindRecordReplyFrame(
+                        find.Request, _store.Find(find.Key, find.RecordKind, turn.Now), Closest(from, find, turn.Neighbours)));
                 break;
             case FindRecordReplyFrame reply when _locator is not null:
                 return _locator.OnFindReply(from, reply, turn);
@@ -131,7 +134,8 @@ internal sealed class RecordExchange : IPeerFeature
         _publisher?.Advance(turn);
     }
 
-    private void OnRolePublished(RoleSnapshot role, Instant now) => _publisher?.OnRolePublished(_publishes ? role : RoleSnapshot.Unattached, now);
+    private void OnRolePublished(RoleSnapshot role, Instant now) =>
+        _publisher?.OnRolePublished(_publishes ? role : RoleSnapshot.Unattached, now);
 
     /// <summary>
     /// Stores a record, unless this peer is a leaf: nobody would look for the record there. Records stored while it was a

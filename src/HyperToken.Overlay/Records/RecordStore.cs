@@ -10,10 +10,12 @@ namespace HyperToken.Overlay.Records;
 /// <item><description>The record with the higher sequence number wins. The same record again renews the stored one, and a different record
 /// with the same number is rejected. A signed record replaces an unsigned one of the same or a lower number, never the other way
 /// round.</description></item>
-/// <item><description>Cheap checks come first and the signature last. A record that is already stored is not verified again.</description></item>
+/// <item>
+/// <description>Cheap checks come first and the signature last. A record that is already stored is not verified again.</description>
+/// </item>
 /// </list>
-/// The store knows that a record is outdated only while it has the newer one. After that, an outdated record may be stored again. Peers that
-/// search for a record therefore ask several others and use the highest sequence number.
+/// The store knows that a record is outdated only while it has the newer one. After that, an outdated record may be stored again. Peers
+/// that search for a record therefore ask several others and use the highest sequence number.
 /// </summary>
 internal sealed class RecordStore
 {

@@ -94,7 +94,8 @@ public sealed class SignedRecord
         ArgumentOutOfRangeException.ThrowIfLessThan(timeToLive, TimeSpan.FromMilliseconds(1L));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(timeToLive, MaxTimeToLive);
         if (content.Length > MaxContentLength)
-            throw new ArgumentException($"The content of a record can have at most {MaxContentLength} bytes, but this one has {content.Length}.", nameof(content));
+            throw new ArgumentException(
+                $"The content of a record can have at most {MaxContentLength} bytes, but this one has {content.Length}.", nameof(content));
         if (keys is not null && keys.Id != key)
             throw new ArgumentException("The record's id must be the hash of the key that signs it.", nameof(keys));
 

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Makes and finds claims for clients, and reports contradictions to the clients that have subscribed. Clients sign their claims themselves,
-/// so the relay can neither change them nor claim in a client's name.
+/// Makes and finds claims for clients, and reports contradictions to the clients that have subscribed. Clients sign their claims
+/// themselves, so the relay can neither change them nor claim in a client's name.
 /// </summary>
 /// <param name="clients">The relay's clients.</param>
 /// <param name="secrets">Returns 64 random bits.</param>
@@ -37,7 +37,9 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         else
         {
             counters.Unreadable++;
-            client.Send(ServerNotices.Error($"A message '{message.Type}' needs the number of a request, and has at most 8,192 bytes."), Urgency.Certain);
+            client.Send(
+                ServerNotices.Error($"A message '{message.Type}' needs the number of a request, and has at most 8,192 bytes."),
+                Urgency.Certain);
         }
 
         return true;
@@ -131,7 +133,9 @@ internal sealed class ClaimAccount
     /// <summary>The maximum number of requests that one client can have in flight.</summary>
     public const int MaxRunning = 8;
 
-    /// <summary>The number of requests that one client may make in a burst. After that, one is admitted per <see cref="RefillInterval"/>.</summary>
+    /// <summary>
+    /// The number of requests that one client may make in a burst. After that, one is admitted per <see cref="RefillInterval"/>.
+    /// </summary>
     public const int Burst = 50;
 
     public static readonly TimeSpan RefillInterval = TimeSpan.FromMilliseconds(200);

@@ -57,7 +57,8 @@ internal sealed class ClientList
     {
         for (var batch = 0; batch < _batches.Count; batch++)
         {
-            var notices = _batches[batch] ??= new MessageBatch(_clients.Skip(batch * BatchSize).Take(BatchSize).Select(other => other.JoinedNotice));
+            var notices = _batches[batch] ??= new MessageBatch(
+                _clients.Skip(batch * BatchSize).Take(BatchSize).Select(other => other.JoinedNotice));
             client.Send(notices, except: client.ListIndex / BatchSize == batch ? client.ListIndex % BatchSize : -1);
         }
     }

@@ -80,6 +80,7 @@ internal readonly record struct TurnCredentials(string UserName, string Password
         var name = string.Create(CultureInfo.InvariantCulture, $"{expiry.ToUnixTimeSeconds()}:{clientId}");
 
         // TURN servers support no other hash. SHA-1 is still safe within HMAC.
-        return new TurnCredentials(name, Convert.ToBase64String(HMACSHA1.HashData(Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(name))));
+        return new TurnCredentials(
+            name, Convert.ToBase64String(HMACSHA1.HashData(Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(name))));
     }
 }

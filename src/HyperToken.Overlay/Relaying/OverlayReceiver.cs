@@ -31,7 +31,8 @@ internal sealed class OverlayReceiver(
     private const int MaxHeldBack = 10_000;
 
     /// <summary>Clients must receive each relay's broadcasts, joins and departures in their original order.</summary>
-    private readonly OriginOrder<EnvelopeBody> _order = new(settings.OrderPatience, MaxHeldBack, settings.MaxRelays, () => counters.GapsGivenUp++);
+    private readonly OriginOrder<EnvelopeBody> _order = new(
+        settings.OrderPatience, MaxHeldBack, settings.MaxRelays, () => counters.GapsGivenUp++);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _order.NextDeadline;
@@ -123,7 +124,8 @@ internal sealed class OverlayReceiver(
         if (broadcast.Place is { } place)
             sync.TrackPosition(relay, place, isNext: true);
         if (rooms.Find(broadcast.Room) is not { } room
-            || Read(broadcast.Client, broadcast.Message.Memory, relay.Id, relay, isMember: broadcast.Author.Length > 0) is not { } clientMessage)
+            || Read(broadcast.Client, broadcast.Message.Memory, relay.Id, relay, isMember: broadcast.Author.Length > 0)
+                is not { } clientMessage)
             return;
 
         var message = clientMessage.From(broadcast.Client);

@@ -68,7 +68,8 @@ public sealed class RelayComponent
         var members = new MemberRequests(settings, secrets, _rooms, _moves, stream, _module, sender, Counters);
         _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _start, _relays, Counters);
         _router = new ClientRouter(settings, _clients, _rooms, _roomRequests, members, _claims, _module, _letterReceiver, sender, Counters);
-        _overlay = new OverlayReceiver(settings, _rooms, Snapshots, posts, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
+        _overlay = new OverlayReceiver(
+            settings, _rooms, Snapshots, posts, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
     }
 
     /// <summary>The number of connected clients.</summary>
@@ -84,8 +85,8 @@ public sealed class RelayComponent
     public PathReport Paths => PathReport.Of(_clients.All);
 
     /// <summary>
-    /// The date at the host's time origin, for credentials that expire. The host sets it again from time to time, because the clock of its machine
-    /// may have been wrong.
+    /// The date at the host's time origin, for credentials that expire. The host sets it again from time to time, because the clock of its
+    /// machine may have been wrong.
     /// </summary>
     public DateTimeOffset TimeOrigin
     {
@@ -135,7 +136,9 @@ public sealed class RelayComponent
     /// <param name="now">The current time.</param>
     public RelayClient Connect(IClientPort port, Instant now) => Connect([port], now)[0];
 
-    /// <summary>Adds clients that have connected at about the same time. This takes less work and memory than one after the other.</summary>
+    /// <summary>
+    /// Adds clients that have connected at about the same time. This takes less work and memory than one after the other.
+    /// </summary>
     /// <param name="ports">Send messages to the clients.</param>
     /// <param name="now">The current time.</param>
     public IReadOnlyList<RelayClient> Connect(IReadOnlyList<IClientPort> ports, Instant now)

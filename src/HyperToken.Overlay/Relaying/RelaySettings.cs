@@ -66,8 +66,8 @@ public sealed record RelaySettings
     public int MaxPayloadBytes { get; init; } = 1 << 20;
 
     /// <summary>
-    /// The maximum length in bytes to which a compressed message from a client of another relay is unpacked. HyperToken.Relay raises it to the limit
-    /// for its own clients (<c>hypertoken.relay.max-message</c>).
+    /// The maximum length in bytes to which a compressed message from a client of another relay is unpacked. HyperToken.Relay raises it to
+    /// the limit for its own clients (<c>hypertoken.relay.max-message</c>).
     /// </summary>
     public int MaxUnpackedBytes { get; init; } = ClientMessage.DefaultMaxBytes;
 

@@ -70,10 +70,17 @@ public sealed class MissingPeers
 
             // An answer may be overtaken by the goodbye that followed it.
             var isLeaving = known.HasLeft && node.Uptime > now - known.SeenAt && now < known.LeavingUntil;
-            _known[id] = new KnownPeer(id, now) { Name = node.Name, AnsweredAt = now, LeavingUntil = isLeaving ? known.LeavingUntil : default, HasLeft = isLeaving };
+            _known[id] = new KnownPeer(id, now)
+            {
+                Name = node.Name,
+                AnsweredAt = now,
+                LeavingUntil = isLeaving ? known.LeavingUntil : default,
+                HasLeft = isLeaving,
+            };
         }
 
-        return [.. silent.Where(known => known.IsMissing).Select(known => new MissingPeer(known.Id, known.Name ?? known.LostAddress!, now - known.SeenAt))];
+        return [.. silent.Where(known => known.IsMissing).Select(known =>
+            new MissingPeer(known.Id, known.Name ?? known.LostAddress!, now - known.SeenAt))];
     }
 
     /// <summary>Records a peer's goodbye, so that the peer is not reported as missing.</summary>
@@ -94,16 +101,21 @@ public sealed class MissingPeers
 
     /// <summary>The named peers that have shut down gracefully within the last ten minutes, and were not replaced.</summary>
     internal IEnumerable<MissingPeer> Departed(Instant now) =>
-        _known.Values.Where(known => known is { HasLeft: true, IsReplaced: false, Name: not null }).Select(known => new MissingPeer(known.Id, known.Name!, now - known.SeenAt));
+        _known.Values.Where(known => known is { HasLeft: true, IsReplaced: false, Name: not null }).Select(known =>
+            new MissingPeer(known.Id, known.Name!, now - known.SeenAt));
 
     /// <summary>The neighbours that have vanished without a goodbye within the last ten minutes, and were not met since.</summary>
     internal IEnumerable<MissingPeer> Vanished(Instant now)
     {
         RemoveExpired(now);
-        return _known.Values.Where(known => known.LostAddress is not null).Select(known => new MissingPeer(known.Id, known.LostAddress!, now - known.SeenAt));
+        return _known.Values.Where(known => known.LostAddress is not null).Select(known =>
+            new MissingPeer(known.Id, known.LostAddress!, now - known.SeenAt));
     }
 
-    /// <summary>A newcomer replaces one peer of its name that last answered before the newcomer started; if possible, one whose address is in use again.</summary>
+    /// <summary>
+    /// A newcomer replaces one peer of its name that last answered before the newcomer started; if possible, one whose address is in use
+    /// again.
+    /// </summary>
     private static void ReplaceByName(IEnumerable<KnownPeer> silent, NodeStatus newcomer, Instant now)
     {
         var namesakes = silent.Where(known => !known.IsReplaced && known.Name == newcomer.Name && newcomer.Uptime < now - known.AnsweredAt);

@@ -10,7 +10,9 @@ namespace HyperToken.Overlay.Status;
 /// <summary>A peer's response to a <see cref="StatusQuestion"/>. It is the payload of a direct message to the requester.</summary>
 /// <param name="Name">The name of its process.</param>
 /// <param name="Version">The version of HyperToken.</param>
-/// <param name="Role">Its role: <c>leaf</c>, <c>candidate</c> or <c>supernode</c>; <c>server</c> or <c>leaf</c> in a network without roles.</param>
+/// <param name="Role">
+/// Its role: <c>leaf</c>, <c>candidate</c> or <c>supernode</c>; <c>server</c> or <c>leaf</c> in a network without roles.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeStatus(string Name, string Version, string Role)
 {
@@ -132,7 +134,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Unattended = { Unattended.Take(MaxSubscriptions).Select(Write) },
             UnattendedCount = (uint)UnattendedCount,
             Encryption = { Encryption.ToDictionary(kind => kind.Key, kind => (uint)kind.Value) },
-            Topics = { Topics.Take(MaxTopics).DistinctBy(topic => Truncate(topic.Key)).ToDictionary(topic => Truncate(topic.Key), topic => (uint)topic.Value) },
+            Topics = { Topics.Take(MaxTopics)
+                .DistinctBy(topic => Truncate(topic.Key))
+                .ToDictionary(topic => Truncate(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
             Troubles = { TruncateTroubles(Troubles) },
             Secrets = { Secrets },
@@ -147,7 +151,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     public static NodeStatus? TryRead(EnvelopeBody message, out ulong question)
     {
         question = 0;
-        if (Open(message)?.Told is not { Linked.Count: <= MaxLinked } wire || Math.Max(wire.Name.Length, Math.Max(wire.Version.Length, wire.Role.Length)) > MaxNameLength)
+        if (Open(message)?.Told is not { Linked.Count: <= MaxLinked } wire
+            || Math.Max(wire.Name.Length, Math.Max(wire.Version.Length, wire.Role.Length)) > MaxNameLength)
             return null;
 
         question = wire.Number;
@@ -172,8 +177,12 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             SubscriptionCount = Int(wire.SubscriptionCount),
             Unattended = [.. wire.Unattended.Take(MaxSubscriptions).Select(Read)],
             UnattendedCount = Int(wire.UnattendedCount),
-            Encryption = [.. wire.Encryption.Where(kind => kind.Key.Length <= MaxNameLength).Take(MaxEncryptions).Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
-            Topics = [.. wire.Topics.Where(topic => topic.Key.Length <= MaxNameLength).Take(MaxTopics).Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
+            Encryption = [.. wire.Encryption.Where(kind => kind.Key.Length <= MaxNameLength)
+                .Take(MaxEncryptions)
+                .Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
+            Topics = [.. wire.Topics.Where(topic => topic.Key.Length <= MaxNameLength)
+                .Take(MaxTopics)
+                .Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(wire.TopicCount),
             Troubles = [.. TruncateTroubles(wire.Troubles)],
             Secrets = [.. wire.Secrets.Take(MaxSecrets).Select(Truncate)],
@@ -185,7 +194,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     internal static StatusPayload? Open(EnvelopeBody message)
     {
         ArgumentNullException.ThrowIfNull(message);
-        return message is { Type: StatusQuestion.MessageType, ClientId: null } ? ProtobufReader.TryParse(StatusPayload.Parser, message.Payload.Span) : null;
+        return message is { Type: StatusQuestion.MessageType, ClientId: null }
+            ? ProtobufReader.TryParse(StatusPayload.Parser, message.Payload.Span)
+            : null;
     }
 
     private static StatusSubscription Write(SubscriptionReport report) => new()
@@ -225,9 +236,11 @@ public sealed record NodeStatus(string Name, string Version, string Role)
 
     private static string Truncate(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
 
-    private static IEnumerable<string> TruncateTroubles(IEnumerable<string> troubles) => troubles.Take(MaxTroubles).Select(text => text[..Math.Min(text.Length, MaxTroubleLength)]);
+    private static IEnumerable<string> TruncateTroubles(IEnumerable<string> troubles) =>
+        troubles.Take(MaxTroubles).Select(text => text[..Math.Min(text.Length, MaxTroubleLength)]);
 
-    private static TimeSpan Span(ulong millis) => TimeSpan.FromMilliseconds(Math.Min(millis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2));
+    private static TimeSpan Span(ulong millis) =>
+        TimeSpan.FromMilliseconds(Math.Min(millis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2));
 
     private static int Int(uint value) => (int)Math.Min(value, int.MaxValue);
 

@@ -24,7 +24,8 @@ public sealed record StatusQuestion(ulong Number, double Share)
     private const ulong GoldenRatio = 0x9E3779B97F4A7C15;
 
     /// <summary>Creates a request for a network of a given size.</summary>
-    public static StatusQuestion To(ulong number, int networkSize) => new(number, Math.Min(1, MaxAnswers / (double)Math.Max(1, networkSize)));
+    public static StatusQuestion To(ulong number, int networkSize) =>
+        new(number, Math.Min(1, MaxAnswers / (double)Math.Max(1, networkSize)));
 
     /// <summary>Whether a peer should respond. Each request samples different peers.</summary>
     public bool IsFor(in PeerId peer)
@@ -35,9 +36,15 @@ public sealed record StatusQuestion(ulong Number, double Share)
     }
 
     /// <summary>Serializes the request.</summary>
-    public byte[] ToPayload() => new StatusPayload { Asked = new StatusAsked { Number = Number, Share = (uint)Math.Ceiling(Math.Clamp(Share, 0, 1) * PartsPerMillion) } }.ToByteArray();
+    public byte[] ToPayload() =>
+        new StatusPayload
+        {
+            Asked = new StatusAsked { Number = Number, Share = (uint)Math.Ceiling(Math.Clamp(Share, 0, 1) * PartsPerMillion) },
+        }.ToByteArray();
 
     /// <summary>Parses a broadcast. Returns null if it is not a status request.</summary>
     public static StatusQuestion? TryRead(EnvelopeBody broadcast) =>
-        NodeStatus.Open(broadcast)?.Asked is { } asked ? new StatusQuestion(asked.Number, Math.Min(1, asked.Share / (double)PartsPerMillion)) : null;
+        NodeStatus.Open(broadcast)?.Asked is { } asked
+            ? new StatusQuestion(asked.Number, Math.Min(1, asked.Share / (double)PartsPerMillion))
+            : null;
 }

@@ -63,7 +63,9 @@ internal sealed class ChosenSupernodes
 
     /// <summary>Returns the supernodes that have accepted the leaf, the primary first.</summary>
     public Contact[] ToContacts() =>
-        [.. _all.Where(attachment => attachment.IsAttached).OrderBy(attachment => attachment != _primary).Select(attachment => attachment.Contact)];
+        [.. _all.Where(attachment => attachment.IsAttached)
+            .OrderBy(attachment => attachment != _primary)
+            .Select(attachment => attachment.Contact)];
 
     /// <summary>The last known loads of these supernodes.</summary>
     public IEnumerable<SupernodeLoad> Loads =>
@@ -90,7 +92,9 @@ internal sealed class ChosenSupernodes
             turn.Send(contact, CreateRegisterFrame(isPrimary: true));
     }
 
-    /// <summary>Returns the time that the latest response took. Null if several requests were open, or if a link had to be opened.</summary>
+    /// <summary>
+    /// Returns the time that the latest response took. Null if several requests were open, or if a link had to be opened.
+    /// </summary>
     public TimeSpan? RoundTripTo(in PeerId id, Instant now) =>
         Find(id) is { IsAttached: true, Unanswered: 1, RequestedAt: { } askedAt } ? now - askedAt : null;
 
@@ -118,7 +122,8 @@ internal sealed class ChosenSupernodes
 
         var isNew = !attachment.IsAttached;
         attachment.Measure(turn.Now);
-        attachment.OnResponse(new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), response.NetworkSize, turn.Now + NextHeartbeat());
+        attachment.OnResponse(
+            new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), response.NetworkSize, turn.Now + NextHeartbeat());
         var before = _primary;
         if (response.Outcome == RegisterOutcome.Primary)
             MakePrimary(attachment, turn);
@@ -160,7 +165,8 @@ internal sealed class ChosenSupernodes
     /// </summary>
     public void Balance(SupernodeDirectory directory, Turn turn)
     {
-        if (_primary is not { } primary || _all.Exists(attachment => !attachment.IsAttached || (attachment != primary && attachment.WantsPrimary)))
+        if (_primary is not { } primary
+            || _all.Exists(attachment => !attachment.IsAttached || (attachment != primary && attachment.WantsPrimary)))
             return;
 
         if (TryImproveRegions(primary, directory, turn))
@@ -172,7 +178,9 @@ internal sealed class ChosenSupernodes
             .Where(attachment => IsForeign(primary.Contact, turn) || !IsForeign(attachment.Contact, turn))
             .MinBy(attachment => attachment.CostRelativeTo(primary));
         var difference = primary.Load.PrimaryLeaves - (standby?.CostRelativeTo(primary) ?? double.PositiveInfinity);
-        if (standby is not null && difference > 1 && (standby.IsNewAndNearerThan(primary) || _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference))
+        if (standby is not null
+            && difference > 1
+            && (standby.IsNewAndNearerThan(primary) || _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference))
             SendRegister(standby, isPrimary: true, turn);
         else if (_random.Next(ExchangeOneIn) == 0)
             Exchange(directory, turn);

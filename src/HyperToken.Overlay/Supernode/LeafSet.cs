@@ -70,7 +70,8 @@ internal sealed class LeafSet
     public bool Expire(Instant now)
     {
         var any = false;
-        foreach (var leaf in _leaves.Values.Where(leaf => now - leaf.LastHeartbeatAt > MissedHeartbeats * _settings.HeartbeatInterval).ToArray())
+        foreach (var leaf in _leaves.Values.Where(leaf => now - leaf.LastHeartbeatAt > MissedHeartbeats * _settings.HeartbeatInterval)
+            .ToArray())
             any |= Remove(leaf.Contact.Id);
 
         return any;

@@ -220,7 +220,8 @@ public sealed class SupernodeComponent
             turn.Signal(new RoleChanged(PeerRole.Leaf));
 
         _leaf.BeginLeaving(turn.Now);
-        Contact[] known = [.. last.Supernodes.Concat(others).Concat(seeds).Where(contact => contact.Id != Self.Id).DistinctBy(contact => contact.Id)];
+        Contact[] known =
+            [.. last.Supernodes.Concat(others).Concat(seeds).Where(contact => contact.Id != Self.Id).DistinctBy(contact => contact.Id)];
         Start(new RoleStarted(known, strategy, IsServer: false), turn);
     }
 

@@ -126,10 +126,12 @@ internal sealed class SupernodeDirectory
     public IReadOnlyList<SupernodeLoad> ChooseReferrals(PeerId requester, Instant since, RandomSource random)
     {
         var named = new List<Entry>(MaxReferrals);
-        while (named.Count < MaxReferrals && Draw(random, known => known.UpdatedAt >= since && known.Contact.Id != requester && !named.Contains(known)) is { } next)
+        while (named.Count < MaxReferrals
+            && Draw(random, known => known.UpdatedAt >= since && known.Contact.Id != requester && !named.Contains(known)) is { } next)
             named.Add(next);
 
-        return [.. named.OrderBy(known => known.PrimaryLeaves).Select(known => new SupernodeLoad(known.Contact, known.PrimaryLeaves, known.StandbyLeaves))];
+        return [.. named.OrderBy(known => known.PrimaryLeaves).Select(known =>
+            new SupernodeLoad(known.Contact, known.PrimaryLeaves, known.StandbyLeaves))];
     }
 
     private bool IsTrusted(Entry known) => !_distrusted.TryGetValue(known.Contact.Id, out var since) || since < FreshSince;

@@ -24,7 +24,9 @@ internal interface ITopicOutput
     /// </summary>
     object? KeyOf(TopicMessage message, HostRef member);
 
-    /// <summary>Reports a gap to a member. The response is a <see cref="GapDelivered"/>, once the application has received the gap.</summary>
+    /// <summary>
+    /// Reports a gap to a member. The response is a <see cref="GapDelivered"/>, once the application has received the gap.
+    /// </summary>
     void ReportGap(SubscriptionKey group, LogGap gap, HostRef member);
 
     /// <summary>A member is leaving its group, and should take no new messages.</summary>

@@ -30,7 +30,10 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
     /// <summary>Sends a message to one of the nodes with a registration, by round robin. Returns false if there is none.</summary>
     public bool SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn, DeliverHere deliverHere)
     {
-        if (registry.FindAll(to.Kind, to.Name, to.Label).MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastTurn)) is not { } chosen)
+        if (registry.FindAll(
+            to.Kind,
+            to.Name,
+            to.Label).MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastTurn)) is not { } chosen)
             return false;
 
         chosen.LastTurn = ++_turn;
@@ -43,7 +46,10 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
     }
 
     private static byte[] ItemOf(Registration to, ReadOnlyMemory<byte> payload, bool isForAll) =>
-        new SessionItem { Sent = new SentMessage { To = to.ToMessage(), IsForAll = isForAll, Message = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+        new SessionItem
+        {
+            Sent = new SentMessage { To = to.ToMessage(), IsForAll = isForAll, Message = UnsafeByteOperations.UnsafeWrap(payload) },
+        }.ToByteArray();
 
     private int SendTo(Registration to, RoutedObject routed, DeliverHere deliverHere)
     {
@@ -70,7 +76,9 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
 
     private int SendToOthers(Registration to, ReadOnlyMemory<byte> payload)
     {
-        var (item, others) = (ItemOf(to, payload, isForAll: true), registry.FindAll(to.Kind, to.Name, to.Label).Where(each => each.Node != context.Self).ToArray());
+        var (item, others) = (
+            ItemOf(to, payload, isForAll: true),
+            registry.FindAll(to.Kind, to.Name, to.Label).Where(each => each.Node != context.Self).ToArray());
         foreach (var other in others)
             sessions.Offer(other.Node, item);
 

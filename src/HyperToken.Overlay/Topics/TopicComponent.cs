@@ -135,7 +135,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     void IRouterOutput.Deliver(TopicMessage message) => Deliver(message, _subscribers.Of(message.Topic, isAtOnce: null));
 
-    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Deliver(message, _subscribers.OfRegistration(to, isForAll));
+    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) =>
+        Deliver(message, _subscribers.OfRegistration(to, isForAll));
 
     void IRouterOutput.Deliver(TopicMessage message, OpenTask task)
     {

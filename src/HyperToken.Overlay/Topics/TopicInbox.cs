@@ -32,7 +32,10 @@ public sealed class TopicInbox
     /// </param>
     public TopicInbox(TimeSpan patience, Instant newUntil)
     {
-        _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, () => GapsGivenUp++, SettleTime) { NewUntil = newUntil };
+        _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, () => GapsGivenUp++, SettleTime)
+        {
+            NewUntil = newUntil,
+        };
 
         // A closure would be allocated for every message.
         _release = Release;
@@ -98,7 +101,8 @@ public sealed class TopicInbox
     {
         ArgumentNullException.ThrowIfNull(recent);
         var publishers = recent.GroupBy(broadcast => (broadcast.Origin, broadcast.Incarnation))
-            .ToDictionary(publisher => publisher.Key, publisher => new Queue<EnvelopeBody>(publisher.OrderBy(broadcast => broadcast.Sequence)));
+            .ToDictionary(
+                publisher => publisher.Key, publisher => new Queue<EnvelopeBody>(publisher.OrderBy(broadcast => broadcast.Sequence)));
         return recent.Select(broadcast => publishers[(broadcast.Origin, broadcast.Incarnation)].Dequeue())
             .Where(broadcast => withWaiting || !_order.IsHeld(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence))
             .Select(TopicMessage.TryReadForSubscribers)

@@ -43,7 +43,8 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     }
 
     /// <summary>Reads a broadcast for the subscribers of this node, which receive selective topics through sessions instead.</summary>
-    internal static TopicMessage? TryReadForSubscribers(EnvelopeBody broadcast) => TryRead(broadcast) is { IsSelective: false } message ? message : null;
+    internal static TopicMessage? TryReadForSubscribers(EnvelopeBody broadcast) =>
+        TryRead(broadcast) is { IsSelective: false } message ? message : null;
 
     /// <summary>Returns null if the payload is malformed.</summary>
     internal static TopicMessage? TryRead(ReadOnlySpan<byte> bytes) => TopicPayloadCodec.TryDecode(bytes);

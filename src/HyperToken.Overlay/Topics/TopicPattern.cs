@@ -1,11 +1,14 @@
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Patterns as in NATS: dots divide a topic into words, <c>*</c> stands for one word, and a final <c>&gt;</c> for one or more.</summary>
+/// <summary>
+/// Patterns as in NATS: dots divide a topic into words, <c>*</c> stands for one word, and a final <c>&gt;</c> for one or more.
+/// </summary>
 internal static class TopicPattern
 {
     public const string Form = "words between dots, where * stands for one word and a final > for all the rest";
 
-    public static bool IsValid(string pattern) => pattern.Split('.') is var words && !words.Contains("") && !words.SkipLast(1).Contains(">");
+    public static bool IsValid(string pattern) =>
+        pattern.Split('.') is var words && !words.Contains("") && !words.SkipLast(1).Contains(">");
 
     public static bool Matches(ReadOnlySpan<char> pattern, ReadOnlySpan<char> topic)
     {

@@ -155,7 +155,8 @@ internal sealed class TopicRouter : ISessionHandler
     public bool IsSynced(ulong sync) => _hasLeft || _exchange.IsSynced(sync);
 
     /// <inheritdoc cref="Outbox.Publish"/>
-    public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway) => _outbox.Publish(topic, payload, isBroadcastAnyway);
+    public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway) =>
+        _outbox.Publish(topic, payload, isBroadcastAnyway);
 
     /// <summary>
     /// Whether any node subscribes to a topic. Queues do not count, because they receive only messages addressed to them.
@@ -243,11 +244,13 @@ internal sealed class TopicRouter : ISessionHandler
             Groups.OnResult(node, new GroupTaskResult { Number = task.Number });
 
         // Only a silent node has lost messages. A node that left gracefully did not want them.
-        if (node.IsSilent && items.Count(item => item is { SaysCase: SessionItem.SaysOneofCase.Message } or { Sent.IsForAll: true }) is > 0 and var lost)
+        if (node.IsSilent
+            && items.Count(item => item is { SaysCase: SessionItem.SaysOneofCase.Message } or { Sent.IsForAll: true }) is > 0 and var lost)
             _context.Drop(lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
     }
 
-    private void RegisterOlderPeers() => Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), Math.Min(1, _olderPeers.Count));
+    private void RegisterOlderPeers() =>
+        Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), Math.Min(1, _olderPeers.Count));
 
     /// <summary>Items of later versions are skipped.</summary>
     private void OnItem(TopicNode from, SessionItem? item)
@@ -302,7 +305,10 @@ internal sealed class TopicRouter : ISessionHandler
         // The next node must know that this one has no such actor any more, or it might send the message back.
         _exchange.Flush();
         if (!_receivers.SendToOne(Registration.Of(sent.To), sent.Message.Memory, prefersOwn: true, (_, _) => Deliver(from, sent)))
-            _context.Drop(1, nameof(SendElsewhere), $"A message for '{sent.To?.Name}' is lost: its receiver has stopped or unsubscribed meanwhile, and there is no other.");
+            _context.Drop(
+                1,
+                nameof(SendElsewhere),
+                $"A message for '{sent.To?.Name}' is lost: its receiver has stopped or unsubscribed meanwhile, and there is no other.");
     }
 
     private bool Deliver(TopicNode from, SentMessage sent)
@@ -324,5 +330,8 @@ internal sealed class TopicRouter : ISessionHandler
     }
 
     private void DropMalformed(TopicNode from) =>
-        _context.Drop(1, nameof(DropMalformed), $"Node {from.Name} has sent a message that is malformed, or longer than hypertoken.broadcast.max-payload.");
+        _context.Drop(
+            1,
+            nameof(DropMalformed),
+            $"Node {from.Name} has sent a message that is malformed, or longer than hypertoken.broadcast.max-payload.");
 }

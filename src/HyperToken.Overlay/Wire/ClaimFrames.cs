@@ -122,7 +122,9 @@ internal static class ClaimFrameCodec
         message.Claim is not null && TryRead(message.Claim) is { } claim ? new KeepClaimFrame(message.Request, claim) : null;
 
     public static KeptClaimsFrame? FromMessage(Messages.KeptClaims message) =>
-        message.Outcome is >= (uint)ClaimOutcome.Kept and <= (uint)ClaimOutcome.Busy && message.Claims.Count <= 2 && TryReadAll(message.Claims) is { } claims
+        message.Outcome is >= (uint)ClaimOutcome.Kept and <= (uint)ClaimOutcome.Busy
+        && message.Claims.Count <= 2
+        && TryReadAll(message.Claims) is { } claims
             ? new KeptClaimsFrame(message.Request, (ClaimOutcome)message.Outcome, claims)
             : null;
 

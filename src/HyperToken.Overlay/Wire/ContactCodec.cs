@@ -18,7 +18,9 @@ internal static class ContactCodec
         + ProtobufWriter.LengthOfField((ulong)contact.Plans)
         + ProtobufWriter.LengthOfField(contact.Sequence)
         + ProtobufWriter.LengthOfField(contact.Region.Hash)
-        + (contact.Proof is { } proof ? ProtobufWriter.LengthOfContent(proof.PublicKey.Length) + ProtobufWriter.LengthOfContent(proof.Signature.Length) : 0);
+        + (contact.Proof is { } proof
+            ? ProtobufWriter.LengthOfContent(proof.PublicKey.Length) + ProtobufWriter.LengthOfContent(proof.Signature.Length)
+            : 0);
 
     /// <summary>Writes a contact's record.</summary>
     public static void Write(ref ProtobufWriter writer, Contact contact)
@@ -143,5 +145,7 @@ internal static class ContactFrameCodec
             : null;
 
     public static HelloFrame? FromMessage(Hello message) =>
-        message.Versions.Contains(FrameCodec.Version) && ContactCodec.TryRead(message.Contact, out var contact) ? new HelloFrame(contact) { Abilities = (LinkAbilities)message.Abilities } : null;
+        message.Versions.Contains(FrameCodec.Version) && ContactCodec.TryRead(message.Contact, out var contact)
+            ? new HelloFrame(contact) { Abilities = (LinkAbilities)message.Abilities }
+            : null;
 }

@@ -16,10 +16,16 @@ namespace HyperToken.Overlay.Wire;
 /// <item><term>RouteResult</term><description>outcome 1, zero 1, message id 16: 20 bytes</description></item>
 /// <item><term>Goodbye</term><description>2 bytes</description></item>
 /// <item><term>Ack, Offer, Have, Want, Serve, Done</term><description>see <see cref="TreeFrameCodec"/></description></item>
-/// <item><term>Register, Registered, Detach, Announce, Invite, Candidate, Confirm</term><description>see <see cref="SupernodeFrameCodec"/></description></item>
+/// <item>
+/// <term>Register, Registered, Detach, Announce, Invite, Candidate, Confirm</term><description>see
+/// <see cref="SupernodeFrameCodec"/></description>
+/// </item>
 /// <item><term>StoreReply, FindRecord</term><description>see <see cref="RecordFrameCodec"/></description></item>
 /// <item><term>FindClaims, ClaimDigest</term><description>see <see cref="ClaimFrameCodec"/></description></item>
-/// <item><term>Hello, FindNode, FindNodeReply, Digest, Fetch, Store, FindRecordReply, KeepClaim, KeptClaims</term><description>a message of overlay.proto</description></item>
+/// <item>
+/// <term>Hello, FindNode, FindNodeReply, Digest, Fetch, Store, FindRecordReply, KeepClaim, KeptClaims</term><description>a message of
+/// overlay.proto</description>
+/// </item>
 /// <item><term>Log</term><description>a message of log.proto</description></item>
 /// <item><term>Session</term><description>a message of topic.proto</description></item>
 /// </list>

@@ -41,7 +41,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
             each => IsValidPosition(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
                 && AreRanges(each.Done) && AreRanges(each.Unreadable)
                 && each.Failures.All(failure => failure is { Attempts: >= 0 and < int.MaxValue / 2, At: >= 0 }))
-        && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
+        && cursor.Gaps.Count <= MaxGaps
+        && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
 
     private static bool IsValid(LogMessage message) => message switch
     {
@@ -68,7 +69,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
 
     private static bool IsValid(Head head) => IsValidPosition(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size;
 
-    private static bool IsValid(CursorName? name) => name is { Node.Length: <= MaxNameLength, Topic.Length: <= MaxNameLength, Name.Length: <= MaxNameLength };
+    private static bool IsValid(CursorName? name) =>
+        name is { Node.Length: <= MaxNameLength, Topic.Length: <= MaxNameLength, Name.Length: <= MaxNameLength };
 
     private static bool AreRanges(IReadOnlyList<ulong> bounds) => bounds.Count % 2 == 0
         && bounds.All(number => number is > 0 and <= long.MaxValue) && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);

@@ -169,7 +169,10 @@ internal static class RepairFrameCodec
                 return null;
 
             remainingRanges -= ranges.Length;
-            streams[i] = new StreamRanges(StreamId.Read(record.Stream.Span), record.AgeMillis, ranges) { NewestAgeMillis = record.NewestAgeMillis };
+            streams[i] = new StreamRanges(StreamId.Read(record.Stream.Span), record.AgeMillis, ranges)
+            {
+                NewestAgeMillis = record.NewestAgeMillis,
+            };
         }
 
         return streams;

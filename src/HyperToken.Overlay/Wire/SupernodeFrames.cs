@@ -5,7 +5,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Wire;
 
-/// <summary>A leaf attaches to a supernode. It repeats this frame as a heartbeat. The response is a <see cref="RegisteredFrame"/>.</summary>
+/// <summary>
+/// A leaf attaches to a supernode. It repeats this frame as a heartbeat. The response is a <see cref="RegisteredFrame"/>.
+/// </summary>
 /// <param name="IsPrimary">Whether the leaf wants full payloads, or only the ids of messages.</param>
 /// <param name="Score">The leaf's score, 0 to 1.</param>
 /// <param name="IsEligible">Whether the leaf could become a supernode, because it meets the minimum score and resources.</param>
@@ -25,7 +27,8 @@ public sealed record RegisterFrame(bool IsPrimary, float Score, bool IsEligible)
 /// <param name="Rival">If the sender knows no supernode: the best-scoring peer it knows that also has none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisteredFrame(
-    RegisterOutcome Outcome, int PrimaryLeaves, int StandbyLeaves, int NetworkSize, IReadOnlyList<SupernodeLoad> Others, Rival? Rival) : Frame
+    RegisterOutcome Outcome, int PrimaryLeaves, int StandbyLeaves, int NetworkSize, IReadOnlyList<SupernodeLoad> Others, Rival? Rival)
+        : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Registered;
@@ -84,7 +87,8 @@ public sealed record DetachFrame : Frame
 /// <param name="StandbyLeaves">The number of leaves that get only message ids from the sender.</param>
 /// <param name="Supernodes">The sender's estimate of the number of supernodes, or 0 if it has none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AnnounceFrame(Contact Contact, PeerRole Role, float Score, int PrimaryLeaves, int StandbyLeaves, int Supernodes) : Frame
+public sealed record AnnounceFrame(Contact Contact, PeerRole Role, float Score, int PrimaryLeaves, int StandbyLeaves, int Supernodes)
+    : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Announce;
@@ -174,7 +178,13 @@ internal static class SupernodeFrameCodec
             NetworkSize = (uint)registered.NetworkSize,
         };
         foreach (var other in registered.Others)
-            message.Others.Add(new SupernodeRecord { Contact = ContactCodec.ToRecord(other.Contact), PrimaryLeaves = (uint)other.PrimaryLeaves, StandbyLeaves = (uint)other.StandbyLeaves });
+            message.Others.Add(
+                new SupernodeRecord
+                {
+                    Contact = ContactCodec.ToRecord(other.Contact),
+                    PrimaryLeaves = (uint)other.PrimaryLeaves,
+                    StandbyLeaves = (uint)other.StandbyLeaves,
+                });
         if (registered.Rival is { } rival)
             message.Rival = new RivalRecord { Contact = ContactCodec.ToRecord(rival.Contact), Score = rival.Score };
 
@@ -277,7 +287,12 @@ internal static class SupernodeFrameCodec
         }
 
         return new RegisteredFrame(
-            (RegisterOutcome)message.Outcome, (int)message.PrimaryLeaves, (int)message.StandbyLeaves, (int)message.NetworkSize, others, rival);
+            (RegisterOutcome)message.Outcome,
+            (int)message.PrimaryLeaves,
+            (int)message.StandbyLeaves,
+            (int)message.NetworkSize,
+            others,
+            rival);
     }
 
     public static AnnounceFrame? FromMessage(Announce message) =>
@@ -287,7 +302,13 @@ internal static class SupernodeFrameCodec
         && message.PrimaryLeaves <= MaxLeaves
         && message.StandbyLeaves <= MaxLeaves
         && message.Supernodes <= int.MaxValue
-            ? new AnnounceFrame(contact, (PeerRole)message.Role, message.Score, (int)message.PrimaryLeaves, (int)message.StandbyLeaves, (int)message.Supernodes)
+            ? new AnnounceFrame(
+                contact,
+                (PeerRole)message.Role,
+                message.Score,
+                (int)message.PrimaryLeaves,
+                (int)message.StandbyLeaves,
+                (int)message.Supernodes)
             : null;
 
     public static bool IsScore(float score) => score is >= 0 and <= 1;

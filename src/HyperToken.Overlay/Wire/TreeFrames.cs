@@ -152,7 +152,8 @@ internal static class TreeFrameCodec
         var reached = hasReached ? BinaryPrimitives.ReadUInt32BigEndian(bytes[ReachedAt..]) : 0;
         frame = kind switch
         {
-            FrameKind.Ack => new AckFrame(id, height, BinaryPrimitives.ReadUInt16BigEndian(bytes[DoneBytes..]), reached == ReachedUnknown ? null : reached),
+            FrameKind.Ack => new AckFrame(
+                id, height, BinaryPrimitives.ReadUInt16BigEndian(bytes[DoneBytes..]), reached == ReachedUnknown ? null : reached),
             FrameKind.Offer => new OfferFrame(id, height),
             FrameKind.Have => new HaveFrame(id, height),
             _ => new DoneFrame(id, height, reached),

@@ -17,7 +17,8 @@ internal sealed class AccessToken
     /// <summary>Returns null if no token is required.</summary>
     /// <param name="token">The token.</param>
     /// <param name="others">Further tokens that are accepted during a rotation.</param>
-    public static AccessToken? Of(string? token, IReadOnlyList<string> others) => token is null ? null : new AccessToken([token, .. others]);
+    public static AccessToken? Of(string? token, IReadOnlyList<string> others) =>
+        token is null ? null : new AccessToken([token, .. others]);
 
     /// <summary>Returns the token in a request's query string or headers, or null.</summary>
     public static string? Find(HttpRequest request) => request.Query["token"] is [{ } token] ? token : InHeaderOf(request);
@@ -35,7 +36,8 @@ internal sealed class AccessToken
             ? text[Scheme.Length..].Trim()
             : null;
 
-    private bool Matches(string token) => Hash(token) is var presented && _hashes.Any(hash => CryptographicOperations.FixedTimeEquals(presented, hash));
+    private bool Matches(string token) =>
+        Hash(token) is var presented && _hashes.Any(hash => CryptographicOperations.FixedTimeEquals(presented, hash));
 
     private static byte[] Hash(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 }

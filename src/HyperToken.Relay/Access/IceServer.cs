@@ -19,6 +19,7 @@ internal static class IceServer
 
     /// <summary>Whether the text is a host, perhaps with a port.</summary>
     private static bool IsHostAndPort(string text) =>
-        Uri.TryCreate($"ws://{text}", UriKind.Absolute, out var uri) && uri is { Host.Length: > 0, PathAndQuery: "/", UserInfo: "", Fragment: "", Port: > 0 }
+        Uri.TryCreate($"ws://{text}", UriKind.Absolute, out var uri)
+        && uri is { Host.Length: > 0, PathAndQuery: "/", UserInfo: "", Fragment: "", Port: > 0 }
         && !text.EndsWith('/') && !text.Any(char.IsWhiteSpace);
 }

@@ -21,10 +21,13 @@ internal static class WebOrigin
     {
         if (text is Any or Opaque or Files)
             return text;
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var page) || page.Host.Length == 0 || page.PathAndQuery is not ("" or "/") || page.Fragment.Length > 0 || page.UserInfo.Length > 0)
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var page) || page.Host.Length == 0 || page.PathAndQuery is not ("" or "/")
+            || page.Fragment.Length > 0 || page.UserInfo.Length > 0)
             return null;
 
         var host = page.HostNameType == UriHostNameType.IPv6 ? page.Host : page.IdnHost;
-        return page.IsDefaultPort || page.Port < 0 ? $"{page.Scheme}://{host}" : string.Create(CultureInfo.InvariantCulture, $"{page.Scheme}://{host}:{page.Port}");
+        return page.IsDefaultPort || page.Port < 0
+            ? $"{page.Scheme}://{host}"
+            : string.Create(CultureInfo.InvariantCulture, $"{page.Scheme}://{host}:{page.Port}");
     }
 }

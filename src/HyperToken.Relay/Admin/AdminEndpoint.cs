@@ -21,7 +21,8 @@ public sealed class AdminEndpoint : IDisposable
     /// <summary>The page may run only its inline script, and connect only to this endpoint.</summary>
     private static readonly Dictionary<string, string> PageHeaders = new()
     {
-        ["Content-Security-Policy"] = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; connect-src 'self'; frame-ancestors 'none'",
+        ["Content-Security-Policy"] =
+            "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; connect-src 'self'; frame-ancestors 'none'",
     };
 
     private readonly Dictionary<string, IInspectionQuery> _queries;
@@ -84,12 +85,14 @@ public sealed class AdminEndpoint : IDisposable
         if (_gate.CheckOrigin(http) is { } refusal)
             await SendAsync(http, AdminResponse.Of(refusal)).ConfigureAwait(false);
         else
-            await SendAsync(http, AdminResponse.Of("text/html; charset=utf-8", Page.Value) with { Headers = PageHeaders }).ConfigureAwait(false);
+            await SendAsync(http, AdminResponse.Of("text/html; charset=utf-8", Page.Value) with { Headers = PageHeaders })
+                .ConfigureAwait(false);
     }
 
     /// <summary>Answers requests to any other path.</summary>
     internal Task RefuseAsync(HttpContext http) =>
-        AnswerAsync(http, _ => throw new AdminException(StatusCodes.Status404NotFound, "there is nothing here; /admin lists what can be asked"));
+        AnswerAsync(
+            http, _ => throw new AdminException(StatusCodes.Status404NotFound, "there is nothing here; /admin lists what can be asked"));
 
     private async Task AnswerAsync(HttpContext http, Func<HttpContext, Task<AdminResponse>> answer) =>
         await SendAsync(http, await AskAsync(http, answer).ConfigureAwait(false)).ConfigureAwait(false);
@@ -121,7 +124,8 @@ public sealed class AdminEndpoint : IDisposable
 
             using var lease = _limits.Enter();
             if (!lease.IsAcquired)
-                throw new AdminException(StatusCodes.Status503ServiceUnavailable, $"{_settings.MaxRequests} requests are being answered already");
+                throw new AdminException(
+                    StatusCodes.Status503ServiceUnavailable, $"{_settings.MaxRequests} requests are being answered already");
 
             return await answer(http).WaitAsync(_settings.AnswerTimeout, http.RequestAborted).ConfigureAwait(false);
         }
@@ -160,7 +164,8 @@ public sealed class AdminEndpoint : IDisposable
         }
 
         if (!_limits.Allows(query))
-            throw new AdminException(StatusCodes.Status429TooManyRequests, $"'{name}' is asked more than {_settings.LookupsPerSecond} times a second");
+            throw new AdminException(
+                StatusCodes.Status429TooManyRequests, $"'{name}' is asked more than {_settings.LookupsPerSecond} times a second");
 
         var answer = query is SubscriptionsQuery subscriptions && SubscriptionVerb.Find(ArgumentIn(http)) is { } verb
             ? subscriptions.RunAsync(SubscriptionCommand.Of(verb, key => http.Request.Query[key].ToString()), http.RequestAborted)

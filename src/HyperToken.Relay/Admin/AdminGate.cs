@@ -22,7 +22,9 @@ internal sealed class AdminGate
 
     /// <summary>Returns why a request is refused, or null if it is allowed.</summary>
     public AdminRefusal? Authorize(HttpContext http) => CheckOrigin(http)
-        ?? (_token?.IsInHeaderOf(http.Request) == false ? new AdminRefusal(StatusCodes.Status401Unauthorized, "a token is required, as 'Authorization: Bearer TOKEN'") : null);
+        ?? (_token?.IsInHeaderOf(http.Request) == false
+            ? new AdminRefusal(StatusCodes.Status401Unauthorized, "a token is required, as 'Authorization: Bearer TOKEN'")
+            : null);
 
     /// <summary>Checks only the request's address, host and origin, as for public content. Returns null if they are allowed.</summary>
     public AdminRefusal? CheckOrigin(HttpContext http)

@@ -32,11 +32,13 @@ public sealed class AdminServer : IAsyncDisposable
     /// <param name="peer">The peer.</param>
     /// <param name="more">Further queries, such as a relay's. Their names must differ from those of the peer's queries.</param>
     /// <exception cref="AdminSettingsException">The settings are not allowed, or the address cannot be listened on.</exception>
-    public static async Task<AdminServer> StartAsync(AdminSettings settings, HyperTokenPeer peer, params IReadOnlyList<IInspectionQuery> more)
+    public static async Task<AdminServer> StartAsync(
+        AdminSettings settings, HyperTokenPeer peer, params IReadOnlyList<IInspectionQuery> more)
     {
         ArgumentNullException.ThrowIfNull(settings);
         settings.Check();
-        return await StartAsync(settings, [.. PeerQueries.Of(peer), .. more], await PeerMetrics.StartAsync(peer).ConfigureAwait(false)).ConfigureAwait(false);
+        return await StartAsync(settings, [.. PeerQueries.Of(peer), .. more], await PeerMetrics.StartAsync(peer).ConfigureAwait(false))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Starts an endpoint that answers these queries only.</summary>
@@ -44,7 +46,8 @@ public sealed class AdminServer : IAsyncDisposable
     /// <param name="queries">The queries.</param>
     /// <param name="peer">Measures a peer, so that every request sees its latest figures. The server disposes it.</param>
     /// <exception cref="AdminSettingsException">The settings are not allowed, or the address cannot be listened on.</exception>
-    public static async Task<AdminServer> StartAsync(AdminSettings settings, IReadOnlyList<IInspectionQuery> queries, PeerMetrics? peer = null)
+    public static async Task<AdminServer> StartAsync(
+        AdminSettings settings, IReadOnlyList<IInspectionQuery> queries, PeerMetrics? peer = null)
     {
         ArgumentNullException.ThrowIfNull(settings);
         var endpoint = new AdminEndpoint(settings, queries, peer);

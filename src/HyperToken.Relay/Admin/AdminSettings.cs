@@ -9,10 +9,15 @@ public sealed record AdminSettings
     /// <summary>How many characters a token needs.</summary>
     public const int MinTokenLength = 16;
 
-    /// <summary>Where to listen. With port 0 the system chooses a free port. A <see cref="Token"/> is required unless this is a loopback address.</summary>
+    /// <summary>
+    /// Where to listen. With port 0 the system chooses a free port. A <see cref="Token"/> is required unless this is a loopback address.
+    /// </summary>
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>The token that a request has to carry as <c>Authorization: Bearer</c>: at least 16 printable ASCII characters without spaces. On loopback it may be null.</summary>
+    /// <summary>
+    /// The token that a request has to carry as <c>Authorization: Bearer</c>: at least 16 printable ASCII characters without spaces. On
+    /// loopback it may be null.
+    /// </summary>
     public string? Token { get; init; }
 
     /// <summary>The tokens that are accepted beside <see cref="Token"/>.</summary>
@@ -35,7 +40,9 @@ public sealed record AdminSettings
     /// <summary>Whether only programs of this machine can reach the endpoint.</summary>
     internal bool IsLoopback => IPAddress.IsLoopback(Listen.Address);
 
-    /// <summary>Reads an address as <c>HOST:PORT</c>, where HOST is an IPv4 address, an IPv6 address in brackets, or <c>localhost</c>.</summary>
+    /// <summary>
+    /// Reads an address as <c>HOST:PORT</c>, where HOST is an IPv4 address, an IPv6 address in brackets, or <c>localhost</c>.
+    /// </summary>
     /// <exception cref="AdminSettingsException">The text is not an address, or the token is missing or too weak.</exception>
     public static AdminSettings Parse(string listen, string? token = null)
     {
@@ -54,7 +61,8 @@ public sealed record AdminSettings
     public void Check()
     {
         if (Token is null && !IsLoopback)
-            throw new AdminSettingsException($"{Listen} can be reached from other machines: a token is required there. Give one, or listen on 127.0.0.1.");
+            throw new AdminSettingsException(
+                $"{Listen} can be reached from other machines: a token is required there. Give one, or listen on 127.0.0.1.");
         if (Token is not null && (Token.Length < MinTokenLength || Token.Any(character => character is <= ' ' or > '~')))
             throw new AdminSettingsException($"A token has at least {MinTokenLength} printable ASCII characters and no spaces.");
         if (MaxRequests < 1 || LookupsPerSecond < 1 || AnswerTimeout <= TimeSpan.Zero)
@@ -62,5 +70,6 @@ public sealed record AdminSettings
     }
 
     /// <summary>Whether the text ends with a port. The last group of an IPv6 address without brackets does not count as one.</summary>
-    private static bool HasPort(string text) => text[0] == '[' ? text.Contains("]:", StringComparison.Ordinal) : text.Count(character => character == ':') == 1;
+    private static bool HasPort(string text) =>
+        text[0] == '[' ? text.Contains("]:", StringComparison.Ordinal) : text.Count(character => character == ':') == 1;
 }

@@ -2,5 +2,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Relay.Admin;
 
-/// <summary>A request to an admin endpoint that changes the process. It needs <c>POST</c>, so that no crawler or preview of a link starts it.</summary>
+/// <summary>
+/// A request to an admin endpoint that changes the process. It needs <c>POST</c>, so that no crawler or preview of a link starts it.
+/// </summary>
 internal interface IAdminCommand : IInspectionQuery;

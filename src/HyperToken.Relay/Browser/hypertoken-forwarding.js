@@ -1,5 +1,5 @@
-// Lets pages pass large broadcasts on to each other. docs/reference/browser-protocol.md describes the protocol. Bundle.targets joins this file and
-// those in forwarding/ into the one that relays serve, so no two of them may declare the same name.
+// Lets pages pass large broadcasts on to each other. docs/reference/browser-protocol.md describes the protocol. Bundle.targets joins this
+// file and those in forwarding/ into the one that relays serve, so no two of them may declare the same name.
 //
 // The module stands between the client and its WebSocket, and restores the stream of messages that the relay would have sent. So order,
 // rights and recovery from a lost relay remain the business of the client and the relay.

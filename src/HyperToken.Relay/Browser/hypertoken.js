@@ -1,5 +1,5 @@
-// HyperToken for web pages. hypertoken.d.ts describes each member, docs/reference/browser-protocol.md the protocol. Bundle.targets joins this
-// file and those in client/ into the one that relays serve, so no two of them may declare the same name.
+// HyperToken for web pages. hypertoken.d.ts describes each member, docs/reference/browser-protocol.md the protocol. Bundle.targets joins
+// this file and those in client/ into the one that relays serve, so no two of them may declare the same name.
 //
 // A Client has a Peer for each other client. A Link carries the messages for one peer, over a data Channel or through relays.
 // Speech numbers the broadcasts, and the Hearing of each receiver orders them. The Outbox is the RelayConnection's send queue.

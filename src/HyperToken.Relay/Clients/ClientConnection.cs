@@ -20,7 +20,9 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
 
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Shorter, because a phase of CoordinatedShutdown lasts 5 seconds, and the relay checks its connections once a second.</summary>
+    /// <summary>
+    /// Shorter, because a phase of CoordinatedShutdown lasts 5 seconds, and the relay checks its connections once a second.
+    /// </summary>
     private static readonly TimeSpan ShutdownCloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly RelayMemory _memory;
@@ -138,7 +140,9 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         }
     }
 
-    /// <summary>Sends a close frame and gives the client a few seconds to answer. Waiting messages go first, unless the client is too slow for them.</summary>
+    /// <summary>
+    /// Sends a close frame and gives the client a few seconds to answer. Waiting messages go first, unless the client is too slow for them.
+    /// </summary>
     public void Close(CloseReason reason, ReadOnlyMemory<byte> content, Instant now)
     {
         if (Closing is not null)

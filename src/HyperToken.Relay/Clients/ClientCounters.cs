@@ -1,6 +1,8 @@
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Counts what happened to the clients of a relay since it started. One thread at a time writes each count; any thread may read it.</summary>
+/// <summary>
+/// Counts what happened to the clients of a relay since it started. One thread at a time writes each count; any thread may read it.
+/// </summary>
 internal sealed class ClientCounters
 {
     private readonly long[] _closed = new long[Enum.GetValues<CloseReason>().Length];

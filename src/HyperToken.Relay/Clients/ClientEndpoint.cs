@@ -48,15 +48,16 @@ internal sealed class ClientEndpoint
     /// <summary>Handles a request. The task completes when the request's WebSocket has closed.</summary>
     /// <param name="context">The request.</param>
     /// <param name="isInline">
-    /// Whether the web server writes to the socket before a write returns. If so, the relay can write to the socket itself after the handshake, which
-    /// saves a third of the time.
+    /// Whether the web server writes to the socket before a write returns. If so, the relay can write to the socket itself after the
+    /// handshake, which saves a third of the time.
     /// </param>
     public async Task HandleAsync(HttpContext context, bool isInline)
     {
         // The web server keeps listening while the peer leaves. A load balancer tries another relay only if the handshake fails.
         if (_memory.Stopped.IsCancellationRequested)
         {
-            await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.").ConfigureAwait(false);
+            await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.")
+                .ConfigureAwait(false);
             return;
         }
 
@@ -64,14 +65,16 @@ internal sealed class ClientEndpoint
         {
             FileLimit.Warn(_memory.Peer);
             context.Response.Headers.Connection = "close";
-            await RefuseAsync(context, RefusalReason.Files, StatusCodes.Status503ServiceUnavailable, "Too many connections.").ConfigureAwait(false);
+            await RefuseAsync(context, RefusalReason.Files, StatusCodes.Status503ServiceUnavailable, "Too many connections.")
+                .ConfigureAwait(false);
             return;
         }
 
         if (MemoryGuard.IsNearLimit())
         {
             _memory.Peer.Extension.Limits.Warn("the memory of this process", "further clients are refused with 503");
-            await RefuseAsync(context, RefusalReason.Memory, StatusCodes.Status503ServiceUnavailable, "The relay has little memory left.").ConfigureAwait(false);
+            await RefuseAsync(context, RefusalReason.Memory, StatusCodes.Status503ServiceUnavailable, "The relay has little memory left.")
+                .ConfigureAwait(false);
             return;
         }
 
@@ -80,7 +83,11 @@ internal sealed class ClientEndpoint
         {
             // A page cannot see why its WebSocket has failed, and asks again with a plain request.
             context.Response.Headers.AccessControlAllowOrigin = "*";
-            await RefuseAsync(context, RefusalReason.Token, StatusCodes.Status401Unauthorized, "A token is required, as in ws://relay?token=TOKEN.").ConfigureAwait(false);
+            await RefuseAsync(
+                context,
+                RefusalReason.Token,
+                StatusCodes.Status401Unauthorized,
+                "A token is required, as in ws://relay?token=TOKEN.").ConfigureAwait(false);
             return;
         }
 
@@ -89,11 +96,17 @@ internal sealed class ClientEndpoint
         {
             case ConnectionCount.Verdict.Full:
                 _memory.Peer.Extension.Limits.Warn("hypertoken.relay.max-clients", "further clients are refused with 503");
-                await RefuseAsync(context, RefusalReason.Full, StatusCodes.Status503ServiceUnavailable, "Too many connections.").ConfigureAwait(false);
+                await RefuseAsync(context, RefusalReason.Full, StatusCodes.Status503ServiceUnavailable, "Too many connections.")
+                    .ConfigureAwait(false);
                 return;
             case ConnectionCount.Verdict.TooManyFromAddress:
-                _memory.Peer.Extension.Limits.Warn("hypertoken.relay.max-clients-per-address", $"further clients from {address} are refused with 429");
-                await RefuseAsync(context, RefusalReason.Address, StatusCodes.Status429TooManyRequests, "Too many connections from this address.").ConfigureAwait(false);
+                _memory.Peer.Extension.Limits.Warn(
+                    "hypertoken.relay.max-clients-per-address", $"further clients from {address} are refused with 429");
+                await RefuseAsync(
+                    context,
+                    RefusalReason.Address,
+                    StatusCodes.Status429TooManyRequests,
+                    "Too many connections from this address.").ConfigureAwait(false);
                 return;
         }
 
@@ -149,7 +162,10 @@ internal sealed class ClientEndpoint
 
         if (SessionOf(context.Request) is { Length: < MinSessionLength or > MaxSessionLength })
         {
-            await PlainTextResponse.WriteAsync(context, StatusCodes.Status400BadRequest, $"A session has {MinSessionLength} to {MaxSessionLength} characters.").ConfigureAwait(false);
+            await PlainTextResponse.WriteAsync(
+                context,
+                StatusCodes.Status400BadRequest,
+                $"A session has {MinSessionLength} to {MaxSessionLength} characters.").ConfigureAwait(false);
             return;
         }
 
@@ -174,7 +190,8 @@ internal sealed class ClientEndpoint
         };
 
         // Browsers drop a connection if they have offered subprotocols and the server names none of them.
-        var socket = await context.WebSockets.AcceptWebSocketAsync(context.WebSockets.WebSocketRequestedProtocols.FirstOrDefault()).ConfigureAwait(false);
+        var socket = await context.WebSockets.AcceptWebSocketAsync(context.WebSockets.WebSocketRequestedProtocols.FirstOrDefault())
+            .ConfigureAwait(false);
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
         (connection.Traits, connection.ModuleVersion) = (traits, ModuleVersionOf(context.Request));
         connection.Session = SessionOf(context.Request);
@@ -185,7 +202,8 @@ internal sealed class ClientEndpoint
 
         // Give the client time to read the last frames. A relay that has stopped sends nothing more.
         if (end == ReadEnd.Lost
-            || await Task.WhenAny(connection.Ended, Task.Delay(FinalSendTimeout, _memory.Stopped)).ConfigureAwait(false) != connection.Ended)
+            || await Task.WhenAny(connection.Ended, Task.Delay(FinalSendTimeout, _memory.Stopped)).ConfigureAwait(false)
+                != connection.Ended)
             connection.Abort();
         else if (end == ReadEnd.ProtocolError)
             await context.Features.GetRequiredFeature<ClientStream>().DrainAsync(DrainTimeout).ConfigureAwait(false);
@@ -200,24 +218,31 @@ internal sealed class ClientEndpoint
 
     /// <summary>Reads the version of <c>hypertoken.js</c> from the query string; 0 if there is none.</summary>
     internal static int ModuleVersionOf(HttpRequest request) =>
-        int.TryParse(request.Query["hypertoken-client"].FirstOrDefault(), NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : 0;
+        int.TryParse(request.Query["hypertoken-client"].FirstOrDefault(), NumberStyles.None, CultureInfo.InvariantCulture, out var version)
+            ? version
+            : 0;
 
     /// <summary>
     /// Reads until the client disconnects. The connection is aborted if the relay has stopped, and closed gracefully if the web server
     /// stops.
     /// </summary>
-    private async Task<ReadEnd> ReadAsync(WebSocket socket, ClientConnection connection, RoomAuthorizer? authorizer, CancellationToken hostStop)
+    private async Task<ReadEnd> ReadAsync(
+        WebSocket socket, ClientConnection connection, RoomAuthorizer? authorizer, CancellationToken hostStop)
     {
         await using var abortOnStop = _memory.Stopped.Register(connection.Abort).ConfigureAwait(false);
         await using var close = hostStop
-            .Register(() => _relay.Tell(new RelayActor.Refused(connection, CloseReason.Stopping), ActorRefs.NoSender)).ConfigureAwait(false);
+            .Register(() => _relay.Tell(new RelayActor.Refused(connection, CloseReason.Stopping), ActorRefs.NoSender))
+            .ConfigureAwait(false);
         return await new ClientReader(_memory, _relay, connection, authorizer).RunAsync(socket).ConfigureAwait(false);
     }
 
     private ClientStream WrapStream(HttpContext context, Stream stream, bool isInline, RequestAbort abort, IPAddress address)
     {
         var socket = isInline && !context.Request.IsHttps ? context.Features.Get<IConnectionSocketFeature>()?.Socket : null;
-        var connection = new ClientConnection(_memory, socket is null ? stream : new NetworkStream(socket), abort.Abort) { Address = address };
+        var connection = new ClientConnection(_memory, socket is null ? stream : new NetworkStream(socket), abort.Abort)
+        {
+            Address = address,
+        };
         context.Features.Set(connection);
         var wrapper = new ClientStream(stream, connection, _relay);
         context.Features.Set(wrapper);

@@ -8,7 +8,8 @@ using HyperToken.Relay.Rooms;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Reads the messages of one client and passes them to the relay's actor. It reads no faster than the actor works, and enforces the client's limits.
+/// Reads the messages of one client and passes them to the relay's actor. It reads no faster than the actor works, and enforces the
+/// client's limits.
 /// </summary>
 internal sealed class ClientReader
 {
@@ -56,7 +57,8 @@ internal sealed class ClientReader
 
             return ReadEnd.Closed;
         }
-        catch (WebSocketException exception) when (exception.WebSocketErrorCode == WebSocketError.Faulted && exception.InnerException is null or DecoderFallbackException)
+        catch (WebSocketException exception)
+            when (exception.WebSocketErrorCode == WebSocketError.Faulted && exception.InnerException is null or DecoderFallbackException)
         {
             return ReadEnd.ProtocolError;
         }
@@ -120,7 +122,8 @@ internal sealed class ClientReader
         if (_authorizer is not null && message is not null)
             message = await _authorizer.CheckAsync(message).ConfigureAwait(false);
 
-        _relay.Tell(new RelayActor.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
+        _relay.Tell(
+            new RelayActor.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
     }
 
     /// <summary>Closes the connection and waits for the client's close frame. Further messages are ignored.</summary>

@@ -7,9 +7,9 @@ using HyperToken.Relay.Rooms;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Lets HyperToken's clients, such as browsers, take part in a peer's network. They connect by WebSocket, so something has to listen for them:
-/// a <see cref="RelayServer"/>, or the web server of an application (see <see cref="RelayRoute"/>). When the actor system shuts down, the relay closes
-/// the connections of its clients with 1012.
+/// Lets HyperToken's clients, such as browsers, take part in a peer's network. They connect by WebSocket, so something has to listen for
+/// them: a <see cref="RelayServer"/>, or the web server of an application (see <see cref="RelayRoute"/>). When the actor system shuts down,
+/// the relay closes the connections of its clients with 1012.
 /// </summary>
 public sealed class ClientRelay : IAsyncDisposable
 {

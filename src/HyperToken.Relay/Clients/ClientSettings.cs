@@ -122,10 +122,12 @@ public sealed record ClientSettings
 
     private static IceSettings ReadIce(SettingsReader reader)
     {
-        var servers = reader.List("servers", "STUN and TURN servers, such as stun:stun.example:3478 or turn:turn.example:3478?transport=tcp", IceServer.Parse);
+        var servers = reader.List(
+            "servers", "STUN and TURN servers, such as stun:stun.example:3478 or turn:turn.example:3478?transport=tcp", IceServer.Parse);
         var secret = reader.Secret("turn-secret", AdminSettings.MinTokenLength);
         if (secret is null && servers.FirstOrDefault(server => server.StartsWith("turn", StringComparison.Ordinal)) is { } turn)
-            throw new HyperTokenConfigurationException($"{Root}.ice.turn-secret", "empty", $"the secret of {turn} (static-auth-secret of coturn)");
+            throw new HyperTokenConfigurationException(
+                $"{Root}.ice.turn-secret", "empty", $"the secret of {turn} (static-auth-secret of coturn)");
 
         return new IceSettings
         {

@@ -33,7 +33,10 @@ internal sealed class ClientTraffic(Instant since)
             return;
 
         var (weight, bytes) = (1 - Math.Exp(-seconds / SmoothingSeconds), ReceivedBytes + SentBytes);
-        Rates = (Smooth(Rates.Received, Received - _sample.Received), Smooth(Rates.Sent, Sent - _sample.Sent), Smooth(Rates.Bytes, bytes - _sample.Bytes));
+        Rates = (
+            Smooth(Rates.Received, Received - _sample.Received),
+            Smooth(Rates.Sent, Sent - _sample.Sent),
+            Smooth(Rates.Bytes, bytes - _sample.Bytes));
         _sample = (now, Received, Sent, bytes);
 
         double Smooth(double rate, long added) => rate + (weight * ((added / seconds) - rate));

@@ -42,7 +42,8 @@ internal sealed record RoomLine(string Code, int Members, int Here, long StateCh
 
 /// <summary>Shows one client. <i>Received</i> and <i>sent</i> are from the relay's point of view.</summary>
 internal sealed record ClientView(
-    string Id, string Address, double ConnectedMs, long Received, long ReceivedBytes, double ReceivedPerSecond, long Sent, long SentBytes, double SentPerSecond, long WaitingBytes, long Dropped)
+    string Id, string Address, double ConnectedMs, long Received, long ReceivedBytes, double ReceivedPerSecond, long Sent, long SentBytes,
+    double SentPerSecond, long WaitingBytes, long Dropped)
 {
     /// <summary>The code of its room, or null.</summary>
     public string? Room { get; init; }

@@ -16,7 +16,8 @@ internal static class CloseContent
 
         CloseReason.Memory => Write((WebSocketCloseStatus)1013, "The relay has little memory left"),
 
-        // After this code, HyperToken's clients do not connect again. Otherwise two pages with one session would disconnect each other for ever.
+        // After this code, HyperToken's clients do not connect again. Otherwise two pages with one session would disconnect each other for
+        // ever.
         CloseReason.Replaced => Write(WebSocketCloseStatus.NormalClosure, "Another connection has taken over this session"),
 
         // "Service restart". HyperToken's clients connect again after this code, but not after 1000 or 1001.

@@ -59,7 +59,8 @@ internal sealed class ConnectionBatcher
         if (_arriving.Count == 0)
             return;
 
-        var newcomers = _arriving.Where(connection => connection is { Closing: null, HasReadEnded: false } && !TryResume(connection, now)).ToArray();
+        var newcomers = _arriving.Where(connection => connection is { Closing: null, HasReadEnded: false } && !TryResume(connection, now))
+            .ToArray();
         _arriving.Clear();
         var clients = _relay.Connect(newcomers, now);
         for (var i = 0; i < newcomers.Length; i++)

@@ -9,6 +9,8 @@ public sealed record MessageLimit
     /// <summary>The length of the window.</summary>
     public TimeSpan Window { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether the relay drops and counts further messages. If not, the first of them closes the client's connection with 1008.</summary>
+    /// <summary>
+    /// Whether the relay drops and counts further messages. If not, the first of them closes the client's connection with 1008.
+    /// </summary>
     public bool IsDropping { get; init; }
 }

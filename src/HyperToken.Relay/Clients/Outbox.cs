@@ -69,7 +69,8 @@ internal sealed class Outbox
     public bool TryTakeShared(out ReadOnlyMemory<byte> bytes)
     {
         bytes = default;
-        if (!_rest.IsEmpty || !_certain.TryPeek(out var next) || next.Opcode != Opcode.Framed || next.Content.Length < LongBytes || !IsCertainNext(next))
+        if (!_rest.IsEmpty || !_certain.TryPeek(out var next) || next.Opcode != Opcode.Framed || next.Content.Length < LongBytes
+            || !IsCertainNext(next))
             return false;
 
         _certain.Dequeue();
@@ -124,7 +125,9 @@ internal sealed class Outbox
 
     private bool TryNext(out Frame frame)
     {
-        return _certain.TryPeek(out var certain) && IsCertainNext(certain) ? _certain.TryDequeue(out frame) : _broadcasts.TryDequeue(out frame);
+        return _certain.TryPeek(out var certain) && IsCertainNext(certain)
+            ? _certain.TryDequeue(out frame)
+            : _broadcasts.TryDequeue(out frame);
     }
 
     private bool IsCertainNext(in Frame certain) => !_broadcasts.TryPeek(out var broadcast) || certain.Number < broadcast.Number;

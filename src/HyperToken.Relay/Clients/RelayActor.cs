@@ -81,7 +81,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     protected override void PreRestart(Exception reason, object message)
     {
         _isRestarting = true;
-        _log.Warning("The relay of peer {Peer} has crashed and disconnects its {Count} clients; they can connect again", _memory.Peer.Id.ShortId, _connections.Count);
+        _log.Warning(
+            "The relay of peer {Peer} has crashed and disconnects its {Count} clients; they can connect again",
+            _memory.Peer.Id.ShortId,
+            _connections.Count);
 
         // Make the other relays reset their sequence numbers for this relay.
         _relay.Leave(_memory.Clock.Now, _output);
@@ -242,7 +245,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _relay.Refuse(client, received.Format, received.Error!);
 
         if (_relay.Counters.TooLong > tooLong)
-            _memory.Peer.Extension.Limits.Warn("hypertoken.broadcast.max-payload", "longer messages of clients do not reach the clients of other relays");
+            _memory.Peer.Extension.Limits.Warn(
+                "hypertoken.broadcast.max-payload", "longer messages of clients do not reach the clients of other relays");
     }
 
     /// <summary>Releases the read credit of blocked clients once the peer has worked off its publishing backlog.</summary>
@@ -278,7 +282,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private void CloseAll()
     {
         if (!_isStopping)
-            _log.Info("The relay of peer {Peer} stops and closes the connections of its {Count} clients", _memory.Peer.Id.ShortId, _connections.Count);
+            _log.Info(
+                "The relay of peer {Peer} stops and closes the connections of its {Count} clients",
+                _memory.Peer.Id.ShortId,
+                _connections.Count);
 
         _isStopping = true;
         _batcher.DisconnectNow(_connections, _now);
@@ -321,7 +328,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _maintenanceAt = _now + MaintenanceInterval;
         _folder?.SaveSoon(_now);
         _relay.TimeOrigin = _memory.Clock.Origin;
-        _memory.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy()) { Paths = _relay.Paths };
+        _memory.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
+        {
+            Paths = _relay.Paths,
+        };
         foreach (var connection in _connections)
         {
             if (connection.CheckHealth(_now))
@@ -348,7 +358,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     internal interface IClientEvent : IInternalMessage;
 
     /// <summary>A client has sent something: a message, or bytes that the relay cannot read.</summary>
-    internal sealed record Received(ClientConnection From, int Bytes, MessageFormat Format, ClientMessage? Message, string? Error) : IClientEvent;
+    internal sealed record Received(ClientConnection From, int Bytes, MessageFormat Format, ClientMessage? Message, string? Error)
+        : IClientEvent;
 
     /// <summary>Send a control frame to a client.</summary>
     internal sealed record ControlFrame(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;

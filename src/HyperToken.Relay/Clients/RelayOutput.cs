@@ -32,7 +32,8 @@ internal sealed class RelayOutput : IRelayOutput
 
     public void Send(PeerId to, ReadOnlyMemory<byte> payload) => _ = SendAsync(to, payload);
 
-    public void SendFor(string clientId, PeerId to, string type, ReadOnlyMemory<byte> payload) => _ = SendForAsync(clientId, to, type, payload);
+    public void SendFor(string clientId, PeerId to, string type, ReadOnlyMemory<byte> payload) =>
+        _ = SendForAsync(clientId, to, type, payload);
 
     public void Find(PeerId target) => _ = FindAsync(target);
 

@@ -14,7 +14,8 @@ public sealed class RelayQuery : IInspectionQuery
     public string Name => "relay";
 
     /// <inheritdoc />
-    public string Does => "its clients, the other relays, and the counters of messages and connections; with 'clients', the busiest clients";
+    public string Does =>
+        "its clients, the other relays, and the counters of messages and connections; with 'clients', the busiest clients";
 
     /// <inheritdoc />
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument switch

@@ -9,8 +9,8 @@ namespace HyperToken.Relay.Clients;
 public static class RelayRoute
 {
     /// <summary>
-    /// Accepts the connections of HyperToken's clients at a path. When the application stops, it closes them with 1012, so that the clients connect
-    /// again. Web pages find the client module below the path, such as <c>/relay/hypertoken.js</c>, if the path has no parameters.
+    /// Accepts the connections of HyperToken's clients at a path. When the application stops, it closes them with 1012, so that the clients
+    /// connect again. Web pages find the client module below the path, such as <c>/relay/hypertoken.js</c>, if the path has no parameters.
     /// </summary>
     /// <param name="routes">The application.</param>
     /// <param name="pattern">The path, such as <c>/relay</c>.</param>

@@ -9,8 +9,9 @@ using Microsoft.AspNetCore.Http;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Runs a web server for one relay. On a single port it accepts other peers at <see cref="OverlayListener.Path"/> and clients at any other path, and
-/// reports its state at <c>/health</c> and <c>/ready</c>. Browsers get the client module at <c>/hypertoken.js</c> and a page to try it at <c>/demo</c>.
+/// Runs a web server for one relay. On a single port it accepts other peers at <see cref="OverlayListener.Path"/> and clients at any other
+/// path, and reports its state at <c>/health</c> and <c>/ready</c>. Browsers get the client module at <c>/hypertoken.js</c> and a page to
+/// try it at <c>/demo</c>.
 /// </summary>
 public sealed class RelayServer : IAsyncDisposable
 {
@@ -34,13 +35,21 @@ public sealed class RelayServer : IAsyncDisposable
     /// <summary>Opens the port. Clients that connect early wait until <see cref="ServeAsync"/> has started the relay.</summary>
     /// <param name="endpoint">Where to listen. With port 0 the system chooses a free port.</param>
     /// <param name="certificate">The certificate for HTTPS; null if clients' connections are not encrypted. Peers need none.</param>
-    /// <exception cref="IOException">The port is in use, the address does not belong to this machine, or a file of the certificate cannot be read.</exception>
+    /// <exception cref="IOException">
+    /// The port is in use, the address does not belong to this machine, or a file of the certificate cannot be read.
+    /// </exception>
     /// <exception cref="CryptographicException">The files hold no certificate with its private key.</exception>
     public static async Task<RelayServer> StartAsync(IPEndPoint endpoint, ServerCertificate? certificate = null)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         var server = new RelayServer(certificate is null ? null : new CertificateFiles(certificate));
-        server._server = await EdgeServer.StartAsync(endpoint, server.HandleAsync, server._overlay.AcceptTlsAsync, server.CountRejected, server._certificate).ConfigureAwait(false);
+        server._server =
+            await EdgeServer.StartAsync(
+                endpoint,
+                server.HandleAsync,
+                server._overlay.AcceptTlsAsync,
+                server.CountRejected,
+                server._certificate).ConfigureAwait(false);
         return server;
     }
 
@@ -146,7 +155,12 @@ public sealed class RelayServer : IAsyncDisposable
             rateLimit = settings.MessageLimit is not { } limit ? null : new
             {
                 connections = relay.Clients,
-                config = new { maxMessages = limit.MaxMessages, windowMs = (long)limit.Window.TotalMilliseconds, onExceeded = limit.IsDropping ? "drop" : "close" },
+                config = new
+                {
+                    maxMessages = limit.MaxMessages,
+                    windowMs = (long)limit.Window.TotalMilliseconds,
+                    onExceeded = limit.IsDropping ? "drop" : "close",
+                },
             },
         };
     }
@@ -160,6 +174,7 @@ public sealed class RelayServer : IAsyncDisposable
         if (Relay is { } relay)
             await relay.Endpoint.HandleAsync(context, isInline: true).ConfigureAwait(false);
         else
-            await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay is starting.").ConfigureAwait(false);
+            await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay is starting.")
+                .ConfigureAwait(false);
     }
 }

@@ -26,7 +26,9 @@ public sealed record RelayView(string Id, int Clients, int Relays, int RemoteCli
         relay.Report.Relays,
         relay.Report.RemoteClients,
         RelayInstrument.All.Where(instrument => instrument.Kind == InstrumentKind.Counter)
-            .SelectMany(instrument => instrument.Read(relay), (instrument, reading) => (Name: NameOf(instrument.Name, reading.Tags.FirstOrDefault().Value as string), reading.Value))
+            .SelectMany(
+                instrument => instrument.Read(relay),
+                (instrument, reading) => (Name: NameOf(instrument.Name, reading.Tags.FirstOrDefault().Value as string), reading.Value))
             .ToDictionary(counter => counter.Name, counter => (long)counter.Value))
     {
         Paths = PathsView.Of(relay.Report.Paths),
@@ -44,7 +46,9 @@ public sealed record RelayView(string Id, int Clients, int Relays, int RemoteCli
 /// <param name="Direct">How many reach others directly.</param>
 /// <param name="Turn">How many reach others through a TURN server at best.</param>
 /// <param name="Relay">How many reach others through relays only.</param>
-/// <param name="RoundTripMs">The median of the clients' mean round trips to the others, in milliseconds; null if none has been measured.</param>
+/// <param name="RoundTripMs">
+/// The median of the clients' mean round trips to the others, in milliseconds; null if none has been measured.
+/// </param>
 public sealed record PathsView(int Direct, int Turn, int Relay, double? RoundTripMs)
 {
     internal static PathsView Of(PathReport paths) =>

@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Aborts a request from any thread, until the request has ended. <see cref="HttpContext.Abort"/> may throw a <see cref="NullReferenceException"/> if
-/// another thread ends the request at the same moment, and the server may use the objects of a request again for the next one.
+/// Aborts a request from any thread, until the request has ended. <see cref="HttpContext.Abort"/> may throw a
+/// <see cref="NullReferenceException"/> if another thread ends the request at the same moment, and the server may use the objects of a
+/// request again for the next one.
 /// </summary>
 internal sealed class RequestAbort
 {

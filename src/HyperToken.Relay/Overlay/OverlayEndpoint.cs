@@ -9,7 +9,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Overlay;
 
-/// <summary>Accepts the TLS connections and WebSockets of other peers. Both sides prove their ids before the peer gets the connection.</summary>
+/// <summary>
+/// Accepts the TLS connections and WebSockets of other peers. Both sides prove their ids before the peer gets the connection.
+/// </summary>
 internal sealed class OverlayEndpoint
 {
     /// <summary>How long the other side may take to close a connection when the web server stops.</summary>
@@ -23,7 +25,8 @@ internal sealed class OverlayEndpoint
     public OverlayEndpoint(HyperTokenPeer peer, OverlayListenerSettings? settings)
     {
         if (peer.Keys is null)
-            throw new ArgumentException("A peer that others reach over a network needs a key: PeerOptions.Keys or PeerOptions.Address.", nameof(peer));
+            throw new ArgumentException(
+                "A peer that others reach over a network needs a key: PeerOptions.Keys or PeerOptions.Address.", nameof(peer));
 
         (_peer, Settings) = (peer, settings ?? OverlayListenerSettings.Of(peer));
     }
@@ -45,21 +48,31 @@ internal sealed class OverlayEndpoint
     {
         if (!context.WebSockets.IsWebSocketRequest)
         {
-            await PlainTextResponse.UpgradeRequiredAsync(context, "This is where HyperToken peers connect, by WebSocket.").ConfigureAwait(false);
+            await PlainTextResponse.UpgradeRequiredAsync(context, "This is where HyperToken peers connect, by WebSocket.")
+                .ConfigureAwait(false);
             return;
         }
 
-        if (await AdmitAsync(new CallerAddress(Settings.TrustedProxies).Of(context), () => HandshakeAsync(context), link => EndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
+        if (await AdmitAsync(
+            new CallerAddress(Settings.TrustedProxies).Of(context),
+            () => HandshakeAsync(context),
+            link => EndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
             await PlainTextResponse.WriteAsync(context, status, reason).ConfigureAwait(false);
     }
 
-    /// <summary>Accepts a connection that begins with a peer's TLS. A peer that is refused tries a WebSocket next, and learns the reason there.</summary>
+    /// <summary>
+    /// Accepts a connection that begins with a peer's TLS. A peer that is refused tries a WebSocket next, and learns the reason there.
+    /// </summary>
     public Task AcceptTlsAsync(ConnectionContext connection) => _peer.Settings.Link.Encryption == EncryptionPolicy.Off
         ? Task.CompletedTask
-        : AdmitAsync(CallerAddress.Of(((IPEndPoint)connection.RemoteEndPoint!).Address), () => HandshakeAsync(connection), static link => link.Socket.Ended);
+        : AdmitAsync(
+            CallerAddress.Of(((IPEndPoint)connection.RemoteEndPoint!).Address),
+            () => HandshakeAsync(connection),
+            static link => link.Socket.Ended);
 
     /// <summary>Runs a connection within the limits. Returns the status and the reason if it is refused.</summary>
-    private async Task<(int Status, string Reason)?> AdmitAsync(IPAddress address, Func<Task<AcceptedLink?>> handshake, Func<AcceptedLink, Task> waitForEnd)
+    private async Task<(int Status, string Reason)?> AdmitAsync(
+        IPAddress address, Func<Task<AcceptedLink?>> handshake, Func<AcceptedLink, Task> waitForEnd)
     {
         switch (_connections.Enter(address, Settings.MaxConnections, Settings.MaxConnectionsPerAddress))
         {
@@ -67,7 +80,8 @@ internal sealed class OverlayEndpoint
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-connections", "further peers are refused with 503");
                 return (StatusCodes.Status503ServiceUnavailable, "Too many connections.");
             case ConnectionCount.Verdict.TooManyFromAddress:
-                _peer.Extension.Limits.Warn("hypertoken.listener.max-connections-per-address", $"further peers from {address} are refused with 429");
+                _peer.Extension.Limits.Warn(
+                    "hypertoken.listener.max-connections-per-address", $"further peers from {address} are refused with 429");
                 return (StatusCodes.Status429TooManyRequests, "Too many connections from this address.");
         }
 
@@ -124,9 +138,15 @@ internal sealed class OverlayEndpoint
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped, context.RequestAborted, HostStop.Of(context));
         timeout.CancelAfter(link.HandshakeTimeout);
         var socket = await context.WebSockets.AcceptWebSocketAsync(
-            new WebSocketAcceptContext { SubProtocol = IsPeer(context) ? WebSocketDialler.Protocol : null, KeepAliveInterval = link.KeepAlive, KeepAliveTimeout = link.KeepAlive }).ConfigureAwait(false);
+            new WebSocketAcceptContext
+            {
+                SubProtocol = IsPeer(context) ? WebSocketDialler.Protocol : null,
+                KeepAliveInterval = link.KeepAlive,
+                KeepAliveTimeout = link.KeepAlive,
+            }).ConfigureAwait(false);
         var connection = context.Connection;
-        var channel = new WebSocketChannel(socket, $"{connection.RemoteIpAddress}:{connection.RemotePort}", link.PipeBytes, context.Request.IsHttps);
+        var channel = new WebSocketChannel(
+            socket, $"{connection.RemoteIpAddress}:{connection.RemotePort}", link.PipeBytes, context.Request.IsHttps);
         return new AcceptedLink(channel, (await _peer.AcceptAsync(channel, timeout.Token).ConfigureAwait(false))?.Channel ?? channel);
     }
 

@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Http;
 namespace HyperToken.Relay.Overlay;
 
 /// <summary>
-/// Runs a web server at which other peers connect to a peer: with TLS, or by WebSocket at the path <c>/overlay</c>. Monitors and load balancers
-/// ask for <c>/health</c> and <c>/ready</c>. An application with its own web server maps the path there instead: see <see cref="OverlayRoute"/>.
+/// Runs a web server at which other peers connect to a peer: with TLS, or by WebSocket at the path <c>/overlay</c>. Monitors and load
+/// balancers ask for <c>/health</c> and <c>/ready</c>. An application with its own web server maps the path there instead: see
+/// <see cref="OverlayRoute"/>.
 /// </summary>
 public sealed class OverlayListener : IAsyncDisposable
 {
@@ -29,14 +30,21 @@ public sealed class OverlayListener : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(endpoint);
         var acceptor = new OverlayAcceptor(settings);
         var status = new StatusPages("peer");
-        return new OverlayListener(await EdgeServer.StartAsync(endpoint, HandleAsync, acceptor.AcceptTlsAsync, () => FileLimit.Warn(acceptor.Peer)).ConfigureAwait(false), acceptor);
+        return new OverlayListener(
+            await EdgeServer.StartAsync(endpoint, HandleAsync, acceptor.AcceptTlsAsync, () => FileLimit.Warn(acceptor.Peer))
+                .ConfigureAwait(false),
+            acceptor);
 
         Task HandleAsync(HttpContext context)
         {
             if (OverlayEndpoint.Matches(context))
                 return acceptor.HandleAsync(context);
             if (StatusPages.Matches(context))
-                return status.HandleAsync(context, acceptor.Peer, acceptor.Peer?.Stopped ?? CancellationToken.None, () => new { status = "healthy", uptime = status.Uptime });
+                return status.HandleAsync(
+                    context,
+                    acceptor.Peer,
+                    acceptor.Peer?.Stopped ?? CancellationToken.None,
+                    () => new { status = "healthy", uptime = status.Uptime });
 
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return Task.CompletedTask;

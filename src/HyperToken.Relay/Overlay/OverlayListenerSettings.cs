@@ -37,7 +37,10 @@ public sealed record OverlayListenerSettings
             MaxConnections = reader.Int("max-connections", 1, 1_000_000),
             MaxConnectionsPerAddress = reader.Int("max-connections-per-address", 1, 1_000_000),
             MaxHandshakes = reader.Int("max-handshakes", 1, 100_000),
-            TrustedProxies = [.. reader.List("trusted-proxies", "IP addresses and ranges, such as 10.0.0.0/8 or ::1", ReadRange).Select(IPNetwork.Parse)],
+            TrustedProxies =
+            [
+                .. reader.List("trusted-proxies", "IP addresses and ranges, such as 10.0.0.0/8 or ::1", ReadRange).Select(IPNetwork.Parse),
+            ],
         };
     }
 

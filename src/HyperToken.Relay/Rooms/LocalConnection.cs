@@ -80,7 +80,8 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
 
     internal sealed record Opened(LocalConnection Connection) : RelayActor.IClientEvent;
 
-    internal sealed record Submitted(LocalConnection Connection, ClientMessage Message, TaskCompletionSource Handled) : RelayActor.IClientEvent;
+    internal sealed record Submitted(LocalConnection Connection, ClientMessage Message, TaskCompletionSource Handled)
+        : RelayActor.IClientEvent;
 
     internal sealed record Closed(LocalConnection Connection, bool IsGraceful) : RelayActor.IClientEvent;
 }

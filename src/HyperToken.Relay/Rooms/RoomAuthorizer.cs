@@ -33,7 +33,8 @@ internal sealed class RoomAuthorizer(RelayMemory memory, HttpContext http, Func<
             return message;
 
         var name = MemberMessage.ReadExactName(message) is { } claimed && RoomCode.HashOf(claimed) == code ? claimed : null;
-        return message.With(await AuthorizeAsync(new RoomAccessRequest(http, code) { ExactName = name, IsNew = isNew }).ConfigureAwait(false));
+        return message.With(
+            await AuthorizeAsync(new RoomAccessRequest(http, code) { ExactName = name, IsNew = isNew }).ConfigureAwait(false));
     }
 
     private async Task<RoomPermit> AuthorizeAsync(RoomAccessRequest request)

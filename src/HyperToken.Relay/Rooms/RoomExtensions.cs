@@ -32,7 +32,8 @@ public static class RoomExtensions
             throw new ArgumentException(
                 $"Me can have {MemberMessage.MaxProfileLength} characters of JSON, and User {RoomMember.MaxUserLength}.", nameof(options));
 
-        var joinOptions = new RoomJoinOptions(code) { Me = me, WantsList = options.HasMemberList, KeepState = Room.Finite(options.KeepState) };
+        var joinOptions =
+            new RoomJoinOptions(code) { Me = me, WantsList = options.HasMemberList, KeepState = Room.Finite(options.KeepState) };
         var joined = new ServerRoom(peer, joinOptions, options);
         await joined.Session.EnterAsync().ConfigureAwait(false);
         return joined;

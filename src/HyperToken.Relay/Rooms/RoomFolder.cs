@@ -138,7 +138,8 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomSnapshots snap
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
                 if (!_isFailing && failed.Count == 0)
-                    log.Warning("The state of rooms cannot be stored in {Folder}; the relay keeps trying: {Cause}", path, exception.Message);
+                    log.Warning(
+                        "The state of rooms cannot be stored in {Folder}; the relay keeps trying: {Cause}", path, exception.Message);
 
                 failed.Add(code);
             }

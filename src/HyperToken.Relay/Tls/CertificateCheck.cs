@@ -21,11 +21,16 @@ internal static class CertificateCheck
             ? [.. hosts.EnumerateDnsNames(), .. hosts.EnumerateIPAddresses().Select(address => address.ToString())]
             : [certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false)];
 
-    /// <summary>The certificate's only host, or the one that begins with the machine's name. Null otherwise: several servers may share the certificate.</summary>
+    /// <summary>
+    /// The certificate's only host, or the one that begins with the machine's name. Null otherwise: several servers may share the
+    /// certificate.
+    /// </summary>
     public static string? OwnHost(X509Certificate2 certificate, string machine)
     {
         var hosts = Hosts(certificate);
-        var own = hosts is [var only] ? only : hosts.FirstOrDefault(host => host.StartsWith($"{machine}.", StringComparison.OrdinalIgnoreCase));
+        var own = hosts is [var only]
+            ? only
+            : hosts.FirstOrDefault(host => host.StartsWith($"{machine}.", StringComparison.OrdinalIgnoreCase));
         return Uri.CheckHostName(own) == UriHostNameType.Unknown ? null : own;
     }
 }

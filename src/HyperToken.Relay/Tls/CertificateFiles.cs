@@ -76,10 +76,15 @@ internal sealed class CertificateFiles : IDisposable
     /// <param name="warn">Gets the warnings.</param>
     public void Watch(string address, Action<string> warn)
     {
-        if (Uri.TryCreate(address, UriKind.Absolute, out var advertised) && advertised.Scheme == Uri.UriSchemeWss && !CertificateCheck.CoversHost(Certificate, advertised))
+        if (Uri.TryCreate(address, UriKind.Absolute, out var advertised)
+            && advertised.Scheme == Uri.UriSchemeWss
+            && !CertificateCheck.CoversHost(Certificate, advertised))
         {
-            warn($"The certificate {_files.Path} is for {string.Join(", ", CertificateCheck.Hosts(Certificate))}, but others are told {address}. "
-                + "They will refuse it, unless a proxy with its own certificate answers there. Tell them a name of the certificate (--advertise, PeerOptions.Address).");
+            warn(
+                $"The certificate {_files.Path} is for {string.Join(", ", CertificateCheck.Hosts(Certificate))}, but others are told "
+                + $"{address}. "
+                    + "They will refuse it, unless a proxy with its own certificate answers there. "
+                    + "Tell them a name of the certificate (--advertise, PeerOptions.Address).");
         }
 
         lock (_lock)
@@ -163,7 +168,10 @@ internal sealed class CertificateFiles : IDisposable
     private (X509Certificate2 Certificate, X509Certificate2Collection Others) LoadPfx()
     {
         var all = PeerCertificate.InAnyKeyStore(store => X509CertificateLoader.LoadPkcs12CollectionFromFile(_files.Path, null, store));
-        return (all.FirstOrDefault(certificate => certificate.HasPrivateKey) ?? throw new CryptographicException("The file holds no private key."), all);
+        return (
+            all.FirstOrDefault(certificate => certificate.HasPrivateKey)
+            ?? throw new CryptographicException("The file holds no private key."),
+            all);
     }
 
     private static bool IsPem(ReadOnlySpan<byte> content) => content.IndexOf("-----BEGIN "u8) >= 0;

@@ -38,7 +38,10 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
             if (end.IsCancellationRequested)
                 break;
 
-            all.Add(Start(number, NetworkFor(number, mayKeep: Reserved() + bytes + MemoryEstimate.OfNetwork(options) <= memoryBytes, end.Token), end));
+            all.Add(Start(
+                number,
+                NetworkFor(number, mayKeep: Reserved() + bytes + MemoryEstimate.OfNetwork(options) <= memoryBytes, end.Token),
+                end));
             running.Add((all[^1], bytes));
             PeakConcurrency = Math.Max(PeakConcurrency, running.Count);
         }
@@ -102,7 +105,8 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     {
         var joined = shared?.Value;
         shared = null;
-        return Work(() => joined is null ? Build(number, stop) : UseIdleCores(joined.CopyFor(runs[number], new ProgressOfRun(this, number), stop)));
+        return Work(() =>
+            joined is null ? Build(number, stop) : UseIdleCores(joined.CopyFor(runs[number], new ProgressOfRun(this, number), stop)));
     }
 
     private SimulationRun Build(int number, CancellationToken stop)

@@ -116,7 +116,9 @@ internal sealed class GraphCopy
         }
     }
 
-    /// <summary>Redirects references from the originals to their copies. Visits them in the same order as <see cref="GraphWalker"/>.</summary>
+    /// <summary>
+    /// Redirects references from the originals to their copies. Visits them in the same order as <see cref="GraphWalker"/>.
+    /// </summary>
     private sealed class Redirection(List<int> targets, object[] copies) : IReferenceVisitor
     {
         private int _next;

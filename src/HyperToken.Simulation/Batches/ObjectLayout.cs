@@ -27,7 +27,8 @@ internal sealed record ObjectLayout(bool IsImmutable, Action<IReferenceVisitor, 
 
     public static ObjectLayout Of(Type type) => Known.GetOrAdd(type, Read);
 
-    private static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : type.GetFields(OwnFields).Concat(FieldsOf(type.BaseType));
+    private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
+        type is null ? [] : type.GetFields(OwnFields).Concat(FieldsOf(type.BaseType));
 
     /// <summary>Lists the references in a value, each as the fields that lead to it.</summary>
     private static IEnumerable<FieldInfo[]> ReferencesIn(Type type) =>
@@ -51,13 +52,16 @@ internal sealed record ObjectLayout(bool IsImmutable, Action<IReferenceVisitor, 
     }
 
     private static bool IsHashedByAddress(Type type) =>
-        type.IsGenericType && (type.GetGenericTypeDefinition() == typeof(Dictionary<,>) || type.GetGenericTypeDefinition() == typeof(HashSet<>))
-        && type.GenericTypeArguments[0] is var key && !Immutable.Contains(key) && key.GetMethod(nameof(GetHashCode), [])?.DeclaringType == typeof(object);
+        type.IsGenericType
+        && (type.GetGenericTypeDefinition() == typeof(Dictionary<,>) || type.GetGenericTypeDefinition() == typeof(HashSet<>))
+        && type.GenericTypeArguments[0] is var key && !Immutable.Contains(key)
+        && key.GetMethod(nameof(GetHashCode), [])?.DeclaringType == typeof(object);
 
     /// <summary>Makes a method that calls the visitor for each reference in an object, or in each element of an array.</summary>
     private static Action<IReferenceVisitor, object> Compile(Type type, FieldInfo[][] references)
     {
-        var method = new DynamicMethod(type.Name, returnType: null, [typeof(IReferenceVisitor), typeof(object)], typeof(ObjectLayout), skipVisibility: true);
+        var method = new DynamicMethod(
+            type.Name, returnType: null, [typeof(IReferenceVisitor), typeof(object)], typeof(ObjectLayout), skipVisibility: true);
         var code = method.GetILGenerator();
         var (index, next) = (code.DeclareLocal(typeof(int)), code.DefineLabel());
         code.MarkLabel(next);

@@ -134,7 +134,9 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         var hasCrashed = !publisher.HasStoppedGracefully || publisher.HasOutage(message.At, publisher.EndedAt)
             || !history.Processes.Exists(other => other != publisher && other.IsHealthy(publisher.EndedAt, publisher.EndedAt));
         var isInFlight = publisher.EndedAt - message.At < CrashWindow;
-        return hasCrashed && isInFlight && history.Processes.Exists(other => SeesEndOf(other, publisher)) ? Exemption.InFlightAtCrash : null;
+        return hasCrashed && isInFlight && history.Processes.Exists(other => SeesEndOf(other, publisher))
+            ? Exemption.InFlightAtCrash
+            : null;
     }
 
     /// <summary>
@@ -159,7 +161,8 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         var isRecent = at - message.At < history.Retention - history.SettleTime;
         var holders = message.Holders.Append((Process: message.Publisher, message.At)).ToArray();
         var isHandedOver = isRecent && history.IsCluster && message.Publisher.Node != subscriber.Node
-            && history.IsOnlyRollingRestart(message.At, at, subscriber.Node) && !history.HasOutageBesidesJoining(subscriber, Instant.Zero, at);
+            && history.IsOnlyRollingRestart(message.At, at, subscriber.Node)
+            && !history.HasOutageBesidesJoining(subscriber, Instant.Zero, at);
         return isHandedOver || history.Processes.Exists(process =>
             (process == subscriber || history.AreInSync(process, subscriber, at)) && (IsInMemoryOf(process) || IsInFileOf(process)));
 

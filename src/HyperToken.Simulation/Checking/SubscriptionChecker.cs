@@ -187,7 +187,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         {
             SubscriptionKind.Named =>
                 KeyOf is not null || (isMarked && (_exemptions.HasRestartedWithoutCursor || _isRewound || _failedOrSlow.Contains(message))),
-            SubscriptionKind.Plain => process.HasOutage(message.At + -history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at),
+            SubscriptionKind.Plain =>
+                process.HasOutage(message.At + -history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at),
             _ => true,
         };
         if (message.Number < latest && !mayGoBack)
@@ -237,7 +238,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         if (_exemptions.ForRedelivery(_runs, earlier.Process, earlier.At, at) is { } exemption)
             history.Count(exemption);
         else
-            history.RecordViolation(isMarked ? GracefulShutdown : Marks, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
+            history.RecordViolation(
+                isMarked ? GracefulShutdown : Marks, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
     }
 
     private sealed record Receipt(ProcessHistory Process, Instant At)

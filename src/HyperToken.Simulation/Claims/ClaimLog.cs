@@ -122,13 +122,16 @@ internal sealed class ClaimLog
     }
 
     /// <summary>Whether every live, honest peer was notified of all contradictions.</summary>
-    public bool AreAllNotified(SimulationWorld world) => Array.TrueForAll(_announcedAt, notificationTimes => world.Alive.All(peer => IsHostile(world, peer.Index) || notificationTimes[peer.Index] != Instant.Never));
+    public bool AreAllNotified(SimulationWorld world) => Array.TrueForAll(
+        _announcedAt,
+        notificationTimes => world.Alive.All(peer => IsHostile(world, peer.Index) || notificationTimes[peer.Index] != Instant.Never));
 
     /// <summary>
     /// Whether a peer has yet to be notified of a contradiction. A contradiction counts only if both claims found a keeper.
     /// </summary>
     public bool AwaitsNotification(int peer) => Enumerable.Range(0, _announcedAt.Length)
-        .Any(number => _secondClaims[number] is not null && _states[number] != ClaimState.Refused && _announcedAt[number][peer] == Instant.Never);
+        .Any(number =>
+            _secondClaims[number] is not null && _states[number] != ClaimState.Refused && _announcedAt[number][peer] == Instant.Never);
 
     public ClaimFigures Figures(SimulationWorld world)
     {
@@ -140,7 +143,8 @@ internal sealed class ClaimLog
         for (var i = 0; i < _announcedAt.Length; i++)
         {
             var since = _contradictedAt[i] > HealedAt ? _contradictedAt[i] : HealedAt;
-            notificationTimes.AddRange(honest.Where(peer => _announcedAt[i][peer.Index] != Instant.Never).Select(peer => (int)Math.Max(0, (_announcedAt[i][peer.Index] - since).TotalMicroseconds)));
+            notificationTimes.AddRange(honest.Where(peer => _announcedAt[i][peer.Index] != Instant.Never).Select(peer =>
+                (int)Math.Max(0, (_announcedAt[i][peer.Index] - since).TotalMicroseconds)));
         }
 
         notificationTimes.Sort();

@@ -45,7 +45,10 @@ internal sealed class ClaimPhase
         churn(start, start + options.ClaimTime);
         RunFor(options.ClaimTime);
 
-        RunCommands(options.SecondClaims, number => new PeerCommand.MakeClaim(number, IsSecond: true), partition is null ? null : (number, peer) => partition.AreOnOppositeSides(makers[number], peer));
+        RunCommands(
+            options.SecondClaims,
+            number => new PeerCommand.MakeClaim(number, IsSecond: true),
+            partition is null ? null : (number, peer) => partition.AreOnOppositeSides(makers[number], peer));
         if (partition is not null)
             RunFor(partition.HealsAt - _world.Loop.Now);
 

@@ -25,7 +25,9 @@ internal sealed class EventCalendar
     /// <summary>Adds an event. Its window must be later than the last one taken.</summary>
     public void Add(long window, in SimulatedEvent item)
     {
-        ref var last = ref window - _window < Ring ? ref _near[window % Ring] : ref CollectionsMarshal.GetValueRefOrAddDefault(_far, window, out _);
+        ref var last = ref window - _window < Ring
+            ? ref _near[window % Ring]
+            : ref CollectionsMarshal.GetValueRefOrAddDefault(_far, window, out _);
         if (last is null || last.IsFull)
             last = _pool.TakeAfter(last);
 
@@ -131,7 +133,8 @@ internal sealed class ChunkPool
 /// <param name="IsFromLeaf">Whether the sender was a leaf when it sent this.</param>
 /// <param name="HasWaited">Whether the frame has already waited for the receiver's bandwidth or processing.</param>
 internal readonly record struct SimulatedEvent(
-    Instant Time, int Receiver, int Sender, uint Sequence, object? Content, bool OpensLink = false, bool IsFromLeaf = false, bool HasWaited = false)
+    Instant Time, int Receiver, int Sender, uint Sequence, object? Content, bool OpensLink = false, bool IsFromLeaf = false,
+    bool HasWaited = false)
 {
     /// <summary>The sender of events that the simulation itself schedules.</summary>
     public const int Simulator = -1;

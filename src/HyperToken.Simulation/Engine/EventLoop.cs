@@ -93,7 +93,9 @@ internal sealed class EventLoop
                 Prepare();
         });
 
-        var threads = Enumerable.Range(1, count - 1).Select(number => new Thread(() => Work(number)) { IsBackground = true, Name = "simulation" }).ToArray();
+        var threads = Enumerable.Range(1, count - 1)
+            .Select(number => new Thread(() => Work(number)) { IsBackground = true, Name = "simulation" })
+            .ToArray();
         foreach (var thread in threads)
             thread.Start();
 

@@ -56,7 +56,9 @@ internal sealed class Worker
     /// <summary>Whether a time is later than the window in progress, so that an event can still be scheduled for it.</summary>
     public bool IsLater(Instant time) => time.Micros / _windowMicros > _window;
 
-    /// <summary>Returns all events from this worker's peers that have not been processed. Call this only while the workers are paused.</summary>
+    /// <summary>
+    /// Returns all events from this worker's peers that have not been processed. Call this only while the workers are paused.
+    /// </summary>
     public IEnumerable<SimulatedEvent> Pending() => _toWorkers.SelectMany(calendar => calendar.Pending());
 
     /// <summary>Wakes one of this worker's peers at a time.</summary>

@@ -10,7 +10,8 @@ namespace HyperToken.Simulation.Measures;
 /// </summary>
 internal sealed record DeliveryStatistics
 {
-    private static readonly (string Name, int Micros)[] Limits = [("1s", 1_000_000), ("2s", 2_000_000), ("3s", 3_000_000), ("10s", 10_000_000), ("13s", 13_000_000), ("30s", 30_000_000)];
+    private static readonly (string Name, int Micros)[] Limits =
+        [("1s", 1_000_000), ("2s", 2_000_000), ("3s", 3_000_000), ("10s", 10_000_000), ("13s", 13_000_000), ("30s", 30_000_000)];
 
     /// <summary>The names of the time limits for which deliveries are counted, in ascending order.</summary>
     public static IEnumerable<string> TimeNames => Limits.Select(limit => limit.Name);

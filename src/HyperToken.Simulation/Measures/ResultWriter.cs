@@ -36,7 +36,9 @@ internal static class ResultWriter
             PayloadsSentPerPeer = PerPeer(traffic.PayloadsSent),
             RepairPayloadsPerPeer = PerPeer(traffic.RepairsSent),
             ControlFramesPerPeer = PerPeer(traffic.ControlSent),
-            ControlByKind = deliveries is not { Expected: > 0 } ? null : FrameUses.ControlKinds.ToDictionary(EnumText.Write, kind => PerPeer(traffic.SentOf(kind))!.Value),
+            ControlByKind = deliveries is not { Expected: > 0 }
+                ? null
+                : FrameUses.ControlKinds.ToDictionary(EnumText.Write, kind => PerPeer(traffic.SentOf(kind))!.Value),
             DigestFramesPerPeer = PerPeer(traffic.DigestsSent),
             MessagesPerPeer = PerPeer(traffic.PayloadFramesSent + traffic.ControlSent),
             BytesPerPeer = PerPeer(traffic.PayloadBytes + traffic.ControlBytes),

@@ -104,7 +104,8 @@ internal sealed class Traffic
         DeliveredTwice += other.DeliveredTwice;
     }
 
-    private static double ShareOf(BroadcastFrame frame) => frame.Envelope.TryOpen(out var body) ? 1.0 / body.ChunkCount : frame.Envelope.Count;
+    private static double ShareOf(BroadcastFrame frame) =>
+        frame.Envelope.TryOpen(out var body) ? 1.0 / body.ChunkCount : frame.Envelope.Count;
 
     private static long Sum(long[] counts, FrameUse use)
     {
@@ -136,13 +137,15 @@ internal enum FrameUse
 internal static class FrameUses
 {
     /// <summary>All kinds of control frames, ordered by number.</summary>
-    public static readonly IReadOnlyList<FrameKind> ControlKinds = [.. Enum.GetValues<FrameKind>().Where(kind => Of(kind) == FrameUse.Control)];
+    public static readonly IReadOnlyList<FrameKind> ControlKinds =
+        [.. Enum.GetValues<FrameKind>().Where(kind => Of(kind) == FrameUse.Control)];
 
     /// <summary>Returns the purpose of a kind of frame.</summary>
     public static FrameUse Of(FrameKind kind) => kind switch
     {
         FrameKind.Broadcast => FrameUse.Payload,
-        FrameKind.Ack or FrameKind.Offer or FrameKind.Have or FrameKind.Want or FrameKind.Serve or FrameKind.Done or FrameKind.Fetch => FrameUse.Control,
+        FrameKind.Ack or FrameKind.Offer or FrameKind.Have or FrameKind.Want or FrameKind.Serve or FrameKind.Done or FrameKind.Fetch =>
+            FrameUse.Control,
         FrameKind.Digest => FrameUse.Digest,
         _ => FrameUse.Other,
     };

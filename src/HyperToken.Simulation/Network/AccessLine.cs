@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Simulation.Network;
 
-/// <summary>The line between a peer and the network, whose bandwidth all its links share. A struct, because each of a million peers has one.</summary>
+/// <summary>
+/// The line between a peer and the network, whose bandwidth all its links share. A struct, because each of a million peers has one.
+/// </summary>
 internal struct AccessLine
 {
     /// <summary>Frames up to this size overtake longer ones, as in the queue of a live link.</summary>

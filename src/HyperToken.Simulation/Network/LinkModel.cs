@@ -108,7 +108,9 @@ internal sealed class LinkModel
     private long Travel(int sender, int receiver, ulong frameBits)
     {
         var micros = _isPerLink
-            ? Jittered(_latency.Micros(sender, receiver, Draw.Bits(_linkSeed, Pair(Math.Min(sender, receiver), Math.Max(sender, receiver)), 0)), frameBits)
+            ? Jittered(
+                _latency.Micros(sender, receiver, Draw.Bits(_linkSeed, Pair(Math.Min(sender, receiver), Math.Max(sender, receiver)), 0)),
+                frameBits)
             : _latency.Micros(sender, receiver, frameBits);
         if (_slowBelow != 0 && (IsSlow(sender) || IsSlow(receiver)))
             micros = micros * _slowPercent / 100;

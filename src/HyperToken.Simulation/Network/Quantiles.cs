@@ -18,7 +18,8 @@ internal sealed class Quantiles
 
     private readonly long[] _table;
 
-    private Quantiles(IEnumerable<double> values, long min, long max) => _table = [.. values.Select(value => (long)Math.Clamp(value, min, max))];
+    private Quantiles(IEnumerable<double> values, long min, long max) =>
+        _table = [.. values.Select(value => (long)Math.Clamp(value, min, max))];
 
     /// <summary>Creates a log-normal distribution: exp(N(ln median, sigma)).</summary>
     public static Quantiles LogNormal(double median, double sigma, long min, long max) =>

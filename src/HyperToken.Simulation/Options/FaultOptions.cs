@@ -35,7 +35,8 @@ public sealed record SlowLineOptions(double Share, long Bandwidth);
 /// <summary>Hostile peers. They are not bootstrap peers, publish nothing, and are excluded from the delivery statistics.</summary>
 /// <param name="Share">The share of hostile peers, 0 to 0.9.</param>
 /// <param name="Conduct">Their behaviours, at least one.</param>
-public sealed record HostileOptions(double Share, HostileConduct Conduct = HostileConduct.Drop | HostileConduct.Delay | HostileConduct.Claim | HostileConduct.Lie);
+public sealed record HostileOptions(
+    double Share, HostileConduct Conduct = HostileConduct.Drop | HostileConduct.Delay | HostileConduct.Claim | HostileConduct.Lie);
 
 /// <summary>
 /// The behaviours of hostile peers. Each hostile peer picks one of the selected broadcast behaviours at random. If <see cref="Lie"/> is

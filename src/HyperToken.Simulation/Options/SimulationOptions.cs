@@ -169,12 +169,14 @@ public sealed record SimulationOptions
     public TimeSpan ClaimTime { get; init; }
 
     /// <summary>
-    /// The number of claims that are contradicted before the searches, 0 to <see cref="Claims"/>. In a partition, both claims are made while
-    /// it lasts, one on each side.
+    /// The number of claims that are contradicted before the searches, 0 to <see cref="Claims"/>. In a partition, both claims are made
+    /// while it lasts, one on each side.
     /// </summary>
     public int SecondClaims { get; init; }
 
-    /// <summary>The number of hostile peers that sit next to the key of each claim, 0 to 200. They are part of <see cref="Peers"/>.</summary>
+    /// <summary>
+    /// The number of hostile peers that sit next to the key of each claim, 0 to 200. They are part of <see cref="Peers"/>.
+    /// </summary>
     public int HostileKeepers { get; init; }
 
     /// <summary>The size of a bucket and of a lookup's result, 1 to 255. Unless it is set, lookups adapt it to failures.</summary>
@@ -209,7 +211,8 @@ public sealed record SimulationOptions
     public TimeSpan? Duration { get; init; }
 
     /// <summary>The way in which the network is actually built.</summary>
-    public NetworkBuild EffectiveBuild => Build ?? (Peers <= MaxPeersByProtocol || Topologies.HasRoles(Topology) ? NetworkBuild.Protocol : NetworkBuild.Warm);
+    public NetworkBuild EffectiveBuild =>
+        Build ?? (Peers <= MaxPeersByProtocol || Topologies.HasRoles(Topology) ? NetworkBuild.Protocol : NetworkBuild.Warm);
 
     /// <summary>The length of the longest payload in bytes.</summary>
     internal int LongestSize => Math.Max(Size, Large?.Size ?? 0);

@@ -33,7 +33,9 @@ public static class SimulationOptionsValidator
         if (options.SecondClaims > options.Claims)
         {
             throw new SimulationOptionsException(
-                "secondClaims", $"is '{options.SecondClaims}', but there are only {options.Claims} claims to contradict", "0 to the number of claims");
+                "secondClaims",
+                $"is '{options.SecondClaims}', but there are only {options.Claims} claims to contradict",
+                "0 to the number of claims");
         }
 
         if ((long)options.Claims * options.HostileKeepers > options.Peers / 2)
@@ -47,7 +49,9 @@ public static class SimulationOptionsValidator
         if ((long)options.SecondClaims * options.Peers > Array.MaxLength)
         {
             throw new SimulationOptionsException(
-                "secondClaims", $"is '{options.SecondClaims}' among {options.Peers} peers, too many notification times to record", $"0 to {Array.MaxLength / options.Peers} with this many peers");
+                "secondClaims",
+                $"is '{options.SecondClaims}' among {options.Peers} peers, too many notification times to record",
+                $"0 to {Array.MaxLength / options.Peers} with this many peers");
         }
     }
 
@@ -80,13 +84,17 @@ public static class SimulationOptionsValidator
         if (Topologies.HasRoles(options.Topology) && options.EffectiveBuild == NetworkBuild.Warm)
         {
             throw new SimulationOptionsException(
-                "build", $"warm tables have no roles, which topology {EnumText.Write(options.Topology)} has", "protocol with this topology");
+                "build",
+                $"warm tables have no roles, which topology {EnumText.Write(options.Topology)} has",
+                "protocol with this topology");
         }
 
         if (options.Topology == Topology.Kademlia && options.EffectivePlan == BroadcastPlan.Naive)
         {
             throw new SimulationOptionsException(
-                "plan", "naive needs the links of a full mesh, which topology kademlia does not have", "tree or epidemic with this topology");
+                "plan",
+                "naive needs the links of a full mesh, which topology kademlia does not have",
+                "tree or epidemic with this topology");
         }
     }
 
@@ -112,7 +120,8 @@ public static class SimulationOptionsValidator
     private static void CheckBandwidth(SimulationOptions options)
     {
         if (options.MaxBandwidth is { } most && !(options.Bandwidth <= most))
-            throw new SimulationOptionsException("maxBandwidth", $"is '{most}', but bandwidth is unset or higher", "at least the bandwidth, which must be set");
+            throw new SimulationOptionsException(
+                "maxBandwidth", $"is '{most}', but bandwidth is unset or higher", "at least the bandwidth, which must be set");
     }
 
     private static void CheckRegions(SimulationOptions options)
@@ -134,7 +143,8 @@ public static class SimulationOptionsValidator
         {
             throw new SimulationOptionsException(
                 "duration",
-                FormattableString.Invariant($"is '{duration.TotalSeconds}', and peers crash until {options.CrashWindow.To.TotalSeconds} s after the first broadcast"),
+                FormattableString.Invariant(
+                    $"is '{duration.TotalSeconds}', and peers crash until {options.CrashWindow.To.TotalSeconds} s after the first broadcast"),
                 "as long as crashWindow, or longer");
         }
     }
@@ -143,17 +153,20 @@ public static class SimulationOptionsValidator
     {
         if (options.CrashBefore && options.CrashWindow != new TimeWindow(TimeSpan.Zero, TimeSpan.Zero))
         {
-            throw new SimulationOptionsException("crashWindow", "is after the first broadcast, and crashBefore before it", "one of the two");
+            throw new SimulationOptionsException(
+                "crashWindow", "is after the first broadcast, and crashBefore before it", "one of the two");
         }
 
         if (options is { Hostile: { } hostile, EffectiveBuild: NetworkBuild.Warm } && hostile.Conduct.HasFlag(HostileConduct.Crowd))
-            throw new SimulationOptionsException("hostile", "contains crowd, which has an effect only while peers join", "build protocol with crowd");
+            throw new SimulationOptionsException(
+                "hostile", "contains crowd, which has an effect only while peers join", "build protocol with crowd");
 
         if (options is { Churn: not null, ChurnTrace: not null })
             throw new SimulationOptionsException("churnTrace", "cannot be combined with churn", "one of the two");
 
         if (options.ChurnTrace?.HighestPeer is { } highest && highest >= options.Peers)
-            throw new SimulationOptionsException("churnTrace", $"names peer {highest}, and there are only {options.Peers}", $"peers from 0 to {options.Peers - 1}");
+            throw new SimulationOptionsException(
+                "churnTrace", $"names peer {highest}, and there are only {options.Peers}", $"peers from 0 to {options.Peers - 1}");
 
         if (options is { Crash: > 0, CrashSupernodes: > 0 })
             throw new SimulationOptionsException("crashSupernodes", "cannot be combined with crash", "one of the two");

@@ -30,7 +30,8 @@ internal sealed class HostileFilter
     }
 
     /// <summary>Whether this peer forwards a frame after <see cref="Delay"/>.</summary>
-    public bool Delays(Frame frame) => _withBroadcasts == HostileConduct.Delay && frame is BroadcastFrame { Header: { Plan: not BroadcastPlan.Repair, Height: > 0 } };
+    public bool Delays(Frame frame) =>
+        _withBroadcasts == HostileConduct.Delay && frame is BroadcastFrame { Header: { Plan: not BroadcastPlan.Repair, Height: > 0 } };
 
     /// <summary>Returns the frame that the honest protocol receives instead.</summary>
     public Frame FilterIncoming(Frame frame)

@@ -49,7 +49,9 @@ internal sealed class HostilePeers
     public (HostileConduct WithBroadcasts, bool Lies) ConductOf(int peer)
     {
         var chosen = Array.FindAll(WithBroadcasts, conduct => _conduct.HasFlag(conduct));
-        return (chosen.Length == 0 ? 0 : chosen[Draw.Below(Draw.Bits(_seed, (ulong)peer, 1), chosen.Length)], _conduct.HasFlag(HostileConduct.Lie));
+        return (
+            chosen.Length == 0 ? 0 : chosen[Draw.Below(Draw.Bits(_seed, (ulong)peer, 1), chosen.Length)],
+            _conduct.HasFlag(HostileConduct.Lie));
     }
 
     /// <summary>Returns the hostile peers closest to an id, without the one that is asked.</summary>

@@ -84,6 +84,8 @@ internal sealed record LinkBreak(int Other, bool IsLost)
     /// <summary>The time after which the machine gives up.</summary>
     public static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time after which a live machine notices that its idle link leads to a dead one, as with the default of <c>link.keep-alive</c>.</summary>
+    /// <summary>
+    /// The time after which a live machine notices that its idle link leads to a dead one, as with the default of <c>link.keep-alive</c>.
+    /// </summary>
     public static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(40);
 }

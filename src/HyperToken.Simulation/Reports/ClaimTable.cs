@@ -9,7 +9,11 @@ internal static class ClaimTable
     public static string? Format(IReadOnlyList<SimulationResult> results)
     {
         var runs = new RunColumns(results);
-        var table = new TextTable(["peers", "topology", "claims", "lost", "keepers", "contacts, most", "found: p50 ms", "p99 ms", "told", "told: p50 ms", "p99 ms", "max ms", .. runs.Heading])
+        var table = new TextTable(
+            [
+                "peers", "topology", "claims", "lost", "keepers", "contacts, most",
+                "found: p50 ms", "p99 ms", "told", "told: p50 ms", "p99 ms", "max ms", .. runs.Heading,
+            ])
         {
             LeftAligned = runs.Texts(first: 12),
         };
@@ -37,7 +41,8 @@ internal static class ClaimTable
         }
 
         return any
-            ? $"{table}contacts = peers asked for one claim, lookups included; told = live peers that know of a second claim, since it was made or the partition healed\n"
+            ? $"{table}contacts = peers asked for one claim, lookups included; "
+                + "told = live peers that know of a second claim, since it was made or the partition healed\n"
             : null;
     }
 }

@@ -50,7 +50,8 @@ internal static class ExpectationTable
             expected.P99);
 
         var isTree = result.Plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
-        reasons.AddRange(Reason(result.Connections.Avg, expected.Connections, DifferenceReasons.MoreConnections, DifferenceReasons.FewerConnections));
+        reasons.AddRange(
+            Reason(result.Connections.Avg, expected.Connections, DifferenceReasons.MoreConnections, DifferenceReasons.FewerConnections));
         reasons.AddRange(Reason(
             result.MessagesPerPeer,
             expected.Messages,
@@ -115,7 +116,8 @@ internal static class DifferenceReasons
         "fewer connections: only links in use are counted. The original design counted the capacity of the tables.";
 
     public const string MoreMessages =
-        "more messages: every frame that a peer sends is counted, including forwarded, lost and control frames. The original design counted only what publishers send.";
+        "more messages: every frame that a peer sends is counted, including forwarded, lost and control frames. "
+        + "The original design counted only what publishers send.";
 
     public const string FewerMessages =
         "fewer messages: a peer forwards a broadcast only once, and not back to its sender.";
@@ -127,7 +129,8 @@ internal static class DifferenceReasons
         "longer p99: it includes paths of several links and frames that were sent again. The original design only estimated it.";
 
     public const string LessLatency =
-        "shorter p99: the first of many copies counts, which takes the fastest path. The original design added up the hops of a single path.";
+        "shorter p99: the first of many copies counts, which takes the fastest path. "
+        + "The original design added up the hops of a single path.";
 
     public const string LessLatencyOfTree =
         "shorter p99: the tree plan picks a nearby contact for each subtree. The original design only estimated the figure.";

@@ -33,10 +33,19 @@ public sealed record HtmlReport(string? Title, string Command, string Version)
     public string Format(IReadOnlyList<SimulationOptions> options, IReadOnlyList<SimulationResult> results, IEnumerable<string> broken)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var settings = SimulationSettings.All.Select(setting => (Setting: setting, Values: options.Select(setting.Get).Distinct().ToArray())).ToArray();
+        var settings =
+            SimulationSettings.All.Select(setting => (Setting: setting, Values: options.Select(setting.Get).Distinct().ToArray()))
+                .ToArray();
         var question = HtmlEncode(QuestionOf(options, settings));
-        var given = settings.Where(each => !Unlisted.Contains(each.Setting.Name) && (each.Setting.Name == "latency" || !each.Values.SequenceEqual([each.Setting.Get(new SimulationOptions())])));
-        string[] warnings = [.. broken.Select(limit => $"Broken limit: {limit}"), .. results.Count(result => !result.IsPartial) < options.Count ? (string[])[$"Not all runs were finished. A run with * was {ResultsTable.Stopped}."] : []];
+        var given = settings.Where(each => !Unlisted.Contains(each.Setting.Name)
+            && (each.Setting.Name == "latency" || !each.Values.SequenceEqual([each.Setting.Get(new SimulationOptions())])));
+        string[] warnings =
+        [
+            .. broken.Select(limit => $"Broken limit: {limit}"),
+            .. results.Count(result => !result.IsPartial) < options.Count
+                ? (string[])[$"Not all runs were finished. A run with * was {ResultsTable.Stopped}."]
+                : [],
+        ];
         return $"""
             <!doctype html>
             <html lang="en">
@@ -70,10 +79,13 @@ public sealed record HtmlReport(string? Title, string Command, string Version)
 
     private static string QuestionOf(IReadOnlyList<SimulationOptions> options, (SimulationSetting Setting, string[] Values)[] settings)
     {
-        var subject = options.Any(run => run.Broadcasts > 0) ? "broadcasts" : options.Any(run => run.Claims > 0) ? "claims" : options.Any(run => run.Lookups > 0) ? "lookups" : "links and tables";
+        var subject = options.Any(run => run.Broadcasts > 0)
+            ? "broadcasts"
+            : options.Any(run => run.Claims > 0) ? "claims" : options.Any(run => run.Lookups > 0) ? "lookups" : "links and tables";
         var swept = settings.Where(each => each.Values.Length > 1 && each.Setting.Name != "seed" && !Unlisted.Contains(each.Setting.Name))
             .Select(each => $"{each.Setting.OptionName[2..].Replace('-', ' ')} is {ListOf(each.Values)}").ToArray();
-        return $"How do {subject} fare among {ValuesOf("peers")} peers ({ValuesOf("topology")}){(swept.Length == 0 ? "" : $" when {string.Join(", and ", swept)}")}?";
+        return $"How do {subject} fare among {ValuesOf("peers")} peers "
+            + $"({ValuesOf("topology")}){(swept.Length == 0 ? "" : $" when {string.Join(", and ", swept)}")}?";
 
         string ValuesOf(string name) => ListOf(settings.Single(each => each.Setting.Name == name).Values);
     }
@@ -86,7 +98,9 @@ public sealed record HtmlReport(string? Title, string Command, string Version)
     };
 
     /// <summary>Excel reads UTF-8 only after a byte-order mark.</summary>
-    private static string Download(string name, string csv, string label) => $"<a download=\"{name}\" href=\"{DataUrl("text/csv", $"\uFEFF{csv}")}\">{label}</a>";
+    private static string Download(string name, string csv, string label) =>
+        $"<a download=\"{name}\" href=\"{DataUrl("text/csv", $"\uFEFF{csv}")}\">{label}</a>";
 
-    private static string DataUrl(string type, string content) => $"data:{type};base64,{Convert.ToBase64String(Encoding.UTF8.GetBytes(content))}";
+    private static string DataUrl(string type, string content) =>
+        $"data:{type};base64,{Convert.ToBase64String(Encoding.UTF8.GetBytes(content))}";
 }

@@ -10,11 +10,16 @@ namespace HyperToken.Simulation.Reports;
 /// </summary>
 public static class ResultsCsv
 {
-    /// <summary>Formats a header line, then one line per result. Settings that are tried with several values have the last columns.</summary>
+    /// <summary>
+    /// Formats a header line, then one line per result. Settings that are tried with several values have the last columns.
+    /// </summary>
     public static string Format(IReadOnlyList<SimulationResult> results) => Write(results, separator: ',', decimalMark: '.');
 
-    /// <summary>Formats the same lines with decimal commas, and semicolons between the values, as spreadsheets in much of Europe expect.</summary>
-    public static string FormatWithDecimalComma(IReadOnlyList<SimulationResult> results) => Write(results, separator: ';', decimalMark: ',');
+    /// <summary>
+    /// Formats the same lines with decimal commas, and semicolons between the values, as spreadsheets in much of Europe expect.
+    /// </summary>
+    public static string FormatWithDecimalComma(IReadOnlyList<SimulationResult> results) =>
+        Write(results, separator: ';', decimalMark: ',');
 
     private static string Write(IReadOnlyList<SimulationResult> results, char separator, char decimalMark)
     {
@@ -43,7 +48,8 @@ public static class ResultsCsv
 
         string? Number(double? value) => value is { } number ? NumberText.Write(number).Replace('.', decimalMark) : null;
 
-        string? Setting(string? value) => value is not null && NumberText.Read(value) is not null ? value.Replace('.', decimalMark) : AsText(value);
+        string? Setting(string? value) =>
+            value is not null && NumberText.Read(value) is not null ? value.Replace('.', decimalMark) : AsText(value);
     }
 
     /// <summary>Escapes text that a spreadsheet would evaluate as a formula.</summary>

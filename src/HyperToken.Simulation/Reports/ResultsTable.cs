@@ -28,7 +28,8 @@ internal static class ResultsTable
     public static TextTable Of(IReadOnlyList<SimulationResult> results)
     {
         var runs = new RunColumns(results);
-        var table = new TextTable(["peers", "topology", "connections", "messages/peer", "p50 ms", "p90 ms", "p99 ms", "delivery", "copies", .. runs.Heading])
+        var table = new TextTable(
+            ["peers", "topology", "connections", "messages/peer", "p50 ms", "p90 ms", "p99 ms", "delivery", "copies", .. runs.Heading])
         {
             LeftAligned = runs.Texts(first: 9),
         };
@@ -58,7 +59,8 @@ internal static class RunTable
 
     public static string Format(IReadOnlyList<SimulationResult> results)
     {
-        var table = new TextTable("peers", "topology", "build", "seed", "broadcasts", "misses", "events", "events/s", "seconds", "peak MiB", "trace")
+        var table = new TextTable(
+            "peers", "topology", "build", "seed", "broadcasts", "misses", "events", "events/s", "seconds", "peak MiB", "trace")
         {
             LeftAligned = new HashSet<int> { 1, 2 },
         };
@@ -89,7 +91,11 @@ internal static class TrafficTable
     public static string? Format(IReadOnlyList<SimulationResult> results)
     {
         var runs = new RunColumns(results);
-        var table = new TextTable(["peers", "topology", "copies", "sent", "repairs", "control", "digests", "bytes", "hops", "most", "in 1 s", "in 2 s", "in 10 s", "Gini", "busiest", "twice", .. runs.Heading])
+        var table = new TextTable(
+            [
+                "peers", "topology", "copies", "sent", "repairs", "control", "digests", "bytes",
+                "hops", "most", "in 1 s", "in 2 s", "in 10 s", "Gini", "busiest", "twice", .. runs.Heading,
+            ])
         {
             LeftAligned = runs.Texts(first: 16),
         };
@@ -121,7 +127,8 @@ internal static class TrafficTable
         }
 
         return any
-            ? $"{table}copies to bytes: per peer; bytes = payload and control frames; busiest = payloads sent by the busiest peer ÷ the average\n"
+            ? $"{table}copies to bytes: per peer; bytes = payload and control frames; "
+                + "busiest = payloads sent by the busiest peer ÷ the average\n"
             : null;
     }
 
@@ -168,7 +175,8 @@ internal static class LookupTable
     public static string? Format(IReadOnlyList<SimulationResult> results)
     {
         var runs = new RunColumns(results);
-        var table = new TextTable(["peers", "topology", "lookups", "queries", "rounds", "closest found", "recall", "p50 ms", "p99 ms", .. runs.Heading])
+        var table = new TextTable(
+            ["peers", "topology", "lookups", "queries", "rounds", "closest found", "recall", "p50 ms", "p99 ms", .. runs.Heading])
         {
             LeftAligned = runs.Texts(first: 9),
         };
@@ -203,7 +211,8 @@ internal static class RoleTable
     public static string? Format(IReadOnlyList<SimulationResult> results)
     {
         var runs = new RunColumns(results);
-        var table = new TextTable(["peers", "topology", "supernodes", "links, most", "attached", "leaves, busiest", "in 3 s", "in 30 s", .. runs.Heading])
+        var table = new TextTable(
+            ["peers", "topology", "supernodes", "links, most", "attached", "leaves, busiest", "in 3 s", "in 30 s", .. runs.Heading])
         {
             LeftAligned = runs.Texts(first: 8),
         };
@@ -227,7 +236,8 @@ internal static class RoleTable
         }
 
         return any
-            ? $"{table}attached = live leaves with enough live supernodes; busiest = primary leaves of the busiest supernode ÷ the average\n"
+            ? $"{table}attached = live leaves with enough live supernodes; "
+                + "busiest = primary leaves of the busiest supernode ÷ the average\n"
             : null;
     }
 

@@ -20,7 +20,8 @@ public static class ResultFigures
         new("payloadsSentPerPeer", result => result.PayloadsSentPerPeer),
         new("repairPayloadsPerPeer", result => result.RepairPayloadsPerPeer),
         new("controlFramesPerPeer", result => result.ControlFramesPerPeer),
-        .. FrameUses.ControlKinds.Select(kind => new ResultFigure($"controlByKind{kind}", result => ValueOf(result.ControlByKind, EnumText.Write(kind)))),
+        .. FrameUses.ControlKinds.Select(kind =>
+            new ResultFigure($"controlByKind{kind}", result => ValueOf(result.ControlByKind, EnumText.Write(kind)))),
         new("digestFramesPerPeer", result => result.DigestFramesPerPeer),
         new("messagesPerPeer", result => result.MessagesPerPeer),
         new("bytesPerPeer", result => result.BytesPerPeer),

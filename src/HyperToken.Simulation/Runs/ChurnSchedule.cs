@@ -6,7 +6,9 @@ using HyperToken.Simulation.Options;
 
 namespace HyperToken.Simulation.Runs;
 
-/// <summary>The times at which each peer leaves and returns, drawn at random or read from a trace. At the start, all peers are up.</summary>
+/// <summary>
+/// The times at which each peer leaves and returns, drawn at random or read from a trace. At the start, all peers are up.
+/// </summary>
 /// <param name="absences">Returns a peer's absences in order, in microseconds from the start. The sequence may be infinite.</param>
 /// <param name="seed">The random seed.</param>
 internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Returns)>> absences, ulong seed)
@@ -38,7 +40,9 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     /// <param name="start">The start of the churn.</param>
     /// <param name="until">The end of the churn.</param>
     public IEnumerable<(Instant Leaves, Instant Returns)> AbsencesOf(int peer, Instant start, Instant until) =>
-        absences(peer).Select(each => (Leaves: new Instant(start.Micros + each.Leaves), Returns: new Instant(start.Micros + each.Returns))).TakeWhile(each => each.Leaves < until);
+        absences(peer)
+            .Select(each => (Leaves: new Instant(start.Micros + each.Leaves), Returns: new Instant(start.Micros + each.Returns)))
+            .TakeWhile(each => each.Leaves < until);
 
     /// <summary>Whether a peer is up at a time, and has been for at least the given duration or since the start.</summary>
     public bool IsUp(int peer, Instant start, Instant at, TimeSpan forAtLeast)

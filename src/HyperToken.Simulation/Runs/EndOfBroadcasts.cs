@@ -56,7 +56,9 @@ internal sealed class Arrivals
         _end = end;
     }
 
-    /// <summary>Whether no expected delivery is missing. Call this only after the last broadcast and while the workers are paused.</summary>
+    /// <summary>
+    /// Whether no expected delivery is missing. Call this only after the last broadcast and while the workers are paused.
+    /// </summary>
     public bool AreComplete()
     {
         for (; _peer < _world.Peers.Length; _peer++, _number = 0)

@@ -95,7 +95,8 @@ internal sealed class SimulationRun
     private void BuildByProtocol()
     {
         ProtocolBuild.Schedule(_world);
-        RunTasks(SimulationPhase.Building, BuildTimeout, () => _world.Peers.Count(peer => peer.IsUp && peer.OpenTasks == 0), _options.Peers);
+        RunTasks(
+            SimulationPhase.Building, BuildTimeout, () => _world.Peers.Count(peer => peer.IsUp && peer.OpenTasks == 0), _options.Peers);
         if (Topologies.HasRoles(_options.Topology))
             SettleRoles();
         if (_options.Holes > 0 && !_stop.IsCancellationRequested)
@@ -145,11 +146,16 @@ internal sealed class SimulationRun
     {
         var alive = _world.Alive.ToArray();
         foreach (var peer in alive)
-            _world.Commands.Add(peer.Index, _world.Loop.Now + TimeSpan.FromMicroseconds(_random.Next(1_000_000)), PeerCommand.Maintain.Instance);
+            _world.Commands.Add(
+                peer.Index, _world.Loop.Now + TimeSpan.FromMicroseconds(_random.Next(1_000_000)), PeerCommand.Maintain.Instance);
 
         // Peers start within the first second. Until then, a peer without open tasks may simply not have started.
         var begun = _world.Loop.Now + TimeSpan.FromSeconds(1);
-        RunTasks(SimulationPhase.Settling, TaskTimeout, () => _world.Loop.Now <= begun ? 0 : alive.Count(peer => peer.OpenTasks == 0), alive.Length);
+        RunTasks(
+            SimulationPhase.Settling,
+            TaskTimeout,
+            () => _world.Loop.Now <= begun ? 0 : alive.Count(peer => peer.OpenTasks == 0),
+            alive.Length);
     }
 
     private void Claim()
@@ -267,7 +273,8 @@ internal sealed class SimulationRun
             {
                 _world.Commands.Add(index, absence.Leaves, PeerCommand.Crash.Instance);
                 if (absence.Returns < gone)
-                    _world.Commands.Add(index, absence.Returns, new PeerCommand.Join(churn.BootstrapPeersOf(index, ++returns, upAtStart, _world.Contacts)));
+                    _world.Commands.Add(
+                        index, absence.Returns, new PeerCommand.Join(churn.BootstrapPeersOf(index, ++returns, upAtStart, _world.Contacts)));
             }
         }
     }
@@ -277,7 +284,8 @@ internal sealed class SimulationRun
         foreach (var index in victims)
         {
             _world.SetCrashTime(index, _world.Loop.Now);
-            _world.Peers[index].TryProcess(new SimulatedEvent(_world.Loop.Now, index, SimulatedEvent.Simulator, 0, PeerCommand.Crash.Instance));
+            _world.Peers[index].TryProcess(
+                new SimulatedEvent(_world.Loop.Now, index, SimulatedEvent.Simulator, 0, PeerCommand.Crash.Instance));
         }
     }
 

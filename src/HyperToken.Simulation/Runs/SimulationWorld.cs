@@ -39,7 +39,8 @@ internal sealed class SimulationWorld
             HostileKeepers = new HostileKeepers(options, Contacts);
 
         LeafContacts = Topologies.HasRoles(options.Topology)
-            ? [.. Contacts.Select(peer => new Contact(peer.Id, peer.Address, ContactMode.Leaf, peer.Plans, peer.Sequence).With(peer.Region))]
+            ? [.. Contacts.Select(peer =>
+                new Contact(peer.Id, peer.Address, ContactMode.Leaf, peer.Plans, peer.Sequence).With(peer.Region))]
             : Contacts;
         _opened = new LinkOpened?[options.Peers];
         _goneSince = new Instant[options.Peers];
@@ -108,12 +109,15 @@ internal sealed class SimulationWorld
     /// <summary>The number of broadcast frames, payload and control, that are in flight.</summary>
     public long FramesInFlight => Workers.Sum(worker => worker.FramesInFlight);
 
-    /// <summary>Returns a function that copies this network, which has just joined, for a run with the same <see cref="JoinedNetwork.KeyOf"/>.</summary>
+    /// <summary>
+    /// Returns a function that copies this network, which has just joined, for a run with the same <see cref="JoinedNetwork.KeyOf"/>.
+    /// </summary>
     public Func<SimulationOptions, SimulationWorld> Copier()
     {
         var batch = Loop.ConcurrentRuns.Target!;
         var graph = new GraphCopy(this, replaced: PartsOf(Options, Settings, Links, _payload));
-        return options => (SimulationWorld)graph.Make(PartsOf(options, PeerSettingsOfRun.Of(options), new LinkModel(options), PayloadBytesOf(options)));
+        return options =>
+            (SimulationWorld)graph.Make(PartsOf(options, PeerSettingsOfRun.Of(options), new LinkModel(options), PayloadBytesOf(options)));
 
         object[] PartsOf(SimulationOptions options, PeerSettings settings, LinkModel links, byte[] payload) =>
             [options, settings, settings.Broadcast, links, payload, batch];
@@ -122,7 +126,9 @@ internal sealed class SimulationWorld
     /// <summary>Whether the broadcast with this number is a large one among small ones.</summary>
     public bool IsLarge(int number) => Options.Large?.Includes(number) == true;
 
-    /// <summary>Returns the payload of the broadcast with this number. Payloads differ, so that the fault search notices mixed-up bytes.</summary>
+    /// <summary>
+    /// Returns the payload of the broadcast with this number. Payloads differ, so that the fault search notices mixed-up bytes.
+    /// </summary>
     public ReadOnlyMemory<byte> PayloadOf(int number) => _payload.AsMemory(number, IsLarge(number) ? Options.Large!.Size : Options.Size);
 
     /// <summary>

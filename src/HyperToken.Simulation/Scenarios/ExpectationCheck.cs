@@ -44,18 +44,27 @@ public sealed class ExpectationCheck
 
     private void Compare(Key key, Comparison comparison, SimulationResult[] results)
     {
-        SimulationResult[] others = [.. _complete.Where(pair => KeyOf(pair.Run) == key with { Case = comparison.Case }).Select(pair => pair.Result)];
+        SimulationResult[] others =
+            [.. _complete.Where(pair => KeyOf(pair.Run) == key with { Case = comparison.Case }).Select(pair => pair.Result)];
         foreach (var figure in Compared.Select(name => ResultFigures.Find(name)!))
             Compare(key, comparison, figure.Name, "on average", Average(figure, results), Average(figure, others));
 
-        Compare(key, comparison, "latencyMsP99", "over all runs", PooledLatency.Percentile(results, 0.99), PooledLatency.Percentile(others, 0.99));
+        Compare(
+            key,
+            comparison,
+            "latencyMsP99",
+            "over all runs",
+            PooledLatency.Percentile(results, 0.99),
+            PooledLatency.Percentile(others, 0.99));
     }
 
     private void Compare(Key key, Comparison comparison, string name, string how, double? value, double? other)
     {
         Checked++;
         if (other is null || value is null || value > other * (1 + comparison.Share))
-            _broken.Add(FormattableString.Invariant($"{key.Case} ({Describe(key)}): {name} is {Text(value)} {how}, {Text(other)} in {comparison.Case}, at most {comparison.Share * 100:0.##} % more allowed"));
+            _broken.Add(
+                FormattableString.Invariant(
+                    $"{key.Case} ({Describe(key)}): {name} is {Text(value)} {how}, {Text(other)} in {comparison.Case}, at most {comparison.Share * 100:0.##} % more allowed"));
     }
 
     private static double? Average(ResultFigure figure, SimulationResult[] results) => results.Average(figure.Of);
@@ -65,7 +74,11 @@ public sealed class ExpectationCheck
     private static string Describe(Key key) => FormattableString.Invariant($"{key.Peers} peers {key.Network}");
 
     private static Key KeyOf(PlannedRun run) =>
-        new(run.Case, run.Options.Peers, $"{EnumText.Write(run.Options.Topology)}, {EnumText.Write(run.Options.EffectivePlan)}, build {EnumText.Write(run.Options.EffectiveBuild)}");
+        new(
+            run.Case,
+            run.Options.Peers,
+            $"{EnumText.Write(run.Options.Topology)}, {EnumText.Write(run.Options.EffectivePlan)}, build "
+            + $"{EnumText.Write(run.Options.EffectiveBuild)}");
 
     private sealed record Key(string? Case, int Peers, string Network);
 }
@@ -89,7 +102,8 @@ internal static class PooledLatency
         var steps = results.SelectMany(result =>
         {
             var points = result.LatencyCdf!;
-            return points.Select((point, i) => (point.Milliseconds, Delivered: (point.Share - (i == 0 ? 0 : points[i - 1].Share)) / points[^1].Share));
+            return points.Select((point, i) =>
+                (point.Milliseconds, Delivered: (point.Share - (i == 0 ? 0 : points[i - 1].Share)) / points[^1].Share));
         }).OrderBy(step => step.Milliseconds).ToArray();
 
         var delivered = 0.0;

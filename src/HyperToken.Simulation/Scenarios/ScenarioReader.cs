@@ -41,7 +41,8 @@ internal sealed partial class ScenarioReader(string source)
         }
         catch (JsonException wrong)
         {
-            throw Error(null, $"it is not JSON, from line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1} on: {TextAt(json, wrong)}");
+            throw Error(
+                null, $"it is not JSON, from line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1} on: {TextAt(json, wrong)}");
         }
         catch (InvalidOperationException)
         {
@@ -55,7 +56,9 @@ internal sealed partial class ScenarioReader(string source)
         const int Shown = 20;
         var line = json.Split('\n').ElementAtOrDefault((int)(wrong.LineNumber ?? 0)) ?? "";
         var rest = Encoding.UTF8.GetString([.. Encoding.UTF8.GetBytes(line).Skip((int)(wrong.BytePositionInLine ?? 0))]).Trim();
-        return rest.Length == 0 ? "something is missing there" : $"'{string.Concat(rest.Where(character => !char.IsControl(character)).Take(Shown))}'";
+        return rest.Length == 0
+            ? "something is missing there"
+            : $"'{string.Concat(rest.Where(character => !char.IsControl(character)).Take(Shown))}'";
     }
 
     /// <summary>
@@ -105,7 +108,8 @@ internal sealed partial class ScenarioReader(string source)
         return Of(name, description, [.. runs.Select(run => run.Over(defaults))]);
     }
 
-    private static string KnownFields => string.Join(", ", [.. SimulationSettings.All.Select(known => known.Name), CaseField, AtMostField, AtLeastField, NoWorseThanField]);
+    private static string KnownFields =>
+        string.Join(", ", [.. SimulationSettings.All.Select(known => known.Name), CaseField, AtMostField, AtLeastField, NoWorseThanField]);
 
     private Scenario Of(string? name, string? description, IReadOnlyList<ScenarioRun> runs)
     {
@@ -152,7 +156,8 @@ internal sealed partial class ScenarioReader(string source)
                     comparison = ReadComparison(field, place);
                     break;
                 default:
-                    var setting = SimulationSettings.Find(field.Name) ?? throw Error(place, $"{field.Name} is not known; known are {KnownFields}");
+                    var setting = SimulationSettings.Find(field.Name)
+                        ?? throw Error(place, $"{field.Name} is not known; known are {KnownFields}");
                     values[setting] = ReadValues(field.Value, setting, place);
                     break;
             }
@@ -182,7 +187,9 @@ internal sealed partial class ScenarioReader(string source)
             _ => isText,
         };
         if (!fits)
-            throw Error(place, $"{setting.Name} is {Describe(value)}; allowed: {setting.Allowed}{(setting.Kind == SettingKind.Text ? ", as text" : "")}");
+            throw Error(
+                place,
+                $"{setting.Name} is {Describe(value)}; allowed: {setting.Allowed}{(setting.Kind == SettingKind.Text ? ", as text" : "")}");
 
         var text = isText ? value.GetString()! : TextOf(value);
         try
@@ -233,7 +240,10 @@ internal sealed partial class ScenarioReader(string source)
         foreach (var field in FieldsOf(limits.Value, place))
         {
             var figure = ResultFigures.Find(field.Name)
-                ?? throw Error(place, $"{limits.Name}: {field.Name} is not a figure; the figures are {string.Join(", ", ResultFigures.All.Select(known => known.Name))}");
+                ?? throw Error(
+                    place,
+                    $"{limits.Name}: {field.Name} is not a figure; "
+                    + $"the figures are {string.Join(", ", ResultFigures.All.Select(known => known.Name))}");
             yield return new Limit(figure, kind, NumberOf(field, place));
         }
     }
@@ -257,7 +267,10 @@ internal sealed partial class ScenarioReader(string source)
 
         return other is not null && share is >= 0
             ? new Comparison(other, share.Value)
-            : throw Error(place, $"{comparison.Name} is {Describe(comparison.Value)}; allowed: an object with {CaseField}, the name of another run, and {ShareField}, 0 or more");
+            : throw Error(
+                place,
+                $"{comparison.Name} is {Describe(comparison.Value)}; allowed: "
+                + $"an object with {CaseField}, the name of another run, and {ShareField}, 0 or more");
     }
 
     private double NumberOf(JsonProperty field, string place) => field.Value.ValueKind == JsonValueKind.Number

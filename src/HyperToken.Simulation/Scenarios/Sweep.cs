@@ -12,7 +12,8 @@ public static class Sweep
     public static IReadOnlyList<string> Of(IReadOnlyList<PlannedRun> runs) =>
     [
         .. SimulationSettings.All
-            .Where(setting => !AlwaysNamed.Contains(setting.Name) && runs.GroupBy(run => run.Case).Any(same => same.Select(run => setting.Get(run.Options)).Distinct().Skip(1).Any()))
+            .Where(setting => !AlwaysNamed.Contains(setting.Name)
+                && runs.GroupBy(run => run.Case).Any(same => same.Select(run => setting.Get(run.Options)).Distinct().Skip(1).Any()))
             .Select(setting => setting.Name),
     ];
 

@@ -11,10 +11,14 @@ internal static class ClaimInvariants
             return;
 
         // With sessions of a few seconds, all keepers can leave before any of them has replicated its claims.
-        var lost = log.LostKeys.Count(key => world.Options.Churn is null || world.Alive.Any(peer => peer.Local!.Peer.KeptClaims.Any(claim => claim.Key == key)));
+        var lost = log.LostKeys.Count(key =>
+            world.Options.Churn is null || world.Alive.Any(peer => peer.Local!.Peer.KeptClaims.Any(claim => claim.Key == key)));
         findings.Require(lost == 0, "every claim is found in the end", $"{lost} of {world.Options.Claims} were not");
 
         var notNotified = world.Alive.Where(peer => log.AwaitsNotification(peer.Index)).ToArray();
-        findings.Require(notNotified.Length == 0, "everybody is told of every contradiction", $"{notNotified.Length} peers were not: {Findings.Names(notNotified)}");
+        findings.Require(
+            notNotified.Length == 0,
+            "everybody is told of every contradiction",
+            $"{notNotified.Length} peers were not: {Findings.Names(notNotified)}");
     }
 }

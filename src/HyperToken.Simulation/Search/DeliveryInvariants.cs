@@ -24,10 +24,12 @@ internal static class DeliveryInvariants
         var pending = world.Workers.SelectMany(worker => worker.Pending()).ToArray();
         var frames = pending.Count(item => item.Content is Frame frame && FrameUses.BelongsToBroadcast(frame.Kind));
         var inFlight = world.FramesInFlight;
-        findings.Require(frames == 0 && inFlight == 0, "no broadcast frame stays under way", $"{frames} in the calendar, {inFlight} counted");
+        findings.Require(
+            frames == 0 && inFlight == 0, "no broadcast frame stays under way", $"{frames} in the calendar, {inFlight} counted");
         var late = pending.Count(item => item.Time < world.Loop.Now);
         findings.Require(late == 0, "no event is left behind", $"{late} events are older than {world.Loop.Now.Micros} µs");
-        findings.Require(ledger.Undelivered == 0, "a payload that reaches a live peer is delivered", $"{ledger.Undelivered} frames were not");
+        findings.Require(
+            ledger.Undelivered == 0, "a payload that reaches a live peer is delivered", $"{ledger.Undelivered} frames were not");
         CheckMisses(world, ledger, findings);
     }
 
@@ -131,7 +133,10 @@ internal static class RepairInvariants
             }
         }
 
-        findings.Require(missed == 0, "everybody has every message in the end", $"{missed} of {expected} missed, by peers {Findings.Names(peersWithMisses)}");
+        findings.Require(
+            missed == 0,
+            "everybody has every message in the end",
+            $"{missed} of {expected} missed, by peers {Findings.Names(peersWithMisses)}");
     }
 
     /// <summary>Whether any live peer has the message: its origin, if it has not restarted, or a peer that received it.</summary>

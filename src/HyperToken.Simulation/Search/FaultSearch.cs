@@ -87,7 +87,11 @@ public sealed class FaultSearch
         again.Run();
         return again.Trace == invariantRun.Trace
             ? findings
-            : [.. findings, new FaultFinding(seed, "the number of threads does not change the run", FormattableString.Invariant($"trace {invariantRun.Trace:x16} with one thread, {again.Trace:x16} with two"), scenario)];
+            : [.. findings, new FaultFinding(
+                seed,
+                "the number of threads does not change the run",
+                FormattableString.Invariant($"trace {invariantRun.Trace:x16} with one thread, {again.Trace:x16} with two"),
+                scenario)];
     }
 }
 
@@ -121,5 +125,6 @@ public sealed record FaultFinding(ulong Seed, string Invariant, string Figures, 
     public string Command => FormattableString.Invariant($"hypertoken simulate --search 1 --seed {Seed}");
 
     /// <inheritdoc />
-    public override string ToString() => FormattableString.Invariant($"seed {Seed}: {Invariant}: {Figures} ({RandomScenario.Describe(Scenario)}). {Command}");
+    public override string ToString() =>
+        FormattableString.Invariant($"seed {Seed}: {Invariant}: {Figures} ({RandomScenario.Describe(Scenario)}). {Command}");
 }

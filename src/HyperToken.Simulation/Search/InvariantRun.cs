@@ -95,10 +95,18 @@ internal sealed class InvariantRun
         var end = world.Loop.Now + IdleTimeout;
         Until(() =>
         {
-            busy.RemoveWhere(peer => !peer.IsUp || (peer.Local!.RunningLookups == 0 && peer.Local.Peer is { RoutesUnderWay: 0, RegionsUnderWay: 0, FetchesUnderWay: 0 } && peer is { OpenTasks: 0, OpenBroadcasts: 0 }));
+            busy.RemoveWhere(peer =>
+                !peer.IsUp
+                || (peer.Local!.RunningLookups == 0
+                    && peer.Local.Peer is { RoutesUnderWay: 0, RegionsUnderWay: 0, FetchesUnderWay: 0 }
+                    && peer is { OpenTasks: 0, OpenBroadcasts: 0 }));
             return busy.Count == 0 || world.Loop.Now >= end;
         });
-        findings.Require(busy.Count == 0, "every lookup, broadcast, fetch and task ends", $"{busy.Count} peers were never at rest for two minutes: {Findings.Names(busy)}. The first has {TasksOf(busy.MinBy(peer => peer.Index))}");
+        findings.Require(
+            busy.Count == 0,
+            "every lookup, broadcast, fetch and task ends",
+            $"{busy.Count} peers were never at rest for two minutes: {Findings.Names(busy)}. "
+            + $"The first has {TasksOf(busy.MinBy(peer => peer.Index))}");
     }
 
     private static string TasksOf(SimulatedPeer? peer) => peer?.Local is not { } local
@@ -155,7 +163,10 @@ internal static class CapacityInvariants
         findings.Require(disagree == 0, "machine and protocol know the same links", $"{disagree} peers differ");
         findings.Require(bucket <= world.Settings.Kademlia.K, "buckets have at most k contacts", $"{bucket} in one");
         findings.Require(kept <= published, "a message is kept once", $"{kept} at one peer, of {published} messages and chunks");
-        findings.Require(dormant <= world.Settings.Kademlia.DormantSize, "the list of dormant contacts stays within its limit", $"{dormant} at one peer");
+        findings.Require(
+            dormant <= world.Settings.Kademlia.DormantSize,
+            "the list of dormant contacts stays within its limit",
+            $"{dormant} at one peer");
     }
 
     /// <summary>A peer keeps a large message as its chunks.</summary>
@@ -175,8 +186,13 @@ internal static class TableInvariants
     public static void Check(SimulationWorld world, PayloadLedger ledger, Findings findings)
     {
         var alive = world.Alive.ToArray();
-        var isolated = alive.Where(peer => alive.Length > 1 && peer.Local!.Peer.Neighbours.Table.Count == 0 && CouldJoin(world, ledger, peer)).ToArray();
-        findings.Require(isolated.Length == 0, "nobody is left alone", $"{isolated.Length} of {alive.Length} peers have an empty table: {Findings.Names(isolated)}");
+        var isolated =
+            alive.Where(peer => alive.Length > 1 && peer.Local!.Peer.Neighbours.Table.Count == 0 && CouldJoin(world, ledger, peer))
+                .ToArray();
+        findings.Require(
+            isolated.Length == 0,
+            "nobody is left alone",
+            $"{isolated.Length} of {alive.Length} peers have an empty table: {Findings.Names(isolated)}");
 
         var figures = world.Lookups?.Figures();
         findings.Require(
@@ -197,5 +213,6 @@ internal static class TableInvariants
 
     /// <summary>Whether the peer could join at all. If all of its bootstrap peers are down permanently, no protocol can help it.</summary>
     private static bool CouldJoin(SimulationWorld world, PayloadLedger ledger, SimulatedPeer peer) =>
-        ledger.BootstrapPeersOf(peer.Index) is { Count: 0 } || ledger.BootstrapPeersOf(peer.Index).Any(seed => world.Peers[world.Directory.IndexOf(seed.Id)].IsUp);
+        ledger.BootstrapPeersOf(peer.Index) is { Count: 0 }
+        || ledger.BootstrapPeersOf(peer.Index).Any(seed => world.Peers[world.Directory.IndexOf(seed.Id)].IsUp);
 }

@@ -94,7 +94,9 @@ internal sealed class PayloadLedger : IPayloadObserver
     private Content ContentOf(BroadcastFrame frame) =>
         _contents.GetOrAdd((frame.Header.Id, frame.Envelope.Count), static (_, envelope) => Read(envelope.OpenAll()), frame.Envelope);
 
-    /// <summary>Records an arrival, and returns whether the peer must now deliver. A large message is due with the last of its chunks.</summary>
+    /// <summary>
+    /// Records an arrival, and returns whether the peer must now deliver. A large message is due with the last of its chunks.
+    /// </summary>
     private bool Completes(int peer, Content content)
     {
         if (content.Chunk is not { } chunk)

@@ -40,7 +40,8 @@ internal sealed class RandomHandlers(Service service, Dice dice)
         {
             Rules = keys == 0 && dice.Chance(50) ? null : rules,
             KeyOf = keys == 0 ? null : message => (int)(message.Number % (ulong)keys),
-            CanRead = (message, process) => AreFixed || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !IsOld(process),
+            CanRead = (message, process) =>
+                AreFixed || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !IsOld(process),
             React = React,
         };
     }

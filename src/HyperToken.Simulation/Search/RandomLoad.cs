@@ -31,7 +31,8 @@ internal sealed class RandomLoad(ulong seed)
 
     private static SimulationOptions WithEnoughBandwidth(SimulationOptions scenario)
     {
-        var bytes = (scenario.Broadcasts * scenario.Size) + (scenario.Large is { } large ? scenario.Broadcasts / large.Every * large.Size : 0);
+        var bytes = (scenario.Broadcasts * scenario.Size)
+            + (scenario.Large is { } large ? scenario.Broadcasts / large.Every * large.Size : 0);
         return bytes <= BytesForSlowLinks ? scenario : scenario with { Bandwidth = scenario.Bandwidth * bytes / BytesForSlowLinks };
     }
 
@@ -57,7 +58,10 @@ internal sealed class RandomLoad(ulong seed)
         // Parity chunks are added from 50 chunks on. Messages of that size are cheap to simulate only in the trees of a small network.
         var hasParity = scenario is { EffectivePlan: BroadcastPlan.Tree, Peers: <= 120 } && Chance(60);
         var size = hasParity ? Between(820_000, 900_000) : Between(10_000, 100_000);
-        return scenario with { Large = new LargeBroadcastOptions(size, Between(Math.Max(2, (scenario.Broadcasts / 3) + 1), scenario.Broadcasts)) };
+        return scenario with
+        {
+            Large = new LargeBroadcastOptions(size, Between(Math.Max(2, (scenario.Broadcasts / 3) + 1), scenario.Broadcasts)),
+        };
     }
 
     private bool Chance(int percent) => _random.Next(100) < percent;

@@ -69,7 +69,10 @@ internal static class RandomScenario
             CrashBefore = isCrashing && Chance(25),
             CrashWindow = new TimeWindow(crashFrom, crashTo),
             Partition = Chance(25)
-                ? new PartitionOptions(Between(10, 60) / 100.0, Milliseconds(0, 3_000), Chance(70) ? Milliseconds(500, 40_000) : Milliseconds(120_000, 600_000)) { IsOneWay = Chance(40) }
+                ? new PartitionOptions(
+                    Between(10, 60) / 100.0,
+                    Milliseconds(0, 3_000),
+                    Chance(70) ? Milliseconds(500, 40_000) : Milliseconds(120_000, 600_000)) { IsOneWay = Chance(40) }
                 : null,
             Churn = Chance(25)
                 ? new ChurnOptions(Milliseconds(5_000, 120_000), Milliseconds(0, 20_000)) { Shape = Between(4, 20) / 10.0 }
@@ -83,7 +86,9 @@ internal static class RandomScenario
 
         // The crash window applies only to crashes after the first broadcast. Options with a window but no such crashes would be
         // rejected.
-        return scenario is { Crash: > 0, CrashBefore: false } ? scenario : scenario with { CrashWindow = new SimulationOptions().CrashWindow };
+        return scenario is { Crash: > 0, CrashBefore: false }
+            ? scenario
+            : scenario with { CrashWindow = new SimulationOptions().CrashWindow };
     }
 
     /// <summary>Describes a scenario in one line: its size, its load and its faults.</summary>
@@ -111,9 +116,16 @@ internal static class RandomScenario
         Add(scenario.K != 20, Text($"k {scenario.K}"));
         Add(scenario.Loss > 0, Text($"loss {scenario.Loss}"));
         Add(scenario.Stale > 0, Text($"stale {scenario.Stale}"));
-        Add(scenario.Crash > 0, Text($"crash {scenario.Crash} {(scenario.CrashBefore ? "before" : Text($"at {scenario.CrashWindow.From.TotalSeconds}..{scenario.CrashWindow.To.TotalSeconds} s"))}"));
+        Add(
+            scenario.Crash > 0,
+            Text(
+                $"crash {scenario.Crash} "
+                + $"{(scenario.CrashBefore ? "before" : Text($"at {scenario.CrashWindow.From.TotalSeconds}..{scenario.CrashWindow.To.TotalSeconds} s"))}"));
         if (scenario.Partition is { } partition)
-            parts.Add(Text($"{(partition.IsOneWay ? "one-way " : "")}partition {partition.Share} at {partition.Start.TotalSeconds} s for {partition.Length.TotalSeconds} s"));
+            parts.Add(
+                Text(
+                    $"{(partition.IsOneWay ? "one-way " : "")}partition {partition.Share} at {partition.Start.TotalSeconds} s for "
+                    + $"{partition.Length.TotalSeconds} s"));
         if (scenario.Churn is { } churn)
             parts.Add(Text($"churn {churn.MeanSession.TotalSeconds} s up, {churn.MeanDowntime.TotalSeconds} s down, shape {churn.Shape}"));
         Add(scenario.MaxLinks is not null, Text($"at most {scenario.MaxLinks} links"));

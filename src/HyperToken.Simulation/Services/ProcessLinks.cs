@@ -59,10 +59,12 @@ internal sealed class ProcessLinks(Service service, SimulatedProcess process)
     {
         foreach (var other in _open)
             other.DoAfter(
-                isGraceful && process.Node.Reaches(other.Node) ? process.Node.Latency : service.LinkTimeout, () => other.Links.Close(process));
+                isGraceful && process.Node.Reaches(other.Node) ? process.Node.Latency : service.LinkTimeout,
+                () => other.Links.Close(process));
     }
 
-    private bool IsReachableBothWays(SimulatedProcess other) => !other.HasEnded && process.Node.Reaches(other.Node) && other.Node.Reaches(process.Node);
+    private bool IsReachableBothWays(SimulatedProcess other) =>
+        !other.HasEnded && process.Node.Reaches(other.Node) && other.Node.Reaches(process.Node);
 
     private void Add(SimulatedProcess other)
     {

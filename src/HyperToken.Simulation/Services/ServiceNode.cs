@@ -4,7 +4,9 @@ using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;
 
-/// <summary>A node of a <see cref="Service"/>: the address, the file and the application that outlast its restarts, and its faults.</summary>
+/// <summary>
+/// A node of a <see cref="Service"/>: the address, the file and the application that outlast its restarts, and its faults.
+/// </summary>
 internal sealed class ServiceNode(Service service, string label, bool isMember, bool hasFile)
 {
     private readonly List<SimulatedSubscriber> _subscribers = [];

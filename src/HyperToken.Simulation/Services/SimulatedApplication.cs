@@ -183,7 +183,8 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
         if (process.History.StoppingAt != Instant.Never)
             return;
 
-        var message = new Publication(process.History, (ulong)Published.Count + 1, topic, service.Now, bytes, service.History.Messages.Count);
+        var message = new Publication(
+            process.History, (ulong)Published.Count + 1, topic, service.Now, bytes, service.History.Messages.Count);
         Published.Add(message);
         service.History.Messages.Add(message);
         publish(message);

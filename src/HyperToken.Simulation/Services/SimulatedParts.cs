@@ -144,7 +144,8 @@ internal sealed class SimulatedParts(Service service, SimulatedProcess process, 
         _log?.Gateway.Handle(signal);
         switch (signal)
         {
-            case SendLogFrame send when service.Processes[send.To] is { Node.SupportsLog: true } other && process.Links.Open.Contains(other):
+            case SendLogFrame send
+                when service.Processes[send.To] is { Node.SupportsLog: true } other && process.Links.Open.Contains(other):
                 process.Links.Send(other.Contact, ApplyTampering(send.Frame));
                 break;
             case SendPacket send when process.Links.TryLink(service.Processes[send.To]):

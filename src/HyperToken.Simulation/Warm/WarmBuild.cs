@@ -23,7 +23,8 @@ internal static class WarmBuild
             if (tables[i] is not { } table)
                 continue;
 
-            world.Peers[i].StartWarm(RandomStartTime(world, i, now), now, NeighbourSnapshot.From(world.Contacts[i].Id, world.Options.K, table));
+            world.Peers[i].StartWarm(
+                RandomStartTime(world, i, now), now, NeighbourSnapshot.From(world.Contacts[i].Id, world.Options.K, table));
         }
     }
 

@@ -58,7 +58,8 @@ internal sealed class WarmTables
         {
             // A step must not cross the end of a generation, because the next generation reads the complete tables of the one
             // before.
-            var last = Math.Min(_tables.Length, Math.Min(first + Step, first == 0 ? 1 : (int)BitOperations.RoundUpToPowerOf2((uint)first + 1)));
+            var last = Math.Min(
+                _tables.Length, Math.Min(first + Step, first == 0 ? 1 : (int)BitOperations.RoundUpToPowerOf2((uint)first + 1)));
             var known = first == 0 ? 0 : 1 << BitOperations.Log2((uint)first);
             Parallel.For(first, last, Parallelism, peer => _tables[peer] = Of(peer, known));
             report(first = last);

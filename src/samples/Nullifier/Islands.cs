@@ -10,7 +10,9 @@ namespace Nullifier;
 /// <summary>Four nodes of a cluster in this process, two on each of two islands. The cable between the islands can break.</summary>
 internal sealed class Islands : IAsyncDisposable
 {
-    /// <summary>trttl is Akka.Remote's throttling test adapter, which can drop all traffic between nodes. The short intervals speed up the sample.</summary>
+    /// <summary>
+    /// trttl is Akka.Remote's throttling test adapter, which can drop all traffic between nodes. The short intervals speed up the sample.
+    /// </summary>
     private const string Config = """
         akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster }
         akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0, applied-adapters = [trttl] }
@@ -49,7 +51,8 @@ internal sealed class Islands : IAsyncDisposable
         foreach (var (north, south) in _nodes[..2].SelectMany(north => _nodes[2..].Select(south => (north, south))))
         {
             var remoting = ((IRemoteActorRefProvider)((ExtendedActorSystem)north).Provider).Transport;
-            await remoting.ManagementCommand(new SetThrottle(Cluster.Get(south).SelfAddress, ThrottleTransportAdapter.Direction.Both, mode));
+            await remoting.ManagementCommand(
+                new SetThrottle(Cluster.Get(south).SelfAddress, ThrottleTransportAdapter.Direction.Both, mode));
         }
     }
 

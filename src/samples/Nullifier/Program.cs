@@ -24,4 +24,5 @@ Console.WriteLine("Both shops have taken the same coin. The cable is mended:");
 await islands.RepairCableAsync();
 return await AllShopsAreNotifiedAsync() ? 0 : 1;
 
-async Task<bool> AllShopsAreNotifiedAsync() => (await Task.WhenAll(shops.Select(shop => shop.WaitForNotificationAsync()))).All(isNotified => isNotified);
+async Task<bool> AllShopsAreNotifiedAsync() =>
+    (await Task.WhenAll(shops.Select(shop => shop.WaitForNotificationAsync()))).All(isNotified => isNotified);

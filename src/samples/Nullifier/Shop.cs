@@ -11,7 +11,9 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
 {
     private readonly SemaphoreSlim _notifications = new(0);
 
-    /// <summary>The coins that this shop has accepted. Repeating a claim is not a contradiction, so the shop must detect that itself.</summary>
+    /// <summary>
+    /// The coins that this shop has accepted. Repeating a claim is not a contradiction, so the shop must detect that itself.
+    /// </summary>
     private readonly HashSet<PeerId> _accepted = [];
 
     public Task OpenAsync() => peer.SubscribeAsync(peerEvent =>
@@ -19,7 +21,9 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
         // The two claims prove the double spending, because their author signed both.
         if (peerEvent is ClaimsContradicted { First: var first, Second: var second })
         {
-            Console.WriteLine($"  {name} is told: {first.Author.ShortId} has spent a coin at {string.Join(" and at ", new[] { PayeeOf(first), PayeeOf(second) }.Order())}.");
+            Console.WriteLine(
+                $"  {name} is told: {first.Author.ShortId} has spent a coin at "
+                + $"{string.Join(" and at ", new[] { PayeeOf(first), PayeeOf(second) }.Order())}.");
             _notifications.Release();
         }
     });
@@ -34,9 +38,12 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
     public async Task SellAsync(Coin coin, KeyPair customer)
     {
         var found = await peer.FindClaimAsync(await coin.SpendAsync(customer, name, peer));
-        var isValid = found.Claims is [var claim] && PayeeOf(claim) == name && claim.Until >= DateTimeOffset.UtcNow + Coin.Lifetime - TimeSpan.FromMinutes(1)
+        var isValid = found.Claims is [var claim] && PayeeOf(claim) == name
+            && claim.Until >= DateTimeOffset.UtcNow + Coin.Lifetime - TimeSpan.FromMinutes(1)
             && (found.Keepers >= ClaimResult.MaxKeepers / 2 || found.Keepers == found.Answers) && _accepted.Add(claim.Key);
-        Console.WriteLine($"  {name} {(isValid ? "takes" : "refuses")} the coin. {found.Answers} peers know: spent at {string.Join(" and at ", found.Claims.Select(PayeeOf).Order())}.");
+        Console.WriteLine(
+            $"  {name} {(isValid ? "takes" : "refuses")} the coin. {found.Answers} peers know: "
+            + $"spent at {string.Join(" and at ", found.Claims.Select(PayeeOf).Order())}.");
     }
 
     private static string PayeeOf(Claim claim) => Encoding.UTF8.GetString(claim.Value.Span);

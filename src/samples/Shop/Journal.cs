@@ -2,7 +2,9 @@ using HyperToken;
 
 namespace Shop;
 
-/// <summary>Records every order on this node. The subscription is named, so it also receives orders published while the node was down.</summary>
+/// <summary>
+/// Records every order on this node. The subscription is named, so it also receives orders published while the node was down.
+/// </summary>
 internal sealed class Journal(IConfiguration settings) : ITopicHandler<Order>
 {
     public static readonly SubscriptionOptions<Order> Options = new() { Name = "journal", OnGap = Console.WriteLine };

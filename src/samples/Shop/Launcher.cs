@@ -5,7 +5,9 @@ using System.Security.Cryptography;
 
 namespace Shop;
 
-/// <summary>Starts every process of the shop on this machine, and shuts them down gracefully. In production a container platform does that.</summary>
+/// <summary>
+/// Starts every process of the shop on this machine, and shuts them down gracefully. In production a container platform does that.
+/// </summary>
 internal static class Launcher
 {
     /// <summary>Marks a process that the launcher has started.</summary>
@@ -13,14 +15,17 @@ internal static class Launcher
 
     private static readonly string Secret = Convert.ToHexString(RandomNumberGenerator.GetBytes(16));
 
-    /// <param name="firstPort">The first of four ports: three for the nodes' web servers, and one through which nodes join the cluster.</param>
+    /// <param name="firstPort">
+    /// The first of four ports: three for the nodes' web servers, and one through which nodes join the cluster.
+    /// </param>
     public static async Task<int> RunAsync(string firstPort)
     {
         var used = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port);
         if (!ushort.TryParse(firstPort, out var port) || used.Intersect(Enumerable.Range(port, 4)).Any())
         {
             await Console.Error.WriteLineAsync(
-                $"The shop needs four free ports in a row, and {firstPort} is not the first of such a row. Name another: dotnet run --project src/samples/Shop 6000");
+                $"The shop needs four free ports in a row, and {firstPort} is not the first of such a row. Name another: "
+                + "dotnet run --project src/samples/Shop 6000");
             return 1;
         }
 
@@ -77,7 +82,8 @@ internal static class Launcher
     private static async Task WaitUntilReadyAsync(string url, CancellationToken stop)
     {
         using var http = new HttpClient();
-        while (!await http.GetAsync($"{url}/ready", stop).ContinueWith(response => response.IsCompletedSuccessfully && response.Result.IsSuccessStatusCode))
+        while (!await http.GetAsync($"{url}/ready", stop).ContinueWith(response =>
+            response.IsCompletedSuccessfully && response.Result.IsSuccessStatusCode))
             await Task.Delay(100, stop);
     }
 }

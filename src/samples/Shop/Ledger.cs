@@ -5,7 +5,9 @@ namespace Shop;
 /// <summary>Stands in for a database session, such as a <c>DbContext</c>. It is scoped, so each message gets its own.</summary>
 internal sealed class Ledger(IConfiguration settings)
 {
-    /// <summary>An order can be redelivered after a crash. A real ledger uses the order id as a unique key, so that no customer pays twice.</summary>
+    /// <summary>
+    /// An order can be redelivered after a crash. A real ledger uses the order id as a unique key, so that no customer pays twice.
+    /// </summary>
     public Task ChargeAsync(Confirmable<Order> message, decimal amount, CancellationToken cancellationToken)
     {
         var order = message.Message;

@@ -32,7 +32,9 @@ public sealed class MediatorTests
         }
 
         foreach (var (from, to) in ((Node, Node)[])[(one, other), (other, one)])
-            await Poll.UntilAsync(async () => ((CurrentTopics)await from.AskAsync(GetTopics.Instance)).Topics.Contains($"ready-{to.Port}"), "the subscriptions have spread");
+            await Poll.UntilAsync(
+                async () => ((CurrentTopics)await from.AskAsync(GetTopics.Instance)).Topics.Contains($"ready-{to.Port}"),
+                "the subscriptions have spread");
 
         await CheckDeliveriesAsync(one, other);
         await CheckDeliveriesAsync(other, one);
@@ -68,7 +70,9 @@ public sealed class MediatorTests
             one.Mediator.Tell(new Publish("news", $"second {i}"));
             await one.AskAsync(new Unsubscribe("news", one.Listener));
 
-            Assert.Equal([new SubscribeAck(subscribe), $"first {i}", $"second {i}"], [await one.NextAsync(), await one.NextAsync(), await one.NextAsync()]);
+            Assert.Equal(
+                [new SubscribeAck(subscribe), $"first {i}", $"second {i}"],
+                [await one.NextAsync(), await one.NextAsync(), await one.NextAsync()]);
         }
     }
 
@@ -83,7 +87,8 @@ public sealed class MediatorTests
             akka.cluster.roles = [{role}]
             """);
 
-        Assert.Equal((isTerminated, isTerminated), (HyperTokenPubSub.Get(node.System).IsTerminated, node.Mediator.Equals(node.System.DeadLetters)));
+        Assert.Equal(
+            (isTerminated, isTerminated), (HyperTokenPubSub.Get(node.System).IsTerminated, node.Mediator.Equals(node.System.DeadLetters)));
         Assert.True(isTerminated || await node.AskAsync(new Subscribe("news", node.Listener)) is SubscribeAck);
     }
 
@@ -127,7 +132,8 @@ public sealed class MediatorTests
 
     private static async Task CheckWaitingAsync(Node from, Node to)
     {
-        var (lost, waiting) = (new PublishWithAck("nobody's", "lost", TimeSpan.FromMilliseconds(1)), new PublishWithAck("later", "patient", Poll.Timeout));
+        var (lost, waiting) =
+            (new PublishWithAck("nobody's", "lost", TimeSpan.FromMilliseconds(1)), new PublishWithAck("later", "patient", Poll.Timeout));
         var answer = from.AskAsync(waiting);
         Assert.Equal(new PublishFailed(lost, PublishFailReason.Timeout), await from.AskAsync(lost));
 
@@ -144,7 +150,9 @@ public sealed class MediatorTests
 
         public ActorSystem System => system;
 
-        public IActorRef Mediator { get; } = use == Original ? DistributedPubSub.Get(system).Mediator : HyperTokenPubSub.Get(system).Mediator;
+        public IActorRef Mediator { get; } = use == Original
+            ? DistributedPubSub.Get(system).Mediator
+            : HyperTokenPubSub.Get(system).Mediator;
 
         public IActorRef Listener => field ??= system.ActorOf(Props.Create(() => new Listening(this)), "listener");
 

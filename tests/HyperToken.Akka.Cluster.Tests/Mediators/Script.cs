@@ -51,7 +51,9 @@ internal sealed record Step(Verb Verb, int Node)
     public int[] EmptyTopics { get; init; } = [];
 }
 
-/// <summary>Makes random steps. It leaves out those for which docs/reference/mediator.md names a difference, and so tracks who listens.</summary>
+/// <summary>
+/// Makes random steps. It leaves out those for which docs/reference/mediator.md names a difference, and so tracks who listens.
+/// </summary>
 internal sealed class Script(int seed, int nodes)
 {
     public const int Topics = 3;

@@ -38,14 +38,16 @@ public sealed class HyperionClusterTests
     [InlineData(true)]
     public void Each_release_of_a_switch_should_understand_the_next(bool fromOwnSerializer)
     {
-        var serializer = HyperionSystem.Quiet + (fromOwnSerializer ? $"akka.actor.serializers.shop = \"{typeof(ShopSerializer).AssemblyQualifiedName}\"\n" : "");
+        var serializer = HyperionSystem.Quiet
+            + (fromOwnSerializer ? $"akka.actor.serializers.shop = \"{typeof(ShopSerializer).AssemblyQualifiedName}\"\n" : "");
         var binding = fromOwnSerializer ? $"akka.actor.serialization-bindings.\"{typeof(IShopEvent).AssemblyQualifiedName}\" = shop\n" : "";
         using var before = ActorSystem.Create("shop", serializer + binding);
         using var reading = ActorSystem.Create("shop", serializer + binding + Shop + "hypertoken.hyperion.write = off");
         using var writing = ActorSystem.Create("shop", serializer + Shop);
 
         var earlier = Send(before, reading);
-        Assert.Equal([earlier, earlier, HyperionSystem.SerializerId], [Send(reading, before), Send(reading, writing), Send(writing, reading)]);
+        Assert.Equal(
+            [earlier, earlier, HyperionSystem.SerializerId], [Send(reading, before), Send(reading, writing), Send(writing, reading)]);
     }
 
     /// <summary>Returns the identifier of the serializer that was used.</summary>

@@ -20,16 +20,20 @@ public sealed class HyperionFormatTests(HyperionSystem shop) : IClassFixture<Hyp
         var lines = new Dictionary<string, Line> { ["a"] = Tea, ["b"] = Tea };
         object?[] values =
         [
-            null, "süß", 'ß', true, 1L, -2.5m, 0.1, (Half)1, Int128.MinValue, UInt128.MaxValue, BigInteger.Pow(7, 70), Guid.NewGuid(), new Version(1, 2),
+            null, "süß", 'ß', true, 1L, -2.5m, 0.1, (Half)1, Int128.MinValue, UInt128.MaxValue, BigInteger.Pow(7, 70), Guid.NewGuid(),
+            new Version(1, 2),
             DateTime.UtcNow, DateTimeOffset.Now, DateOnly.MaxValue, TimeOnly.MaxValue, TimeSpan.FromDays(1), DayOfWeek.Friday, Trend.Rising,
             new Uri("https://shop.example/a?b"), new Uri("/a", UriKind.Relative), (1, Tea), Tuple.Create("a", 2),
-            new Card(3, "Ada"), new Envelope<Line?>(Tea), ActorRefs.Nobody, shop.System.DeadLetters.Path, new Address("akka.tcp", "shop", "host", 1),
+            new Card(3, "Ada"), new Envelope<Line?>(Tea), ActorRefs.Nobody, shop.System.DeadLetters.Path,
+            new Address("akka.tcp", "shop", "host", 1),
             numbers, new byte[] { 1 }, new[] { "a", null }, new int?[] { 1, null }, new[] { numbers }, new[,] { { Tea }, { default } },
             numbers.ToList(), numbers.ToHashSet(), new SortedSet<int>(numbers), new Queue<int>(numbers), new Stack<int>(numbers),
             new LinkedList<int>(numbers), new Collection<int>(numbers), numbers.AsReadOnly(),
-            lines, lines.AsReadOnly(), new SortedDictionary<string, Line>(lines), new SortedList<string, Line>(lines), new ConcurrentDictionary<string, Line>(lines),
+            lines, lines.AsReadOnly(), new SortedDictionary<string, Line>(lines), new SortedList<string, Line>(lines),
+            new ConcurrentDictionary<string, Line>(lines),
             numbers.ToImmutableArray(), numbers.ToImmutableList(), numbers.ToImmutableHashSet(), numbers.ToImmutableSortedSet(),
-            ImmutableQueue.Create(numbers), ImmutableStack.Create(numbers), lines.ToImmutableDictionary(), lines.ToImmutableSortedDictionary(),
+            ImmutableQueue.Create(numbers), ImmutableStack.Create(numbers), lines.ToImmutableDictionary(),
+            lines.ToImmutableSortedDictionary(),
         ];
         Assert.All(values, value =>
         {
@@ -60,7 +64,8 @@ public sealed class HyperionFormatTests(HyperionSystem shop) : IClassFixture<Hyp
 
     [Fact]
     public void A_newer_node_should_leave_added_fields_empty() =>
-        Assert.Equal(new Price2(null, default, null, "ACME", Tea), shop.Read(Replace(shop.Write(new Price1("ACME", Tea)), "Price1", "Price2")));
+        Assert.Equal(
+            new Price2(null, default, null, "ACME", Tea), shop.Read(Replace(shop.Write(new Price1("ACME", Tea)), "Price1", "Price2")));
 
     [Fact]
     public void A_field_of_another_type_should_be_named() =>
@@ -68,7 +73,9 @@ public sealed class HyperionFormatTests(HyperionSystem shop) : IClassFixture<Hyp
 
     [Fact]
     public void The_format_should_stay_readable_for_nodes_and_journals() => Assert.Equal(
-        Encoding.Latin1.GetBytes("b\0\0\0\u00ffM\0\0\0HyperToken.Clustering.Tests.Serializers.Price3, HyperToken.Akka.Cluster.TestsShare\0\u0005\0\0\0\u0008*\0\0\0\0"),
+        Encoding.Latin1.GetBytes(
+            "b\0\0\0\u00ffM\0\0\0HyperToken.Clustering.Tests.Serializers.Price3, "
+            + "HyperToken.Akka.Cluster.TestsShare\0\u0005\0\0\0\u0008*\0\0\0\0"),
         shop.Write(new Price3(42)));
 
     [Fact]
@@ -124,7 +131,9 @@ public sealed class HyperionFormatTests(HyperionSystem shop) : IClassFixture<Hyp
         Fails("contains itself", () => shop.Write(list[0]));
         list[0] = list;
         Fails("Note cannot be written", () => shop.Write(new Note(list)));
-        Fails("is nested more than", () => shop.Read(WriteUnchecked(Enumerable.Range(0, 500).Aggregate(new object(), (inner, _) => new[] { inner }))));
+        Fails(
+            "is nested more than",
+            () => shop.Read(WriteUnchecked(Enumerable.Range(0, 500).Aggregate(new object(), (inner, _) => new[] { inner }))));
     }
 
     [Fact]

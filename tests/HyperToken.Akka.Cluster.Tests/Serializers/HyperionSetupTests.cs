@@ -44,7 +44,8 @@ public sealed class HyperionSetupTests
     public void A_wrong_setting_should_stop_the_start(string setting, string error)
     {
         var config = $"{HyperionSystem.Quiet}{HyperionSystem.Naming()}hypertoken.hyperion.{setting}";
-        Assert.Contains(error, Assert.Throws<ConfigurationException>(() => ActorSystem.Create("shop", config)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            error, Assert.Throws<ConfigurationException>(() => ActorSystem.Create("shop", config)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -60,5 +61,6 @@ public sealed class HyperionSetupTests
         .GetRequiredService<ActorSystem>();
 
     private static void AssertTravels(ActorSystem system, object message) =>
-        Assert.IsType(message.GetType(), system.Serialization.Deserialize(system.Serialization.Serialize(message), HyperionSystem.SerializerId, ""));
+        Assert.IsType(
+            message.GetType(), system.Serialization.Deserialize(system.Serialization.Serialize(message), HyperionSystem.SerializerId, ""));
 }

@@ -8,7 +8,8 @@ internal sealed record Note(object? Content) : IShopEvent;
 
 internal sealed record Envelope<T>(T Content) : IShopEvent;
 
-internal sealed record Order(IReadOnlyList<Line> Lines, Payment? Payment = null, DayOfWeek? Day = null, IActorRef? ReplyTo = null) : IShopEvent;
+internal sealed record Order(IReadOnlyList<Line> Lines, Payment? Payment = null, DayOfWeek? Day = null, IActorRef? ReplyTo = null)
+    : IShopEvent;
 
 internal readonly record struct Line(string Article, decimal Price);
 

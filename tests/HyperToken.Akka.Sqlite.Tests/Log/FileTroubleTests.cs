@@ -75,7 +75,8 @@ public sealed class FileTroubleTests : LogFileTest
         var (sound, written, random) = (File.ReadAllBytes(PathOf("log")), entries.Select(Describe).ToHashSet(), new Random(1));
         foreach (var place in random.GetItems(Enumerable.Range(0, sound.Length).Where(each => sound[each] != 0).ToArray(), 50).Distinct())
         {
-            File.WriteAllBytes(PathOf($"{place}"), [.. sound[..place], (byte)(sound[place] ^ (1 << random.Next(8))), .. sound[(place + 1)..]]);
+            File.WriteAllBytes(
+                PathOf($"{place}"), [.. sound[..place], (byte)(sound[place] ^ (1 << random.Next(8))), .. sound[(place + 1)..]]);
             try
             {
                 using var log = Open($"{place}");
@@ -105,7 +106,8 @@ public sealed class FileTroubleTests : LogFileTest
             if (isReplaced)
                 File.WriteAllBytes(PathOf(name), []);
 
-            Assert.Contains("deleted, moved or replaced. Restart the peer", Assert.Throws<LogFileException>(() => Write(log, Entry(2))).Message);
+            Assert.Contains(
+                "deleted, moved or replaced. Restart the peer", Assert.Throws<LogFileException>(() => Write(log, Entry(2))).Message);
             Assert.Throws<LogFileException>(() => Numbers(log));
         }
 

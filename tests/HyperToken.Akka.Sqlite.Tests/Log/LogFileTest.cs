@@ -26,11 +26,18 @@ public abstract class LogFileTest : IDisposable
 
     /// <summary>Returns one of Alice's messages. It arrived at the second of its number.</summary>
     private protected static LogEntry Entry(int number, int bytes = 300) => new(
-        Alice, (ulong)number, (ulong)number, Second(number), System.Text.Encoding.ASCII.GetBytes($"message {number}".PadRight(bytes, '.')), IsChunked: false);
+        Alice,
+        (ulong)number,
+        (ulong)number,
+        Second(number),
+        System.Text.Encoding.ASCII.GetBytes($"message {number}".PadRight(bytes, '.')),
+        IsChunked: false);
 
-    private protected static void Write(SqliteLog log, params IEnumerable<LogEntry> entries) => log.Write(Nothing with { Entries = [.. entries] }, Instant.Zero);
+    private protected static void Write(SqliteLog log, params IEnumerable<LogEntry> entries) =>
+        log.Write(Nothing with { Entries = [.. entries] }, Instant.Zero);
 
-    private protected static int[] Numbers(SqliteLog log, StreamId? stream = null) => [.. log.Read(stream ?? Alice, 0, int.MaxValue).Select(entry => (int)entry.Last)];
+    private protected static int[] Numbers(SqliteLog log, StreamId? stream = null) =>
+        [.. log.Read(stream ?? Alice, 0, int.MaxValue).Select(entry => (int)entry.Last)];
 
     private protected static string Describe(LogEntry entry) =>
         $"{entry.Stream.Low} {entry.First}-{entry.Last} {entry.At.Micros} {entry.IsChunked} {Convert.ToHexString(entry.Bytes.Span)}";

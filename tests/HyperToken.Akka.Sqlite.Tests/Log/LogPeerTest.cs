@@ -39,7 +39,10 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
     {
         var heard = Channel.CreateUnbounded<string>();
         await peer.SubscribeNamedAsync(
-            name, start, each => heard.Writer.WriteAsync(TextOf(each.Message) + (each.MayBeRepeated ? " again" : "")).AsTask(), gap => heard.Writer.TryWrite($"{gap}"));
+            name,
+            start,
+            each => heard.Writer.WriteAsync(TextOf(each.Message) + (each.MayBeRepeated ? " again" : "")).AsTask(),
+            gap => heard.Writer.TryWrite($"{gap}"));
         return heard;
     }
 
@@ -74,7 +77,8 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
     protected async Task<List<string>> KeptInAsync(string file)
     {
         var texts = new List<string>();
-        await new LogFileView(PathOf(file), DateTimeOffset.UnixEpoch, (message, _) => texts.Add(TextOf(message)), Warnings.Add).ReadAsync(follows: false, default);
+        await new LogFileView(PathOf(file), DateTimeOffset.UnixEpoch, (message, _) => texts.Add(TextOf(message)), Warnings.Add)
+            .ReadAsync(follows: false, default);
         return texts;
     }
 

@@ -43,10 +43,12 @@ public sealed class PublishingTests : LogPeerTest
         await topics.PublishStoredAsync("orders", "two", copies: 3, Poll.Timeout);
         await AssertAllEndWithAsync("two");
 
-        var late = await Assert.ThrowsAsync<TimeoutException>(() => topics.PublishStoredAsync("orders", "three", copies: 4, TimeSpan.FromMilliseconds(300)));
+        var late = await Assert.ThrowsAsync<TimeoutException>(() =>
+            topics.PublishStoredAsync("orders", "three", copies: 4, TimeSpan.FromMilliseconds(300)));
         Assert.Contains("of 4 nodes have it on disk", late.Message);
 
-        Task AssertAllEndWithAsync(string text) => Assert.AllAsync(["first", "second", "own"], async file => Assert.Contains(text, (await KeptInAsync(file))[^1]));
+        Task AssertAllEndWithAsync(string text) =>
+            Assert.AllAsync(["first", "second", "own"], async file => Assert.Contains(text, (await KeptInAsync(file))[^1]));
     }
 
     [Fact]
@@ -60,7 +62,8 @@ public sealed class PublishingTests : LogPeerTest
         Assert.Contains($"{PathOf("log")} cannot be used: the disk is full", failure.Message);
 
         file.Run("PRAGMA max_page_count = 1000");
-        await Poll.UntilAsync(async () => await Record.ExceptionAsync(() => topics.PublishAsync("orders", "later")) is null, "publishing works again");
+        await Poll.UntilAsync(
+            async () => await Record.ExceptionAsync(() => topics.PublishAsync("orders", "later")) is null, "publishing works again");
         Assert.Contains("later", (await KeptInAsync("log"))[^1]);
     }
 

@@ -27,7 +27,9 @@ public sealed class ReplayTests : LogPeerTest
         await StopAsync(peer);
         Run("UPDATE cursors SET checksum = checksum + 1");
 
-        await ExpectAsync(await SubscribeAsync(await StartAsync("log"), SubscriptionStart.Now), $"{new SubscriptionGap("", "billing", Publisher: null, Count: null)}");
+        await ExpectAsync(
+            await SubscribeAsync(await StartAsync("log"), SubscriptionStart.Now),
+            $"{new SubscriptionGap("", "billing", Publisher: null, Count: null)}");
     }
 
     [Fact]

@@ -71,7 +71,8 @@ public sealed class RetentionTests : LogFileTest
         Assert.Equal([2], Enumerable.Range(0, CursorTable.MaxCursors + 1).Where(name => log.ReadCursor(KeyOf(name)) is null));
         Assert.Contains("at most 4096 cursors", Assert.Single(Warnings));
 
-        void Save(int second, params IEnumerable<int> names) => log.Write(Nothing with { Cursors = names.ToDictionary(KeyOf, _ => new byte[1]) }, Second(second));
+        void Save(int second, params IEnumerable<int> names) =>
+            log.Write(Nothing with { Cursors = names.ToDictionary(KeyOf, _ => new byte[1]) }, Second(second));
 
         static SubscriptionKey KeyOf(int name) => Billing with { Name = $"{name}" };
     }

@@ -22,7 +22,8 @@ public sealed class SqliteLogTests : LogFileTest
     {
         using (var log = Open())
         {
-            log.Write(new LogBatch([], [Heads[0] with { Last = 1 }], [], new Dictionary<SubscriptionKey, byte[]> { [Billing] = [9] }), Second(8));
+            log.Write(
+                new LogBatch([], [Heads[0] with { Last = 1 }], [], new Dictionary<SubscriptionKey, byte[]> { [Billing] = [9] }), Second(8));
             log.Write(Sample, Second(9));
         }
 
@@ -78,7 +79,8 @@ public sealed class SqliteLogTests : LogFileTest
         using var log = Open();
         Write(log, entries);
         for (var second = 0; second < 5000; second += 97)
-            Assert.Equal(entries.LastOrDefault(entry => entry.At < Second(second))?.Last ?? 0, log.LastBefore(Alice, Second(second)).Number);
+            Assert.Equal(
+                entries.LastOrDefault(entry => entry.At < Second(second))?.Last ?? 0, log.LastBefore(Alice, Second(second)).Number);
     }
 
     [Theory]
@@ -94,7 +96,8 @@ public sealed class SqliteLogTests : LogFileTest
             for (var step = 0; step < 40; step++)
             {
                 var (stream, reach) = (random.Next(2) == 0 ? Alice : Bob, (life * 20) + step + 5);
-                var batch = Nothing with { Entries = [Draw(stream, reach), Draw(stream, reach)], Forgotten = random.Next(30) == 0 ? [stream] : [] };
+                var batch =
+                    Nothing with { Entries = [Draw(stream, reach), Draw(stream, reach)], Forgotten = random.Next(30) == 0 ? [stream] : [] };
                 log.Write(batch, Second(step));
                 if (batch.Forgotten.Count > 0)
                     model[stream] = new EntryIndex();
@@ -103,7 +106,9 @@ public sealed class SqliteLogTests : LogFileTest
 
                 var (from, count, time) = ((ulong)random.Next(reach), random.Next(4), Second(random.Next(reach)));
                 Assert.Equal(model[stream].From(0).Select(Describe), log.Read(stream, 0, int.MaxValue).Select(Describe));
-                Assert.Equal(model[stream].From(from).Take(Math.Max(count, 1)).Select(Describe), log.Read(stream, from, count * 20).Select(Describe));
+                Assert.Equal(
+                    model[stream].From(from).Take(Math.Max(count, 1)).Select(Describe),
+                    log.Read(stream, from, count * 20).Select(Describe));
                 Assert.Equal(model[stream].LastBefore(time), log.LastBefore(stream, time));
             }
         }
@@ -111,7 +116,12 @@ public sealed class SqliteLogTests : LogFileTest
         LogEntry Draw(StreamId stream, int reach)
         {
             var first = random.Next(1, reach);
-            return Entry(first, bytes: 20) with { Stream = stream, Last = (ulong)(first + random.Next(5)), At = Second(first + random.Next(30)) };
+            return Entry(first, bytes: 20) with
+            {
+                Stream = stream,
+                Last = (ulong)(first + random.Next(5)),
+                At = Second(first + random.Next(30)),
+            };
         }
     }
 

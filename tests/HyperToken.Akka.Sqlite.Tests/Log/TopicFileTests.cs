@@ -17,7 +17,8 @@ public sealed class TopicFileTests : LogPeerTest
 
         await topics.RouteAsync(TopicRoute.Topic, "orders", "tea", sender: null);
 
-        await Poll.UntilAsync(async () => (await KeptInAsync("log")).Any(kept => kept.Contains("tea", StringComparison.Ordinal)), "the file has the object");
+        await Poll.UntilAsync(
+            async () => (await KeptInAsync("log")).Any(kept => kept.Contains("tea", StringComparison.Ordinal)), "the file has the object");
     }
 
     [Fact]
@@ -37,7 +38,8 @@ public sealed class TopicFileTests : LogPeerTest
     private async Task<(HyperTokenPeer Peer, ChannelReader<string> Heard)> JoinGroupAsync(HyperTokenPeer other)
     {
         var (peer, heard) = (await StartAsync(file: null, other), Channel.CreateUnbounded<string>());
-        await (await HyperTokenTopics.StartAsync(peer)).SubscribeGroupAsync("orders", "billing", Actors.ActorOf(Props.Create(() => new Member(heard))));
+        await (await HyperTokenTopics.StartAsync(peer)).SubscribeGroupAsync(
+            "orders", "billing", Actors.ActorOf(Props.Create(() => new Member(heard))));
         return (peer, heard);
     }
 

@@ -3,7 +3,9 @@ using System.Reflection;
 
 namespace HyperToken.MultiNode.Kit;
 
-/// <summary>Connects the process of one node with the process that runs the spec, through standard input and output. Every message is a line.</summary>
+/// <summary>
+/// Connects the process of one node with the process that runs the spec, through standard input and output. Every message is a line.
+/// </summary>
 internal sealed class ConductorClient
 {
     private readonly TextWriter _out;

@@ -5,7 +5,8 @@ using System.Threading.Channels;
 namespace HyperToken.MultiNode.Kit;
 
 /// <summary>
-/// Runs a spec: starts a process for each node, and is their conductor. It lets them pass barriers together, and passes on what one wants another to do.
+/// Runs a spec: starts a process for each node, and is their conductor. It lets them pass barriers together, and passes on what one wants
+/// another to do.
 /// </summary>
 internal sealed class MultiNodeRun : IAsyncDisposable
 {
@@ -22,7 +23,8 @@ internal sealed class MultiNodeRun : IAsyncDisposable
     {
         (_roles, _logs) = (RolesOf(spec), logs);
         _running = [.. Enumerable.Range(0, _roles.Count)];
-        _nodes = [.. _running.Select(node => new NodeProcess([NodeProcess.Flag, spec.Name, $"{node}"], LogOf(node), line => _said.Writer.TryWrite((node, line))))];
+        _nodes = [.. _running.Select(node =>
+            new NodeProcess([NodeProcess.Flag, spec.Name, $"{node}"], LogOf(node), line => _said.Writer.TryWrite((node, line))))];
     }
 
     /// <summary>Runs a spec until all nodes have ended, or one has failed.</summary>
@@ -37,7 +39,8 @@ internal sealed class MultiNodeRun : IAsyncDisposable
     }
 
     /// <summary>Splits a line into the request and its text.</summary>
-    public static (string Request, string Text) Split(string line) => line.Split('\t', 2) is [var request, var text] ? (request, text) : (line, "");
+    public static (string Request, string Text) Split(string line) =>
+        line.Split('\t', 2) is [var request, var text] ? (request, text) : (line, "");
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
 
@@ -95,7 +98,9 @@ internal sealed class MultiNodeRun : IAsyncDisposable
                 _nodes[int.Parse(asked[0])].Send(asked[1], "");
                 break;
             default:
-                var (target, command) = text.Split(' ', 2) is [var index, var rest] ? (int.Parse(index), rest) : throw new InvalidDataException(line);
+                var (target, command) = text.Split(' ', 2) is [var index, var rest]
+                    ? (int.Parse(index), rest)
+                    : throw new InvalidDataException(line);
                 _nodes[target].Log($"== {_roles[node].Name} commands: {command}");
                 if (command != "exit")
                 {
@@ -142,7 +147,8 @@ internal sealed class MultiNodeRun : IAsyncDisposable
     }
 
     private string Places() =>
-        string.Join(", ", _running.Select(node => $"{_roles[node].Name} {(_waiting.TryGetValue(node, out var at) ? $"waits for '{at.Text}'" : "still runs")}"));
+        string.Join(", ", _running.Select(node =>
+            $"{_roles[node].Name} {(_waiting.TryGetValue(node, out var at) ? $"waits for '{at.Text}'" : "still runs")}"));
 
     private string LogOf(int node) => Path.Combine(_logs, $"{_roles[node].Name}.log");
 }

@@ -6,12 +6,12 @@ using Akka.TestKit.Xunit2;
 namespace HyperToken.MultiNode.Kit;
 
 /// <summary>
-/// One node of a spec that runs in several processes. All of them run the same method: <see cref="RunOn"/> says who does what, and nobody passes a barrier
-/// before all are there.
+/// One node of a spec that runs in several processes. All of them run the same method: <see cref="RunOn"/> says who does what, and nobody
+/// passes a barrier before all are there.
 /// </summary>
 /// <remarks>
-/// The words are those of Akka.NET's multi-node test kit, so a spec moves there by changing its base class. That kit is a separate package, which not
-/// everybody who builds this project can get.
+/// The words are those of Akka.NET's multi-node test kit, so a spec moves there by changing its base class. That kit is a separate package,
+/// which not everybody who builds this project can get.
 /// </remarks>
 public abstract class MultiNodeSpec : TestKitBase
 {
@@ -20,7 +20,10 @@ public abstract class MultiNodeSpec : TestKitBase
     /// <param name="config">The nodes.</param>
     /// <param name="spec">The spec, which gives the actor system its name.</param>
     protected MultiNodeSpec(MultiNodeConfig config, Type spec)
-        : base(new XunitAssertions(), ActorSystem.Create(spec.Name, config.Of(config.Roles[ConductorClient.Current.Index])), testActorName: null)
+        : base(
+            new XunitAssertions(),
+            ActorSystem.Create(spec.Name, config.Of(config.Roles[ConductorClient.Current.Index])),
+            testActorName: null)
     {
         Roles = config.Roles;
         TestConductor = new TestConductor(Roles, ConductorClient.Current, Sys);
@@ -58,7 +61,8 @@ public abstract class MultiNodeSpec : TestKitBase
     /// <summary>Starts the node again at its address, after its actor system has terminated.</summary>
     protected ActorSystem StartNewSystem()
     {
-        var config = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.port = {Node(Myself).Address.Port}").WithFallback(Sys.Settings.Config);
+        var config = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.port = {Node(Myself).Address.Port}")
+            .WithFallback(Sys.Settings.Config);
         return TestConductor.System = ActorSystem.Create(Sys.Name, config);
     }
 }

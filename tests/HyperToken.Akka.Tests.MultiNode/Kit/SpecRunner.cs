@@ -30,19 +30,23 @@ internal sealed class SpecRunner
         await Task.WhenAll(RunAllAsync(idle), RunAllAsync(specs.Except(idle)));
         return results;
 
-        Task RunAllAsync(IEnumerable<Type> some) => Parallel.ForEachAsync(some, new ParallelOptions { MaxDegreeOfParallelism = Parallelism }, async (spec, _) =>
-        {
-            var result = await RunAsync(spec, progress);
-            results.Enqueue(result);
-            await progress.WriteLineAsync(result.ToString());
-        });
+        Task RunAllAsync(IEnumerable<Type> some) =>
+            Parallel.ForEachAsync(some, new ParallelOptions { MaxDegreeOfParallelism = Parallelism }, async (spec, _) =>
+            {
+                var result = await RunAsync(spec, progress);
+                results.Enqueue(result);
+                await progress.WriteLineAsync(result.ToString());
+            });
     }
 
-    private static bool IsSpec(Type type) => !type.IsAbstract && (type.IsSubclassOf(typeof(MultiNodeSpec)) || type.IsSubclassOf(typeof(ServiceSpec)));
+    private static bool IsSpec(Type type) =>
+        !type.IsAbstract && (type.IsSubclassOf(typeof(MultiNodeSpec)) || type.IsSubclassOf(typeof(ServiceSpec)));
 
     private Task<SpecResult> RunAsync(Type spec, TextWriter progress)
     {
         var logs = Directory.CreateDirectory(Path.Combine(Logs, spec.Name)).FullName;
-        return spec.IsSubclassOf(typeof(ServiceSpec)) ? ((ServiceSpec)Activator.CreateInstance(spec, logs, progress)!).RunAsync() : MultiNodeRun.RunAsync(spec, logs);
+        return spec.IsSubclassOf(typeof(ServiceSpec))
+            ? ((ServiceSpec)Activator.CreateInstance(spec, logs, progress)!).RunAsync()
+            : MultiNodeRun.RunAsync(spec, logs);
     }
 }

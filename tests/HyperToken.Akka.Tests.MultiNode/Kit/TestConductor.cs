@@ -23,10 +23,12 @@ public sealed class TestConductor
     /// <param name="node">The node that drops what it sends, receives, or both.</param>
     /// <param name="target">The other node.</param>
     /// <param name="direction">What it drops.</param>
-    public Task Blackhole(RoleName node, RoleName target, ThrottleTransportAdapter.Direction direction) => Throttle(node, target, direction, 0);
+    public Task Blackhole(RoleName node, RoleName target, ThrottleTransportAdapter.Direction direction) =>
+        Throttle(node, target, direction, 0);
 
     /// <summary>Lets everything pass again.</summary>
-    public Task PassThrough(RoleName node, RoleName target, ThrottleTransportAdapter.Direction direction) => Throttle(node, target, direction, -1);
+    public Task PassThrough(RoleName node, RoleName target, ThrottleTransportAdapter.Direction direction) =>
+        Throttle(node, target, direction, -1);
 
     /// <summary>Limits what passes between a node and another, in megabits a second.</summary>
     public Task Throttle(RoleName node, RoleName target, ThrottleTransportAdapter.Direction direction, float rateMBit) =>
@@ -62,6 +64,7 @@ public sealed class TestConductor
         };
         var target = _addresses[int.Parse(words[1], CultureInfo.InvariantCulture)];
         var direction = Enum.Parse<ThrottleTransportAdapter.Direction>(words[2]);
-        return ((IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider).Transport.ManagementCommand(new SetThrottle(target, direction, mode));
+        return ((IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider).Transport.ManagementCommand(
+            new SetThrottle(target, direction, mode));
     }
 }

@@ -7,7 +7,9 @@ namespace HyperToken.MultiNode.Service;
 internal readonly record struct Number(string Node, int Life, int Value)
 {
     public static Number Parse(string text) =>
-        text.Split('/') is [var node, var life, var value] ? new(string.Intern(node), int.Parse(life), int.Parse(value)) : throw new FormatException(text);
+        text.Split('/') is [var node, var life, var value]
+            ? new(string.Intern(node), int.Parse(life), int.Parse(value))
+            : throw new FormatException(text);
 
     public override string ToString() => $"{Node}/{Life}/{Value}";
 }

@@ -4,7 +4,10 @@ using Xunit.Sdk;
 
 namespace HyperToken.MultiNode.Service;
 
-/// <summary>Operates a service of several nodes from outside. Unlike a <see cref="MultiNodeSpec"/>, it outlives their processes and can start new ones.</summary>
+/// <summary>
+/// Operates a service of several nodes from outside. Unlike a <see cref="MultiNodeSpec"/>, it outlives their processes and can start new
+/// ones.
+/// </summary>
 /// <param name="logs">The folder for the logs of the nodes.</param>
 /// <param name="output">Gets the spec's figures.</param>
 /// <param name="nodes">The number of nodes, up to five.</param>

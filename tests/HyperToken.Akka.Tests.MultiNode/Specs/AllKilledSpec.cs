@@ -3,8 +3,8 @@ using HyperToken.MultiNode.Service;
 namespace HyperToken.MultiNode.Specs;
 
 /// <summary>
-/// Nodes with log files publish a burst, and are all killed at a random moment of it. They start again and publish the next burst while they
-/// catch up. In the end, every node has heard every message that was accepted.
+/// Nodes with log files publish a burst, and are all killed at a random moment of it. They start again and publish the next burst while
+/// they catch up. In the end, every node has heard every message that was accepted.
 /// </summary>
 internal sealed class AllKilledSpec(string logs, TextWriter output) : ServiceSpec(logs, output)
 {
@@ -20,7 +20,9 @@ internal sealed class AllKilledSpec(string logs, TextWriter output) : ServiceSpe
 
     protected override async Task OperateAsync()
     {
-        Assert.True(int.TryParse(Environment.GetEnvironmentVariable(RoundsVariable) ?? "2", out var rounds) && rounds > 0, $"{RoundsVariable} must be a number above 0.");
+        Assert.True(
+            int.TryParse(Environment.GetEnvironmentVariable(RoundsVariable) ?? "2", out var rounds) && rounds > 0,
+            $"{RoundsVariable} must be a number above 0.");
         Array.ForEach(Directory.GetFiles(_files), File.Delete);
         for (var round = 1; round <= rounds; round++)
         {
@@ -39,7 +41,8 @@ internal sealed class AllKilledSpec(string logs, TextWriter output) : ServiceSpe
         foreach (var (index, node) in Nodes.Index())
             node.Publish((Burst + index) / Nodes.Count);
 
-        // Progress chooses the moment, so it lies within the burst on any machine. Publishers are done long before subscribers, so they alternate.
+        // Progress chooses the moment, so it lies within the burst on any machine. Publishers are done long before subscribers, so they
+        // alternate.
         var moment = Random.Shared.Next(1, Burst);
         if (round % 2 == 1)
             await UntilAsync($"{moment} messages are accepted", () => Accepted - before >= moment);
@@ -48,7 +51,9 @@ internal sealed class AllKilledSpec(string logs, TextWriter output) : ServiceSpe
 
         await KillAllAsync();
         ReadReports();
-        Print($"round {round} killed with {Accepted - before} accepted and {PerNode(node => Nodes.Sum(node.Named.HighestOf))} delivered. {Totals()}");
+        Print(
+            $"round {round} killed with {Accepted - before} accepted and {PerNode(node => Nodes.Sum(node.Named.HighestOf))} "
+            + $"delivered. {Totals()}");
     }
 
     private string Totals() =>

@@ -12,8 +12,8 @@ namespace HyperToken.MultiNode.Specs;
 public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNodeSpec(config, spec)
 {
     /// <summary>
-    /// Short times, so that a cut is noticed within seconds, but a node that only waits for a core keeps its links. No node is downed because of a cut:
-    /// that would be the split-brain resolver's decision.
+    /// Short times, so that a cut is noticed within seconds, but a node that only waits for a core keeps its links. No node is downed
+    /// because of a cut: that would be the split-brain resolver's decision.
     /// </summary>
     protected const string QuickToNotice = """
         akka.cluster { gossip-interval = 500 ms, leader-actions-interval = 200 ms, retry-unsuccessful-join-after = 1 s, downing-provider-class = "" }
@@ -57,8 +57,8 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
     }
 
     /// <summary>
-    /// Has every node hear one object of every other. A new node begins with the first object of a publisher that reaches it, and leaves out earlier
-    /// ones. So only the objects after this one are promised to it.
+    /// Has every node hear one object of every other. A new node begins with the first object of a publisher that reaches it, and leaves
+    /// out earlier ones. So only the objects after this one are promised to it.
     /// </summary>
     protected async Task GreetAsync()
     {
@@ -96,7 +96,10 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
         }
     }
 
-    /// <summary>Waits until this node has heard the last number of others, and checks that each since the first that it has heard came once and in order.</summary>
+    /// <summary>
+    /// Waits until this node has heard the last number of others, and checks that each since the first that it has heard came once and in
+    /// order.
+    /// </summary>
     protected async Task HearToTheEndAsync(params IEnumerable<RoleName> publishers)
     {
         foreach (var publisher in publishers)

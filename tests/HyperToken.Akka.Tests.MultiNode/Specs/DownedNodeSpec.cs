@@ -23,7 +23,9 @@ public sealed class DownedNodeSpec : ClusterSpec
         await UntilReceivedAsync(50, Roles);
         await EnterBarrierAsync("all have heard each other");
 
-        await RunOnAsync(() => ForEachLinkAsync((node, other) => TestConductor.Blackhole(node, other, ThrottleTransportAdapter.Direction.Both)), _nodes.First);
+        await RunOnAsync(
+            () => ForEachLinkAsync((node, other) => TestConductor.Blackhole(node, other, ThrottleTransportAdapter.Direction.Both)),
+            _nodes.First);
         await EnterBarrierAsync("one node is cut off");
 
         await RunOnAsync(
@@ -33,11 +35,14 @@ public sealed class DownedNodeSpec : ClusterSpec
                 Assert.True(Peer.Peer.Stopped.IsCancellationRequested);
             },
             _nodes.CutOff);
-        await RunOnAsync(() => EventuallyAsync(() => Assert.Equal(_nodes.Staying.Length, Cluster.Get(Sys).State.Members.Count)), _nodes.Staying);
+        await RunOnAsync(
+            () => EventuallyAsync(() => Assert.Equal(_nodes.Staying.Length, Cluster.Get(Sys).State.Members.Count)), _nodes.Staying);
         await RunOnAsync(() => KnowAsync(_nodes.Staying.Length - 1), _nodes.Staying);
         await EnterBarrierAsync("it is downed");
 
-        await RunOnAsync(() => ForEachLinkAsync((node, other) => TestConductor.PassThrough(node, other, ThrottleTransportAdapter.Direction.Both)), _nodes.First);
+        await RunOnAsync(
+            () => ForEachLinkAsync((node, other) => TestConductor.PassThrough(node, other, ThrottleTransportAdapter.Direction.Both)),
+            _nodes.First);
         await EnterBarrierAsync("the cut has healed");
 
         await RunOnAsync(() => JoinClusterAsync(StartNewSystem()), _nodes.CutOff);
@@ -51,7 +56,8 @@ public sealed class DownedNodeSpec : ClusterSpec
     }
 
     /// <summary>Changes all links at once: the resolver downs both ends of a single link that is cut.</summary>
-    private Task ForEachLinkAsync(Func<RoleName, RoleName, Task> change) => Task.WhenAll(_nodes.Staying.Select(node => change(node, _nodes.CutOff)));
+    private Task ForEachLinkAsync(Func<RoleName, RoleName, Task> change) =>
+        Task.WhenAll(_nodes.Staying.Select(node => change(node, _nodes.CutOff)));
 
     private sealed class Nodes : MultiNodeConfig
     {

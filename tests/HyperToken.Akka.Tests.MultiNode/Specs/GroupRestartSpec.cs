@@ -4,8 +4,8 @@ using HyperToken.MultiNode.Service;
 namespace HyperToken.MultiNode.Specs;
 
 /// <summary>
-/// Five nodes are the members of a group, with default settings but one. They restart one by one, and then two are killed, while 200 messages a
-/// second are published. Each message is handled, and each repetition is marked.
+/// Five nodes are the members of a group, with default settings but one. They restart one by one, and then two are killed, while 200
+/// messages a second are published. Each message is handled, and each repetition is marked.
 /// </summary>
 internal sealed class GroupRestartSpec(string logs, TextWriter output) : ServiceSpec(logs, output, nodes: 5)
 {
@@ -67,7 +67,8 @@ internal sealed class GroupRestartSpec(string logs, TextWriter output) : Service
         foreach (var node in Nodes)
             node.Accepted.Clear();
 
-        await UntilAsync("each message is handled", () => accepted.IsSubsetOf(Nodes.SelectMany(node => node.AsMember).Select(each => each.Number)));
+        await UntilAsync(
+            "each message is handled", () => accepted.IsSubsetOf(Nodes.SelectMany(node => node.AsMember).Select(each => each.Number)));
         var handled = Nodes.SelectMany(node => node.AsMember).Where(each => accepted.Contains(each.Number)).ToArray();
         Print($"""
             {step}. Of {accepted.Count} messages none is missing. Repeated: {handled.Length - accepted.Count}, marked: {handled.Count(each => each.IsMarked)}.

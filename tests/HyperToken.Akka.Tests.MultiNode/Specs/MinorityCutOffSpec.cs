@@ -30,7 +30,9 @@ public class MinorityCutOffSpec : ClusterSpec
         await RunOnAsync(() => ForEachLinkBetweenAsync((node, other) => TestConductor.Blackhole(node, other, _direction)), _nodes.First);
         await EnterBarrierAsync("the minority is cut off");
 
-        var (mySide, otherSide) = _nodes.Minority.Contains(Myself) ? (_nodes.Minority, _nodes.Majority) : (_nodes.Majority, _nodes.Minority);
+        var (mySide, otherSide) = _nodes.Minority.Contains(Myself)
+            ? (_nodes.Minority, _nodes.Majority)
+            : (_nodes.Majority, _nodes.Minority);
         await HaveLinksAsync(mySide.Except([Myself]));
         await PublishAsync(50);
         await UntilReceivedAsync(100, mySide);

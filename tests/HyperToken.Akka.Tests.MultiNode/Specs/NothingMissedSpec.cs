@@ -51,7 +51,9 @@ internal sealed class NothingMissedSpec(string logs, TextWriter output) : Servic
     protected override void OnTick()
     {
         if (Nodes.FirstOrDefault(node => node.Gaps.Count > 0) is { } lacking)
-            Assert.Fail($"{lacking} has got {lacking.Gaps[0]}. See in the logs whether an overloaded machine has kept it away for over two minutes.");
+            Assert.Fail(
+                $"{lacking} has got {lacking.Gaps[0]}. "
+                + "See in the logs whether an overloaded machine has kept it away for over two minutes.");
 
         for (; _published < _publishing.Elapsed.TotalSeconds * PerSecond; _published++)
             Publisher.Publish(1);
@@ -111,7 +113,8 @@ internal sealed class NothingMissedSpec(string logs, TextWriter output) : Servic
             """);
         foreach (var node in Nodes)
         {
-            Assert.True(node == mayRepeat || node.Named.Marked == 0, $"{node} has got {node.Named.Marked} marked messages without a crash.");
+            Assert.True(
+                node == mayRepeat || node.Named.Marked == 0, $"{node} has got {node.Named.Marked} marked messages without a crash.");
             Assert.True(node.Named.Overtaken == 0, $"{node} has heard the lives of a publisher out of order.");
             node.Named.ResetCounts();
         }

@@ -21,7 +21,9 @@ public sealed class SlowLinkSpec : ClusterSpec
     public async Task A_slow_node_should_slow_nobody_else()
     {
         await JoinAllAsync();
-        await RunOnAsync(() => ForEachLinkAsync(other => TestConductor.Throttle(other, _nodes.Slow, ThrottleTransportAdapter.Direction.Send, Megabits)), _nodes.First);
+        await RunOnAsync(
+            () => ForEachLinkAsync(other => TestConductor.Throttle(other, _nodes.Slow, ThrottleTransportAdapter.Direction.Send, Megabits)),
+            _nodes.First);
         await EnterBarrierAsync("one node has a slow line");
 
         await RunOnAsync(() => PublishAsync(Messages, Bytes), _nodes.First);
@@ -31,7 +33,9 @@ public sealed class SlowLinkSpec : ClusterSpec
         RunOn(() => Assert.InRange(HeardOf(_nodes.First).Count, 0, Messages - 1), _nodes.Slow);
         await EnterBarrierAsync("the slow one has not");
 
-        await RunOnAsync(() => ForEachLinkAsync(other => TestConductor.PassThrough(other, _nodes.Slow, ThrottleTransportAdapter.Direction.Send)), _nodes.First);
+        await RunOnAsync(
+            () => ForEachLinkAsync(other => TestConductor.PassThrough(other, _nodes.Slow, ThrottleTransportAdapter.Direction.Send)),
+            _nodes.First);
         await RunOnAsync(() => UntilReceivedAsync(Messages, _nodes.First), _nodes.Slow);
     }
 

@@ -23,7 +23,8 @@ public sealed class SupernodeCrashSpec : ClusterSpec
         await RunOnAsync(() => JoinClusterAsync(), [.. Roles.Skip(1)]);
         await EnterBarrierAsync("all nodes are there");
         await RunOnAsync(() => KnowAsync(_nodes.Supernodes.Length - 1), _nodes.Supernodes);
-        await RunOnAsync(() => EventuallyAsync(async () => Assert.Equal(_nodes.Supernodes.Length, await CountSupernodesAsync())), _nodes.Leaves);
+        await RunOnAsync(
+            () => EventuallyAsync(async () => Assert.Equal(_nodes.Supernodes.Length, await CountSupernodesAsync())), _nodes.Leaves);
         await EnterBarrierAsync("every leaf has its supernodes");
         await GreetAsync();
 
@@ -57,7 +58,8 @@ public sealed class SupernodeCrashSpec : ClusterSpec
             First = Role("first");
             Leaves = [First, Role("second")];
             Supernodes = [Role("third"), Role("fourth"), Role("fifth")];
-            CommonConfig = $"{QuickToNotice}\nhypertoken {{ strategy = supernode, supernode.preset = quick, supernode.min-supernodes = 1 }}";
+            CommonConfig =
+                $"{QuickToNotice}\nhypertoken {{ strategy = supernode, supernode.preset = quick, supernode.min-supernodes = 1 }}";
             NodeConfig(Supernodes, ["hypertoken.supernode.permanent = on"]);
 
             // The leaves must stay leaves however long the start takes. By default, a peer that is alone for ten seconds elects itself, and

@@ -14,7 +14,8 @@ public sealed class HyperTokenSettingsTests
     [Fact]
     public void The_reference_configuration_should_hold_the_defaults_of_the_core() =>
         Assert.Equal(
-            new PeerSettings { Records = new RecordSettings { AcceptsUnsigned = true } }, HyperTokenSettings.Create(ConfigurationFactory.Empty).Peer);
+            new PeerSettings { Records = new RecordSettings { AcceptsUnsigned = true } },
+            HyperTokenSettings.Create(ConfigurationFactory.Empty).Peer);
 
     [Fact]
     public void A_setting_of_the_user_should_override_the_default()
@@ -74,7 +75,8 @@ public sealed class HyperTokenSettingsTests
         var settings = Create("hypertoken.supernode { preset = quick, max-leaves = 7, min-uptime = 1 m }");
         var quick = SupernodePreset.Quick.Settings;
         Assert.Equal("quick", settings.SupernodePreset);
-        Assert.Equal(quick with { MaxLeaves = 7, Minima = quick.Minima with { MinUptime = TimeSpan.FromMinutes(1) } }, settings.Peer.Supernode);
+        Assert.Equal(
+            quick with { MaxLeaves = 7, Minima = quick.Minima with { MinUptime = TimeSpan.FromMinutes(1) } }, settings.Peer.Supernode);
     }
 
     [Fact]
@@ -126,7 +128,8 @@ public sealed class HyperTokenSettingsTests
             },
             peer.Auto);
         Assert.Equal(
-            new RecordSettings { MaxRecords = 6, MaxBytes = 7 << 10, MaxRecordBytes = 800, MaxTimeToLive = TimeSpan.FromSeconds(9) }, peer.Records);
+            new RecordSettings { MaxRecords = 6, MaxBytes = 7 << 10, MaxRecordBytes = 800, MaxTimeToLive = TimeSpan.FromSeconds(9) },
+            peer.Records);
     }
 
     [Fact]
@@ -139,7 +142,15 @@ public sealed class HyperTokenSettingsTests
             """;
         var settings = Create(hocon);
         Assert.Equal(
-            new ClaimSettings { MaxKeys = 2, MaxBytes = 3 << 10, MaxClaimsOfAuthor = 4, MaxBytesOfAuthor = 5 << 10, AuthorBurst = 6, AuthorPerSecond = 7 },
+            new ClaimSettings
+            {
+                MaxKeys = 2,
+                MaxBytes = 3 << 10,
+                MaxClaimsOfAuthor = 4,
+                MaxBytesOfAuthor = 5 << 10,
+                AuthorBurst = 6,
+                AuthorPerSecond = 7,
+            },
             settings.Peer.Claims);
         Assert.Equal("my claims.db", settings.ClaimsFile);
         Assert.Null(Create("").ClaimsFile);
@@ -168,9 +179,15 @@ public sealed class HyperTokenSettingsTests
     [InlineData("hypertoken.supernode.preset = fast", "hypertoken.supernode.preset", "'fast'", "standard, quick")]
     [InlineData("hypertoken.supernode.min-score = 1.1", "hypertoken.supernode.min-score", "'1.1'", "a number from 0 to 1")]
     [InlineData("hypertoken.supernode.min-uptime = -1 s", "hypertoken.supernode.min-uptime", "'-1 s'", "a duration from 0 ms to 365 d")]
-    [InlineData("hypertoken.supernode.heartbeat-interval = 10 ms", "hypertoken.supernode.heartbeat-interval", "'10 ms'", "a duration from 100 ms to 10 m")]
-    [InlineData("hypertoken.supernode.supernodes-per-leaf = 0", "hypertoken.supernode.supernodes-per-leaf", "'0'", "a whole number from 1 to 16")]
-    [InlineData("hypertoken.auto.kademlia-threshold = 49", "hypertoken.auto.kademlia-threshold", "'49'", "a whole number from 50 to 10000000")]
+    [InlineData(
+        "hypertoken.supernode.heartbeat-interval = 10 ms",
+        "hypertoken.supernode.heartbeat-interval",
+        "'10 ms'",
+        "a duration from 100 ms to 10 m")]
+    [InlineData(
+        "hypertoken.supernode.supernodes-per-leaf = 0", "hypertoken.supernode.supernodes-per-leaf", "'0'", "a whole number from 1 to 16")]
+    [InlineData(
+        "hypertoken.auto.kademlia-threshold = 49", "hypertoken.auto.kademlia-threshold", "'49'", "a whole number from 50 to 10000000")]
     [InlineData("hypertoken.auto.hysteresis = -0.1", "hypertoken.auto.hysteresis", "'-0.1'", "a number from 0 to 10")]
     [InlineData("hypertoken.records.max-record = 5 KiB", "hypertoken.records.max-record", "'5 KiB'", "a size from 1 B to 4096 B")]
     [InlineData("hypertoken.records.accept-unsigned = maybe", "hypertoken.records.accept-unsigned", "'maybe'", "on, off")]
@@ -190,7 +207,11 @@ public sealed class HyperTokenSettingsTests
     [InlineData("hypertoken.broadcast.tree.fan-out = 0", "hypertoken.broadcast.tree.fan-out", "'0'", "from 1 to 255")]
     [InlineData("hypertoken.broadcast.tree.offer-first-silence = 2", "hypertoken.broadcast.tree.offer-first-silence", "'2'", "from 0 to 1")]
     [InlineData("hypertoken.broadcast.catch-up = perhaps", "hypertoken.broadcast.catch-up", "'perhaps'", "on, off")]
-    [InlineData("hypertoken.broadcast.repair.max-digest-messages = 1025", "hypertoken.broadcast.repair.max-digest-messages", "'1025'", "from 1 to 1024")]
+    [InlineData(
+        "hypertoken.broadcast.repair.max-digest-messages = 1025",
+        "hypertoken.broadcast.repair.max-digest-messages",
+        "'1025'",
+        "from 1 to 1024")]
     [InlineData("hypertoken.broadcast.repair.max-messages = 0", "hypertoken.broadcast.repair.max-messages", "'0'", "from 1 to")]
     public void A_wrong_value_should_be_named_with_its_path_and_what_is_allowed(string hocon, string path, string found, string allowed)
     {
@@ -203,7 +224,9 @@ public sealed class HyperTokenSettingsTests
     [Theory]
     [InlineData("hypertoken.stratgy = naive", "hypertoken.stratgy is no setting; allowed: allowed-peers, ask-timeout, auto, broadcast, ")]
     [InlineData("hypertoken.brodcast { fan-out = 2 }", "hypertoken.brodcast is no setting; allowed: allowed-peers, ")]
-    [InlineData("hypertoken { route { timeout = 1 s, ttl = 5 } }", "hypertoken.route.ttl is no setting; allowed: max-routes, time-to-live, timeout.")]
+    [InlineData(
+        "hypertoken { route { timeout = 1 s, ttl = 5 } }",
+        "hypertoken.route.ttl is no setting; allowed: max-routes, time-to-live, timeout.")]
     [InlineData("hypertoken.strategy { name = naive }", "hypertoken.strategy is a section; allowed: one value.")]
     [InlineData("hypertoken.broadcast.tree.fanout = 5", "hypertoken.broadcast.tree.fanout is no setting; allowed: delegate-sample, ")]
     public void A_setting_that_does_not_exist_should_be_named_beside_those_that_do(string hocon, string message) =>
@@ -215,12 +238,15 @@ public sealed class HyperTokenSettingsTests
         var layered = ConfigurationFactory.ParseString("hypertoken.route.timeout = 1 s")
             .WithFallback(ConfigurationFactory.ParseString("hypertoken.route.ttl = 5"))
             .WithFallback(HyperTokenSettings.DefaultConfig);
-        Assert.Equal("hypertoken.route.ttl", Assert.Throws<HyperTokenConfigurationException>(() => HyperTokenSettings.Create(layered)).Path);
+        Assert.Equal(
+            "hypertoken.route.ttl", Assert.Throws<HyperTokenConfigurationException>(() => HyperTokenSettings.Create(layered)).Path);
     }
 
     [Fact]
     public void What_others_read_should_be_left_to_them() =>
-        Assert.Equal(RoutingStrategy.Naive, Create("hypertoken { strategy = naive, relay.codecs = json, dispatcher.shutdown-timeout = 1 s }").Peer.Strategy);
+        Assert.Equal(
+            RoutingStrategy.Naive,
+            Create("hypertoken { strategy = naive, relay.codecs = json, dispatcher.shutdown-timeout = 1 s }").Peer.Strategy);
 
     [Fact]
     public void A_value_where_there_should_be_a_section_should_be_refused() =>
@@ -229,7 +255,8 @@ public sealed class HyperTokenSettingsTests
     [Fact]
     public void A_section_should_hide_a_value_below_it()
     {
-        var layered = ConfigurationFactory.ParseString("hypertoken.route.timeout = 1 s").WithFallback(ConfigurationFactory.ParseString("hypertoken.route = 5"));
+        var layered = ConfigurationFactory.ParseString("hypertoken.route.timeout = 1 s")
+            .WithFallback(ConfigurationFactory.ParseString("hypertoken.route = 5"));
         Assert.Equal(TimeSpan.FromSeconds(1), HyperTokenSettings.Create(layered).Peer.RouteTimeout);
     }
 

@@ -88,14 +88,18 @@ public sealed class RoutedPeerManagerOptionsTests
     [Fact]
     public void Both_thresholds_should_reach_their_own_setting()
     {
-        var options = new RoutedPeerManagerOptions { AutoThresholds = new AutoRoutingThresholds { SupernodeThreshold = 5, KademliaThreshold = 9 } };
+        var options = new RoutedPeerManagerOptions
+        {
+            AutoThresholds = new AutoRoutingThresholds { SupernodeThreshold = 5, KademliaThreshold = 9 },
+        };
         Assert.Equal(new StrategyThresholds(Supernode: 5, Kademlia: 9), Of(options).Peer.Auto.Thresholds);
     }
 
     [Fact]
     public void A_group_left_out_should_be_that_of_the_configuration_and_a_group_given_should_go_before_it()
     {
-        const string hocon = "hypertoken.kademlia.k = 8\nhypertoken.kademlia.alpha = 5\nhypertoken.kademlia.dormant = 9\nhypertoken.auto.kademlia-threshold = 70\nhypertoken.supernode.preset = quick";
+        const string hocon = "hypertoken.kademlia.k = 8\nhypertoken.kademlia.alpha = 5\nhypertoken.kademlia.dormant = "
+            + "9\nhypertoken.auto.kademlia-threshold = 70\nhypertoken.supernode.preset = quick";
         var settings = Of(new RoutedPeerManagerOptions { KademliaConfig = new KademliaConfig { K = 6 } }, hocon).Peer;
         Assert.Equal(new KademliaSettings { K = 6, DormantSize = 9 }, settings.Kademlia);
         Assert.Equal(70, settings.Auto.Thresholds.Kademlia);
@@ -115,14 +119,26 @@ public sealed class RoutedPeerManagerOptionsTests
             new() { KademliaConfig = new() { BucketRefreshInterval = TimeSpan.MaxValue } },
             "KademliaConfig.BucketRefreshInterval", "'922337203685477.5807 ms'", "a duration from 1 s to 7 d"
         },
-        { new() { SupernodeConfig = new() { MinBandwidth = double.NaN } }, "SupernodeConfig.MinBandwidth", "'NaN'", "a number from 0 to 1000000000000" },
+        {
+            new() { SupernodeConfig = new() { MinBandwidth = double.NaN } }, "SupernodeConfig.MinBandwidth",
+            "'NaN'", "a number from 0 to 1000000000000"
+        },
         {
             new() { SupernodeConfig = new() { MinBandwidth = double.PositiveInfinity } },
             "SupernodeConfig.MinBandwidth", "'Infinity'", "a number from 0 to 1000000000000"
         },
-        { new() { SupernodeConfig = new() { MinBandwidth = 1e300 } }, "SupernodeConfig.MinBandwidth", "'1E+300'", "a number from 0 to 1000000000000" },
-        { new() { SupernodeConfig = new() { TargetSupernodeCount = 17 } }, "SupernodeConfig.TargetSupernodeCount", "'17'", "a whole number from 1 to 16" },
-        { new() { SupernodeConfig = new() { MinSupernodeScore = 1.5 } }, "SupernodeConfig.MinSupernodeScore", "'1.5'", "a number from 0 to 1" },
+        {
+            new() { SupernodeConfig = new() { MinBandwidth = 1e300 } }, "SupernodeConfig.MinBandwidth",
+            "'1E+300'", "a number from 0 to 1000000000000"
+        },
+        {
+            new() { SupernodeConfig = new() { TargetSupernodeCount = 17 } }, "SupernodeConfig.TargetSupernodeCount",
+            "'17'", "a whole number from 1 to 16"
+        },
+        {
+            new() { SupernodeConfig = new() { MinSupernodeScore = 1.5 } }, "SupernodeConfig.MinSupernodeScore",
+            "'1.5'", "a number from 0 to 1"
+        },
         {
             new() { AutoThresholds = new() { SupernodeThreshold = 120 } },
             "AutoThresholds.KademliaThreshold", "'100'", "a whole number from 120 to 10000000"

@@ -72,7 +72,8 @@ public sealed class ArrivingMessageTests : FaultTestKit
         var parts = await PublishAsync("film");
         var (receiver, probe) = await StartReceiverAsync("hypertoken.broadcast.repair { window = 1 s, retention = 2 s }");
         Send(Dial(receiver), parts[0]);
-        await Assert.ThrowsAsync<IOException>(async () => await ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout)));
+        await Assert.ThrowsAsync<IOException>(async () =>
+            await ReadToEndAsync(await probe.FishForMessageAsync<MessageArriving>(_ => true, WaitTimeout)));
     }
 
     [Fact]
@@ -139,7 +140,8 @@ public sealed class ArrivingMessageTests : FaultTestKit
     }
 
     private static void Send(ILink link, BroadcastFrame part) =>
-        Assert.True(link.TrySend(FrameCodec.Encode(part with { Header = new HopHeader(part.Header.Id, BroadcastPlan.Repair, 0, 1) }), Instant.Zero));
+        Assert.True(link.TrySend(
+            FrameCodec.Encode(part with { Header = new HopHeader(part.Header.Id, BroadcastPlan.Repair, 0, 1) }), Instant.Zero));
 
     private static async Task<byte[]> ReadToEndAsync(MessageArriving message)
     {

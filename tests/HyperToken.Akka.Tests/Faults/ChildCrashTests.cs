@@ -73,13 +73,16 @@ public sealed class ChildCrashTests : FaultTestKit
         var self = new Contact(PeerId.Derive(1, 0));
         var memory = new PeerMemory(
             self, settings, new NodeParts(Extension, new HyperToken.Log.LogHandle(Extension, self, keys: null, settings, cluster: null)));
-        var blueprint = new PeerBlueprint(self, null, [], settings, 1, null, Extension.Network, new PeerClock(), Sys.Materializer(), memory);
+        var blueprint = new PeerBlueprint(
+            self, null, [], settings, 1, null, Extension.Network, new PeerClock(), Sys.Materializer(), memory);
         var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));
         parent.Tell(new SignalMessage(new ContactSeen(Silent)));
         await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, WaitTimeout);
 
         Sys.ActorSelection(parent.Path / "table").Tell(Kill.Instance);
-        var again = (SnapshotPublished)((SignalMessage)await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, WaitTimeout)).Signal;
+        var again =
+            (SnapshotPublished)((SignalMessage)await FishForMessageAsync(
+                message => message is SignalMessage { Signal: SnapshotPublished }, WaitTimeout)).Signal;
         Assert.NotNull(again.Neighbours.Find(Silent.Id));
     }
 

@@ -13,7 +13,8 @@ namespace HyperToken.Tests.Faults;
 public abstract class FaultTestKit : LiveTestKit
 {
     /// <summary>What waits for the silent peer waits for longer than a busy machine takes for a test's next step.</summary>
-    private const string LongTimeoutHocon = "hypertoken { kademlia.query-give-up = 20 s, kademlia.ping-timeout = 20 s, route.timeout = 20 s }\n";
+    private const string LongTimeoutHocon =
+        "hypertoken { kademlia.query-give-up = 20 s, kademlia.ping-timeout = 20 s, route.timeout = 20 s }\n";
 
     protected FaultTestKit(string hocon = "")
         : base(LongTimeoutHocon + hocon)
@@ -27,7 +28,8 @@ public abstract class FaultTestKit : LiveTestKit
     /// <summary>Opens a link to a peer in the silent one's name; what comes back is for the test actor.</summary>
     private protected ILink Dial(HyperTokenPeer peer)
     {
-        Assert.True(Extension.Network.TryDial(Extension.Network.Listen(Silent, TestActor), peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
+        Assert.True(Extension.Network.TryDial(
+            Extension.Network.Listen(Silent, TestActor), peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         return link;
     }
 

@@ -111,7 +111,8 @@ public sealed class PeerCrashTests : FaultTestKit
         await peers[1].JoinAsync(peers[0].Contact);
         await AwaitAssertAsync(async () => Assert.Single(await ContactsOf(peers[0])), WaitTimeout);
 
-        var failure = await Assert.ThrowsAsync<PeerUnavailableException>(() => peers[0].BroadcastAsync("line", new byte[1]).WaitAsync(WaitTimeout));
+        var failure = await Assert.ThrowsAsync<PeerUnavailableException>(() =>
+            peers[0].BroadcastAsync("line", new byte[1]).WaitAsync(WaitTimeout));
         Assert.IsType<NotSupportedException>(failure.InnerException);
         Assert.Single(await ContactsOf(peers[0]));
     }

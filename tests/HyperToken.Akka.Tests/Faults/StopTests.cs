@@ -107,7 +107,8 @@ public sealed class StopTests : FaultTestKit
     {
         var (dialler, gone) = (new InProcessEndpoint(Silent, TestActor), Extension.Network.Listen(Silent, TestActor));
         gone.Close();
-        Assert.False(Extension.Network.TryDial(dialler, Silent.Id, Extension.Settings.Link, FrameCodec.Encode(new PongFrame(1)), Instant.Zero, out _));
+        Assert.False(Extension.Network.TryDial(
+            dialler, Silent.Id, Extension.Settings.Link, FrameCodec.Encode(new PongFrame(1)), Instant.Zero, out _));
         Assert.False(Extension.Network.TryDial(gone, Silent.Id, Extension.Settings.Link, null, Instant.Zero, out _));
     }
 

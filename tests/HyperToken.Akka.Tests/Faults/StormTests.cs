@@ -153,7 +153,9 @@ public sealed class StormTests : LiveTestKit
         {
             var receipt = await origin.BroadcastAsync("after", new byte[16]);
             await AwaitAssertAsync(
-                () => Assert.All(peers.Where(peer => peer != origin), peer => Assert.Contains((peer.Id, receipt.Id), (IDictionary<(PeerId, MessageId), int>)_received)),
+                () => Assert.All(
+                    peers.Where(peer => peer != origin),
+                    peer => Assert.Contains((peer.Id, receipt.Id), (IDictionary<(PeerId, MessageId), int>)_received)),
                 WaitTimeout);
         }
     }

@@ -50,7 +50,8 @@ public sealed class SubscriberTests : FaultTestKit
             async () =>
             {
                 var receipt = await publisher.BroadcastAsync("line", new byte[1]);
-                await alive.FishForMessageAsync(notification => notification is MessageReceived message && message.Id == receipt.Id, TimeSpan.FromSeconds(10));
+                await alive.FishForMessageAsync(
+                    notification => notification is MessageReceived message && message.Id == receipt.Id, TimeSpan.FromSeconds(10));
 
                 // Told after the message, and so in the dead letters after it, if the message is there at all.
                 var marker = new object();

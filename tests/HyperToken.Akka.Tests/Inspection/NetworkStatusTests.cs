@@ -64,7 +64,8 @@ public sealed class NetworkStatusTests : LiveTestKit
         var statuses = await Task.WhenAll(peers.Select((peer, i) => StartPatientAsync(peer, $"node-{i}")));
         var network = await statuses[0].AskAsync();
 
-        // A peer counts its clients when it describes itself. The asker does that when it has stopped waiting, and only then may the other answer.
+        // A peer counts its clients when it describes itself. The asker does that when it has stopped waiting, and only then may the other
+        // answer.
         var mayAnswer = new TaskCompletionSource();
         statuses[0].ResponseTimeout = TimeSpan.Zero;
         peers[1].CountClients = () => mayAnswer.Task.Wait(WaitTimeout) ? 0 : -1;

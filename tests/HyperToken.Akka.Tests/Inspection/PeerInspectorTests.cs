@@ -14,7 +14,8 @@ public sealed class PeerInspectorTests : LiveTestKit
 
         var view = await new PeerInspector(peers[3]).PeerAsync();
 
-        Assert.Equal((peers[3].Id.ToString(), Contact.InProcessAddress, "server", "kademlia"), (view.Id, view.Address, view.Mode, view.Strategy));
+        Assert.Equal(
+            (peers[3].Id.ToString(), Contact.InProcessAddress, "server", "kademlia"), (view.Id, view.Address, view.Mode, view.Strategy));
         Assert.Null(view.Role);
         Assert.Equal(7, view.Contacts);
         Assert.Equal(8, view.EstimatedPeers);
@@ -32,7 +33,9 @@ public sealed class PeerInspectorTests : LiveTestKit
         Assert.Equal(
             peers.Where(peer => peer != peers[3]).Select(peer => peer.Id.ToString()).Order(),
             table.Buckets.SelectMany(bucket => bucket.Contacts).Order());
-        Assert.Equal(table.Buckets.SelectMany(bucket => bucket.Contacts.Select(id => (id, bucket.Bucket))), table.Entries.Select(entry => (entry.Id, entry.Bucket)));
+        Assert.Equal(
+            table.Buckets.SelectMany(bucket => bucket.Contacts.Select(id => (id, bucket.Bucket))),
+            table.Entries.Select(entry => (entry.Id, entry.Bucket)));
         Assert.All(table.Entries, entry =>
         {
             Assert.True(PeerId.TryParse(entry.Id, out var id));
@@ -83,10 +86,12 @@ public sealed class PeerInspectorTests : LiveTestKit
         var missed = await new PeerInspector(peers[3]).LookupAsync(nobody);
 
         Assert.True(found.Found);
-        Assert.Equal((peers[5].Id.ToString(), peers[3].Id.ToString(), peers[5].Id.ToString()), (found.Target, found.From, found.Closest[0]));
+        Assert.Equal(
+            (peers[5].Id.ToString(), peers[3].Id.ToString(), peers[5].Id.ToString()), (found.Target, found.From, found.Closest[0]));
         Assert.False(missed.Found);
         Assert.Equal(
-            peers.Where(peer => peer != peers[3]).OrderBy(peer => nobody.DistanceTo(peer.Id)).Select(peer => peer.Id.ToString()), missed.Closest);
+            peers.Where(peer => peer != peers[3]).OrderBy(peer => nobody.DistanceTo(peer.Id)).Select(peer => peer.Id.ToString()),
+            missed.Closest);
         Assert.True(missed.Queries > 0 && missed.Ms > 0);
         Assert.Null(missed.Supernodes);
     }

@@ -11,8 +11,11 @@ using HyperToken.Topics;
 
 namespace HyperToken.Tests.Log;
 
-/// <summary>Named subscriptions as an application sees them. The tests of the core, of the file and of clusters have the restarts.</summary>
-public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF, hypertoken.log { max-unconfirmed = 4, confirm-timeout = 1 h }")
+/// <summary>
+/// Named subscriptions as an application sees them. The tests of the core, of the file and of clusters have the restarts.
+/// </summary>
+public sealed class NamedSubscriptionTests()
+    : LiveTestKit("akka.loglevel = OFF, hypertoken.log { max-unconfirmed = 4, confirm-timeout = 1 h }")
 {
     private const string Orders = "orders";
     private const string Billing = "billing";
@@ -104,7 +107,8 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
     {
         var (here, there) = await StartTwoAsync();
         await here.SubscribeNamedAsync(Orders, Billing, TestActor);
-        await there.Peer.BroadcastAsync(TopicMessage.MessageType, new TopicMessage(Orders, SerializerId: 987_654, "", new byte[1], "").ToPayload());
+        await there.Peer.BroadcastAsync(
+            TopicMessage.MessageType, new TopicMessage(Orders, SerializerId: 987_654, "", new byte[1], "").ToPayload());
         await PublishAsync(there, 1, 4);
 
         await ExpectMsgAsync(new SubscriptionGap(Orders, Billing, there.Peer.Id, Count: 1) { IsUnreadable = true }, WaitTimeout);
@@ -158,7 +162,9 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
         await there.Peer.BroadcastAsync("first", new byte[1]);
         await there.Peer.BroadcastAsync("second", new byte[1]);
 
-        Assert.Equal([("first", false), ("first", true), ("second", false)], await calls.Reader.ReadAllAsync().Take(3).ToListAsync().AsTask().WaitAsync(WaitTimeout));
+        Assert.Equal(
+            [("first", false), ("first", true), ("second", false)],
+            await calls.Reader.ReadAllAsync().Take(3).ToListAsync().AsTask().WaitAsync(WaitTimeout));
         await ReportAsync(here, report => report is { Behind: 0, Unconfirmed: 0 });
     }
 
@@ -167,9 +173,11 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
     {
         var peer = (await StartNetworkAsync(1))[0];
         var (calls, mayEnd) = (Channel.CreateUnbounded<string>(), new TaskCompletionSource());
-        var subscription = await peer.SubscribeNamedAsync(Billing, SubscriptionStart.Now, HandleAsync, gap => calls.Writer.TryWrite($"{gap}"));
+        var subscription = await peer.SubscribeNamedAsync(
+            Billing, SubscriptionStart.Now, HandleAsync, gap => calls.Writer.TryWrite($"{gap}"));
         await Task.WhenAll(Numbers(1, 3).Select(number => peer.BroadcastAsync(number, new byte[1])));
-        await AwaitConditionAsync(async () => calls.Reader.Count == 1 && (await peer.InspectAsync()).Log.Subscriptions is [{ Unconfirmed: 3 }], WaitTimeout);
+        await AwaitConditionAsync(
+            async () => calls.Reader.Count == 1 && (await peer.InspectAsync()).Log.Subscriptions is [{ Unconfirmed: 3 }], WaitTimeout);
 
         // The log handles the two requests in this order.
         var stopped = subscription.DisposeAsync();
@@ -198,14 +206,16 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
     public async Task A_publisher_that_waits_for_files_should_hear_that_there_are_none()
     {
         var (here, _) = await StartTwoAsync();
-        var failure = await Assert.ThrowsAsync<TimeoutException>(() => here.PublishStoredAsync(Orders, "1", copies: 1, TimeSpan.FromMilliseconds(50)));
+        var failure = await Assert.ThrowsAsync<TimeoutException>(() =>
+            here.PublishStoredAsync(Orders, "1", copies: 1, TimeSpan.FromMilliseconds(50)));
         Assert.Contains("0 of 1", failure.Message);
     }
 
     [Fact]
     public async Task A_file_should_ask_for_its_package()
     {
-        var failure = await Assert.ThrowsAsync<LogFileException>(() => StartPeerAsync(0, settings: Settings("hypertoken.log.path = log.db")));
+        var failure = await Assert.ThrowsAsync<LogFileException>(() =>
+            StartPeerAsync(0, settings: Settings("hypertoken.log.path = log.db")));
         Assert.Contains("HyperToken.Akka.Sqlite", failure.Message);
     }
 
@@ -217,10 +227,14 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
     private static ValueTask<Confirmable[]> NextAsync(TestKitBase subscriber, int count) =>
         subscriber.ReceiveNAsync(count, WaitTimeout).Cast<Confirmable>().ToArrayAsync();
 
-    private static IEnumerable<(string, bool)> Contents(Confirmable[] messages) => messages.Select(each => ((string)each.Message, each.MayBeRepeated));
+    private static IEnumerable<(string, bool)> Contents(Confirmable[] messages) =>
+        messages.Select(each => ((string)each.Message, each.MayBeRepeated));
 
     private Task ReportAsync(HyperTokenTopics topics, Func<SubscriptionReport, bool> holds) =>
-        AwaitConditionAsync(async () => (await topics.Peer.InspectAsync()).Log.Subscriptions is [var report] && holds(report), WaitTimeout, TimeSpan.FromMilliseconds(20));
+        AwaitConditionAsync(
+            async () => (await topics.Peer.InspectAsync()).Log.Subscriptions is [var report] && holds(report),
+            WaitTimeout,
+            TimeSpan.FromMilliseconds(20));
 
     private async Task<(HyperTokenTopics Here, HyperTokenTopics There)> StartTwoAsync(string? hoconOfHere = null)
     {

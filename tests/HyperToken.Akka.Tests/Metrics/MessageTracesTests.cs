@@ -39,7 +39,9 @@ public sealed class MessageTracesTests : LiveTestKit
 
         await AwaitAssertAsync(() => Assert.Equal(2, spans.Count(span => span.TraceId == request.TraceId)), WaitTimeout);
         var trace = spans.Where(span => span.TraceId == request.TraceId).OrderBy(span => span.OperationName).ToArray();
-        Assert.Equal([("publish prices", request.SpanId), ("receive prices", trace[0].SpanId)], trace.Select(span => (span.DisplayName, span.ParentSpanId)));
+        Assert.Equal(
+            [("publish prices", request.SpanId), ("receive prices", trace[0].SpanId)],
+            trace.Select(span => (span.DisplayName, span.ParentSpanId)));
         Assert.All(trace, span => Assert.Equal("prices", span.GetTagItem("messaging.destination.name")));
     }
 
@@ -55,5 +57,6 @@ public sealed class MessageTracesTests : LiveTestKit
         return listener;
     }
 
-    private static (string Name, string Peer) NameAndPeer(Activity span) => (span.OperationName, (string)span.GetTagItem(PeerMetrics.PeerTag)!);
+    private static (string Name, string Peer) NameAndPeer(Activity span) =>
+        (span.OperationName, (string)span.GetTagItem(PeerMetrics.PeerTag)!);
 }

@@ -40,7 +40,11 @@ internal sealed class Observer : IDisposable
     {
         var named = tags.ToArray().ToDictionary(tag => tag.Key, tag => $"{tag.Value}");
         if (named.Remove(PeerMetrics.PeerTag, out var peer) && peer == _peer)
-            _seen.Add(new Observed(instrument.Name, instrument.GetType().Name.Split('`')[0], value, string.Join(',', named.Select(tag => $"{tag.Key}={tag.Value}"))));
+            _seen.Add(new Observed(
+                instrument.Name,
+                instrument.GetType().Name.Split('`')[0],
+                value,
+                string.Join(',', named.Select(tag => $"{tag.Key}={tag.Value}"))));
     }
 
     /// <summary>One value seen.</summary>

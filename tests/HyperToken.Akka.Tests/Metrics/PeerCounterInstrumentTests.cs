@@ -8,7 +8,9 @@ public sealed class PeerCounterInstrumentTests
     [Fact]
     public void Every_counter_of_a_peer_is_measured_once_and_read_from_where_it_says()
     {
-        Assert.Equal(typeof(PeerCounters).GetProperties().Select(counter => counter.Name).Order(), PeerCounterInstrument.All.Select(counter => counter.Counter).Order());
+        Assert.Equal(
+            typeof(PeerCounters).GetProperties().Select(counter => counter.Name).Order(),
+            PeerCounterInstrument.All.Select(counter => counter.Counter).Order());
         Assert.All(PeerCounterInstrument.All, counter =>
         {
             var counters = new PeerCounters();

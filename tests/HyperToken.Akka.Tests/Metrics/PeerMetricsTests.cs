@@ -16,16 +16,23 @@ public sealed class PeerMetricsTests : LiveTestKit
         var seen = observer.Observe();
 
         double Of(string name, string tags = "") => Assert.Single(seen, each => each.Name == name && each.Tags == tags).Value;
-        Assert.All(PeerCounterInstrument.All, counter => Assert.Equal("ObservableCounter", Assert.Single(seen, each => each.Name == counter.Name).Kind));
+        Assert.All(
+            PeerCounterInstrument.All,
+            counter => Assert.Equal("ObservableCounter", Assert.Single(seen, each => each.Name == counter.Name).Kind));
         Assert.Equal(1, Of("hypertoken.broadcast.published"));
         Assert.Equal(3, Of("hypertoken.table.contacts"));
         Assert.Equal(0, Of("hypertoken.table.suspects"));
         Assert.Equal(4, Of("hypertoken.network.peers"));
         Assert.Equal((await peers[0].InspectAsync()).Links.Count, Of("hypertoken.link.open"));
-        Assert.True(Of("hypertoken.link.io", "network.io.direction=transmit") > Of("hypertoken.link.frames", "network.io.direction=transmit"));
+        Assert.True(
+            Of("hypertoken.link.io", "network.io.direction=transmit") > Of("hypertoken.link.frames", "network.io.direction=transmit"));
         Assert.True(Of("hypertoken.link.frames", "network.io.direction=receive") > 0);
         Assert.Equal(0, Of("hypertoken.frame.errors", "error.type=malformed"));
-        Assert.Equal((1, 0), (Of("hypertoken.strategy.current", "hypertoken.strategy=kademlia"), Of("hypertoken.strategy.current", "hypertoken.strategy=hybrid")));
+        Assert.Equal(
+            (1, 0),
+            (
+                Of("hypertoken.strategy.current", "hypertoken.strategy=kademlia"),
+                Of("hypertoken.strategy.current", "hypertoken.strategy=hybrid")));
         Assert.True(Of("hypertoken.peer.uptime") > 0);
         Assert.DoesNotContain(seen, each => each.Name.StartsWith("hypertoken.role.", StringComparison.Ordinal));
     }
@@ -89,7 +96,8 @@ public sealed class PeerMetricsTests : LiveTestKit
     [Fact]
     public void Names_and_units_are_written_as_open_telemetry_writes_them()
     {
-        Assert.Distinct(ReportInstrument.All.Select(instrument => instrument.Name).Concat(PeerCounterInstrument.All.Select(counter => counter.Name)));
+        Assert.Distinct(
+            ReportInstrument.All.Select(instrument => instrument.Name).Concat(PeerCounterInstrument.All.Select(counter => counter.Name)));
         Assert.All(ReportInstrument.All, instrument =>
         {
             Assert.Matches("^hypertoken(\\.[a-z]+(_[a-z]+)*)+$", instrument.Name);
@@ -98,5 +106,6 @@ public sealed class PeerMetricsTests : LiveTestKit
         });
     }
 
-    private static double Published(Observer observer) => observer.Observe().Single(each => each.Name == "hypertoken.broadcast.published").Value;
+    private static double Published(Observer observer) =>
+        observer.Observe().Single(each => each.Name == "hypertoken.broadcast.published").Value;
 }

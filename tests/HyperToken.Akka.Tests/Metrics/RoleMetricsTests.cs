@@ -22,9 +22,13 @@ public sealed class RoleMetricsTests : LiveTestKit
                 await metrics.RefreshAsync();
                 var seen = observer.Observe().Where(each => each.Name.StartsWith("hypertoken.role.", StringComparison.Ordinal)).ToArray();
                 var roles = seen.Where(each => each.Name == "hypertoken.role.current").ToArray();
-                Assert.Equal(["hypertoken.role=candidate", "hypertoken.role=leaf", "hypertoken.role=supernode"], roles.Select(each => each.Tags).Order());
+                Assert.Equal(
+                    ["hypertoken.role=candidate", "hypertoken.role=leaf", "hypertoken.role=supernode"],
+                    roles.Select(each => each.Tags).Order());
                 Assert.Equal(1, roles.Sum(each => each.Value));
-                Assert.Equal(["hypertoken.leaf.kind=primary", "hypertoken.leaf.kind=standby"], seen.Where(each => each.Name == "hypertoken.role.leaves").Select(each => each.Tags).Order());
+                Assert.Equal(
+                    ["hypertoken.leaf.kind=primary", "hypertoken.leaf.kind=standby"],
+                    seen.Where(each => each.Name == "hypertoken.role.leaves").Select(each => each.Tags).Order());
                 Assert.Equal(0, seen.Single(each => each.Name == "hypertoken.role.supernodes").Value);
                 Assert.InRange(seen.Single(each => each.Name == "hypertoken.role.score").Value, 0, 1);
             },

@@ -21,13 +21,15 @@ public sealed class SubscriptionMetricsTests : LiveTestKit
         await AwaitConditionAsync(async () => await ReadAsync("behind") == 1 && await ReadAsync("delay") > 0, WaitTimeout);
 
         order.Confirm();
-        await AwaitConditionAsync(async () => await ReadAsync("behind") == 0 && await ReadAsync("delay") == 0 && await ReadAsync("gaps") == 0, WaitTimeout);
+        await AwaitConditionAsync(
+            async () => await ReadAsync("behind") == 0 && await ReadAsync("delay") == 0 && await ReadAsync("gaps") == 0, WaitTimeout);
 
         async Task<double?> ReadAsync(string name)
         {
             await metrics.RefreshAsync();
             return observer.Observe()
-                .SingleOrDefault(each => each.Name == $"hypertoken.subscription.{name}" && each.Tags == "hypertoken.subscription=billing,hypertoken.topic=orders")?.Value;
+                .SingleOrDefault(each => each.Name == $"hypertoken.subscription.{name}"
+                    && each.Tags == "hypertoken.subscription=billing,hypertoken.topic=orders")?.Value;
         }
     }
 

@@ -10,7 +10,8 @@ public sealed class FrameStreamTests
 {
     private const int MaxFrame = 100_000;
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
-    private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: 1024, resumeWriterThreshold: 512, useSynchronizationContext: false));
+    private readonly Pipe _pipe = new(
+        new PipeOptions(pauseWriterThreshold: 1024, resumeWriterThreshold: 512, useSynchronizationContext: false));
 
     [Theory]
     [InlineData(1)]

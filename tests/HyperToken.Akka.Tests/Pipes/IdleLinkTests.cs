@@ -39,7 +39,8 @@ public sealed class IdleLinkTests : PipeTestKit
     [Fact]
     public async Task One_that_is_dialled_should_have_its_own_time_limit()
     {
-        var peer = await StartPeerAsync(0, settings: PipeSettings(Quiet + "hypertoken.link { idle-timeout = 100 ms, handshake-timeout = 2 s }"));
+        var peer = await StartPeerAsync(
+            0, settings: PipeSettings(Quiet + "hypertoken.link { idle-timeout = 100 ms, handshake-timeout = 2 s }"));
         Extension.Network.Listen(FarEnd.Self, TestActor);
         var joining = peer.JoinAsync(FarEnd.Self);
         var dialled = await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout);

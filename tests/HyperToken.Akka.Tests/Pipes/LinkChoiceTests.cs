@@ -19,7 +19,8 @@ public sealed class LinkChoiceTests : PipeTestKit
     public async Task When_both_dial_the_link_of_the_smaller_id_should_stay_and_the_other_lose_nothing(bool isPeerSmaller, bool isOwnFirst)
     {
         var peer = await StartPeerAsync(0);
-        var other = new Contact(Enumerable.Range(0, 10_000).Select(i => PeerId.Derive(9, (ulong)i)).First(id => peer.Id.CompareTo(id) < 0 == isPeerSmaller));
+        var other = new Contact(
+            Enumerable.Range(0, 10_000).Select(i => PeerId.Derive(9, (ulong)i)).First(id => peer.Id.CompareTo(id) < 0 == isPeerSmaller));
         var (own, inbound) = (await LetDialAsync(peer, other), Connect(peer));
         var (first, second) = isOwnFirst ? (own, inbound) : (inbound, own);
         var (kept, surplus) = isPeerSmaller ? (own, inbound) : (inbound, own);
@@ -71,7 +72,8 @@ public sealed class LinkChoiceTests : PipeTestKit
 
         // An event about a link would arrive ahead of this answer.
         peer.Actor.Tell(PeerRequests.AwaitStart.Instance, TestActor);
-        Assert.IsType<PeerRequests.Done>(await FishForMessageAsync(message => message is not MembershipChanged { Change: MembershipChange.ContactAdded }, WaitTimeout));
+        Assert.IsType<PeerRequests.Done>(
+            await FishForMessageAsync(message => message is not MembershipChanged { Change: MembershipChange.ContactAdded }, WaitTimeout));
     }
 
     [Fact]

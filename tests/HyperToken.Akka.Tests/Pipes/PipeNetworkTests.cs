@@ -40,7 +40,9 @@ public sealed class PipeNetworkTests : PipeTestKit
         {
             await peer.SubscribeAsync(peerEvent =>
             {
-                if (peerEvent is MessageReceived { Body: var body } && body.Payload.Length == large && !body.Payload.Span.ContainsAnyExcept(byte.Parse(body.Type, null)))
+                if (peerEvent is MessageReceived { Body: var body }
+                    && body.Payload.Length == large
+                    && !body.Payload.Span.ContainsAnyExcept(byte.Parse(body.Type, null)))
                     received.Enqueue((peer.Id, body.Type));
             });
         }

@@ -97,7 +97,8 @@ public sealed class PipeStopTests : PipeTestKit
         const int Messages = 50;
         using var keys = KeyPair.Generate();
         var settings = PipeSettings("hypertoken { strategy = naive, publish.leave-wait = 0 s }");
-        var peer = await Extension.StartPeerAsync(new PeerOptions { Keys = keys, Address = "ws://127.0.0.1:1/overlay", Settings = settings });
+        var peer = await Extension.StartPeerAsync(
+            new PeerOptions { Keys = keys, Address = "ws://127.0.0.1:1/overlay", Settings = settings });
         var far = Connect(peer);
         await far.HelloAsync();
         await AwaitAssertAsync(async () => Assert.NotNull(await LinkToFarEndAsync(peer)), WaitTimeout);

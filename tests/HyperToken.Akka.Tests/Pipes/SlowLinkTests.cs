@@ -109,7 +109,8 @@ public sealed class SlowLinkTests : PipeTestKit
         {
         }
 
-        await probe.FishForMessageAsync(notification => notification is MembershipChanged { Change: MembershipChange.LinkClosed }, WaitTimeout);
+        await probe.FishForMessageAsync(
+            notification => notification is MembershipChanged { Change: MembershipChange.LinkClosed }, WaitTimeout);
         Assert.Equal(LinkCloseReason.Gone, (await far.ReadToEndAsync()).Reason);
     }
 

@@ -112,7 +112,8 @@ public sealed class StreamLinkTests : PipeTestKit
         await far.WriteBytesAsync(0, 0, 0, 50, 1, 6, 2);
         far.Cut();
 
-        await probe.FishForMessageAsync(notification => notification is MembershipChanged { Change: MembershipChange.LinkClosed }, WaitTimeout);
+        await probe.FishForMessageAsync(
+            notification => notification is MembershipChanged { Change: MembershipChange.LinkClosed }, WaitTimeout);
         Assert.Equal(LinkCloseReason.Gone, (await far.ReadToEndAsync()).Reason);
         Assert.Empty((await peer.InspectAsync()).FrameErrors);
     }

@@ -9,7 +9,8 @@ using HyperToken.Topics;
 namespace HyperToken.Tests.Publishing;
 
 /// <summary>A peer with one link. The naive plan needs no acknowledgements, so that link alone decides on demand.</summary>
-public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = naive, publish { max-waiting = 100, max-wait = 1 m, leave-wait = 1 m } }")
+public sealed class PackStreamTests()
+    : LiveTestKit("hypertoken { strategy = naive, publish { max-waiting = 100, max-wait = 1 m, leave-wait = 1 m } }")
 {
     private readonly FakeLink _link = new(0);
 

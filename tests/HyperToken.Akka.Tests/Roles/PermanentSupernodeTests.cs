@@ -19,7 +19,8 @@ public sealed class PermanentSupernodeTests : RoleTestKit
             return peer;
         }));
         Assert.Equal((PeerRole.Supernode, ContactMode.Server), await RoleAsync(relay));
-        await AwaitAssertAsync(async () => Assert.All(await RolesAsync(others), role => Assert.True(!role.IsLeaf || role.Supernodes.Count > 0)), WaitTimeout);
+        await AwaitAssertAsync(
+            async () => Assert.All(await RolesAsync(others), role => Assert.True(!role.IsLeaf || role.Supernodes.Count > 0)), WaitTimeout);
 
         (await ChildOf(relay, "supernode-role")).Tell(Kill.Instance);
         await AwaitSettledAsync([relay, .. others], supernodes: 5);

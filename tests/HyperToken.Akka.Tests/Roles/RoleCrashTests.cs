@@ -15,7 +15,8 @@ public sealed class RoleCrashTests : RoleTestKit
         var peers = await StartSettledAsync(Peers, supernodes: 5);
         var crashing = await MostLoadedAsync(peers);
         var received = await CollectAsync(peers);
-        await EventFilter.Exception<ActorKilledException>().ExpectAsync(1, WaitTimeout, async () => (await ChildOf(crashing, RoleActor)).Tell(Kill.Instance));
+        await EventFilter.Exception<ActorKilledException>()
+            .ExpectAsync(1, WaitTimeout, async () => (await ChildOf(crashing, RoleActor)).Tell(Kill.Instance));
         await crashing.BroadcastAsync("line", new byte[1]);
         await peers[0].BroadcastAsync("line", new byte[1]);
 

@@ -9,7 +9,9 @@ namespace HyperToken.Tests.Roles;
 /// <summary>Live peers whose roles come about within seconds.</summary>
 public abstract class RoleTestKit : LiveTestKit
 {
-    /// <summary>For the first peer only. On a busy machine, a later one would elect itself before it has heard the answer to its join.</summary>
+    /// <summary>
+    /// For the first peer only. On a busy machine, a later one would elect itself before it has heard the answer to its join.
+    /// </summary>
     internal const string ElectsItselfSoon = "hypertoken.supernode.election-delay = 1 s";
 
     private const string Hasty = """

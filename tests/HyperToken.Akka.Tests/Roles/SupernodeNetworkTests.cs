@@ -37,7 +37,9 @@ public abstract class SupernodeNetworkTests : RoleTestKit
             async () =>
             {
                 var reports = await Task.WhenAll(peers.Select(peer => peer.InspectAsync()));
-                var leaves = reports.Where(report => report.Role!.Snapshot.Role == PeerRole.Leaf).Select(report => report.Self.Id).ToHashSet();
+                var leaves = reports.Where(report => report.Role!.Snapshot.Role == PeerRole.Leaf)
+                    .Select(report => report.Self.Id)
+                    .ToHashSet();
                 Assert.All(reports, report => Assert.Equal(leaves.Contains(report.Self.Id), report.Self.Mode == ContactMode.Leaf));
                 Assert.All(
                     reports.Where(report => report.Self.Mode == ContactMode.Leaf), report => Assert.Equal(0, report.Table.Count));
@@ -55,7 +57,8 @@ public abstract class SupernodeNetworkTests : RoleTestKit
         var peers = await StartSettledAsync(Peers, supernodes: 6);
         var supernodes = await OfRoleAsync(peers, PeerRole.Supernode);
 
-        // The bootstrap peer survives. The younger supernodes may be milliseconds old, and leaves cannot turn to those that they have not heard of.
+        // The bootstrap peer survives. The younger supernodes may be milliseconds old, and leaves cannot turn to those that they have not
+        // heard of.
         var victims = supernodes.Except([peers[0]]).Take(supernodes.Length / 2).ToArray();
         var survivors = peers.Except(victims).ToArray();
         var received = await CollectAsync(survivors);
@@ -71,7 +74,8 @@ public abstract class SupernodeNetworkTests : RoleTestKit
         }
 
         await kills;
-        var expected = sent.SelectMany(message => survivors.Where(peer => peer.Id != message.Origin).Select(peer => (peer.Id, message.Id))).ToHashSet();
+        var expected = sent.SelectMany(message => survivors.Where(peer => peer.Id != message.Origin).Select(peer => (peer.Id, message.Id)))
+            .ToHashSet();
         await AwaitAssertAsync(() => Assert.Empty(expected.Except(received)), WaitTimeout);
         Assert.Equal(received.Count, received.Distinct().Count());
         await AwaitSettledAsync(survivors, supernodes: 5);

@@ -55,7 +55,8 @@ public sealed class SeedSourceTests : IDisposable
     {
         string[] lines =
         [
-            "# our relays", "127.0.0.1:4300", "", "  ws://127.0.0.1:4301   # the second one", "\"WS://localhost:4302/\",", "ws://[::1]:4303\t#", "ws://a.example/x#y",
+            "# our relays", "127.0.0.1:4300", "", "  ws://127.0.0.1:4301   # the second one", "\"WS://localhost:4302/\",",
+            "ws://[::1]:4303\t#", "ws://a.example/x#y",
         ];
         var saved = Encoding.GetEncoding(encoding);
         File.WriteAllBytes(_path, [.. saved.GetPreamble(), .. saved.GetBytes(string.Join(lineEnd, lines))]);
@@ -63,7 +64,10 @@ public sealed class SeedSourceTests : IDisposable
         var list = await AddressFile.ReadAsync(_path, default);
 
         Assert.Equal(
-            ["ws://127.0.0.1:4300/overlay", "ws://127.0.0.1:4301/overlay", "ws://localhost:4302/overlay", "ws://[::1]:4303/overlay", "ws://a.example/x"],
+            [
+                "ws://127.0.0.1:4300/overlay", "ws://127.0.0.1:4301/overlay",
+                "ws://localhost:4302/overlay", "ws://[::1]:4303/overlay", "ws://a.example/x",
+            ],
             list.Addresses);
         Assert.Null(list.Warning);
     }
@@ -71,8 +75,12 @@ public sealed class SeedSourceTests : IDisposable
     [Fact]
     public async Task What_is_not_used_of_a_file_should_be_said()
     {
-        Assert.Equal((1000, $"{_path} has more than 1000 addresses. Those from line 1002 on are not used."), await ReadAsync(Enumerable.Range(0, 1200).Select(i => $"ws://127.0.0.1:1/{i}").Prepend("#")));
-        Assert.Equal((1, $"{_path} has a line that is not an address and is skipped, line 2. Addresses look like ws://host:port/overlay."), await ReadAsync(["ws://127.0.0.1:1", "nonsense"]));
+        Assert.Equal(
+            (1000, $"{_path} has more than 1000 addresses. Those from line 1002 on are not used."),
+            await ReadAsync(Enumerable.Range(0, 1200).Select(i => $"ws://127.0.0.1:1/{i}").Prepend("#")));
+        Assert.Equal(
+            (1, $"{_path} has a line that is not an address and is skipped, line 2. Addresses look like ws://host:port/overlay."),
+            await ReadAsync(["ws://127.0.0.1:1", "nonsense"]));
 
         // However long the lines are, an address is read whole or not at all.
         var comment = new string('#', 3000);
@@ -105,13 +113,18 @@ public sealed class SeedSourceTests : IDisposable
     public async Task A_source_without_an_answer_should_say_which_and_why()
     {
         Assert.True(SeedSource.TryParse($"file:{_path}.none", out var missing));
-        Assert.StartsWith($"The file of bootstrap peers {_path}.none cannot be read: ", (await Assert.ThrowsAsync<SeedException>(() => missing.FindAsync(default))).Message);
+        Assert.StartsWith(
+            $"The file of bootstrap peers {_path}.none cannot be read: ",
+            (await Assert.ThrowsAsync<SeedException>(() => missing.FindAsync(default))).Message);
         Assert.True(SeedSource.TryParse($"file:{_path}", out var empty));
-        Assert.StartsWith($"The file of bootstrap peers {_path} has no line like ", (await Assert.ThrowsAsync<SeedException>(() => empty.FindAsync(default))).Message);
+        Assert.StartsWith(
+            $"The file of bootstrap peers {_path} has no line like ",
+            (await Assert.ThrowsAsync<SeedException>(() => empty.FindAsync(default))).Message);
 
         // A label of 64 letters fits into no DNS question, so the resolver fails without asking a server.
         var name = $"{new string('x', 64)}.invalid";
         Assert.True(SeedSource.TryParse($"dns://{name}:4100", out var unknown));
-        Assert.StartsWith($"The name {name} has no address: ", (await Assert.ThrowsAsync<SeedException>(() => unknown.FindAsync(default))).Message);
+        Assert.StartsWith(
+            $"The name {name} has no address: ", (await Assert.ThrowsAsync<SeedException>(() => unknown.FindAsync(default))).Message);
     }
 }

@@ -22,7 +22,8 @@ public sealed class DialsTests
     [Fact]
     public void No_more_should_be_dialled_or_wait_than_may()
     {
-        Assert.Equal([Dials.Verdict.Begin, Dials.Verdict.Begin, Dials.Verdict.Wait, Dials.Verdict.Refuse], [Add(1), Add(2), Add(3), Add(4)]);
+        Assert.Equal(
+            [Dials.Verdict.Begin, Dials.Verdict.Begin, Dials.Verdict.Wait, Dials.Verdict.Refuse], [Add(1), Add(2), Add(3), Add(4)]);
         Assert.Null(_dials.Next());
         _dials.End(Peer(1), isReached: true, Instant.Zero);
         Assert.Equal(Peer(3).Id, _dials.Next()!.Id);

@@ -22,7 +22,8 @@ public sealed class EnvironmentProxyTests
     [InlineData("wss://port.example:4101/overlay", "http://proxy.example:3128/")]
     public void Encrypted_links_should_go_through_the_proxy_except_where_NO_PROXY_says(string address, string? proxy)
     {
-        var found = With(("HTTPS_PROXY", "http://proxy.example:3128"), ("NO_PROXY", "inside.example, .corp,10.0.0.0/8,192.0.2.7,port.example:4100"));
+        var found = With(
+            ("HTTPS_PROXY", "http://proxy.example:3128"), ("NO_PROXY", "inside.example, .corp,10.0.0.0/8,192.0.2.7,port.example:4100"));
         Assert.Equal(proxy, found.GetProxy(new Uri(address))?.ToString());
     }
 

@@ -36,14 +36,17 @@ public sealed class HappyEyeballsTests
     public async Task Silence_everywhere_should_end_when_the_caller_gives_up()
     {
         using var stop = new CancellationTokenSource(Moment);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => HappyEyeballs.RaceAsync([Silent, Silent], Moment, ConnectAsync, stop.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            HappyEyeballs.RaceAsync([Silent, Silent], Moment, ConnectAsync, stop.Token));
     }
 
     [Fact]
     public void Both_kinds_of_addresses_should_be_tried_in_turns()
     {
         string[] resolved = ["2001:db8::1", "2001:db8::2", "2001:db8::3", "192.0.2.1"];
-        Assert.Equal(["2001:db8::1", "192.0.2.1", "2001:db8::2", "2001:db8::3"], HappyEyeballs.Interleave([.. resolved.Select(IPAddress.Parse)]).Select(address => address.ToString()));
+        Assert.Equal(
+            ["2001:db8::1", "192.0.2.1", "2001:db8::2", "2001:db8::3"],
+            HappyEyeballs.Interleave([.. resolved.Select(IPAddress.Parse)]).Select(address => address.ToString()));
     }
 
     private static async Task<MemoryStream> RaceAsync(TimeSpan headStart, params IPAddress[] addresses) =>
@@ -55,6 +58,8 @@ public sealed class HappyEyeballsTests
         if (address.Equals(Silent))
             await Task.Delay(Timeout.Infinite, lost);
 
-        return address.Equals(Refusing) ? throw new SocketException((int)SocketError.ConnectionRefused) : new MemoryStream(address.GetAddressBytes());
+        return address.Equals(Refusing)
+            ? throw new SocketException((int)SocketError.ConnectionRefused)
+            : new MemoryStream(address.GetAddressBytes());
     }
 }

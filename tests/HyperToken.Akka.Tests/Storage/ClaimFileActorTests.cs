@@ -86,7 +86,9 @@ public sealed class ClaimFileActorTests : LiveTestKit
     }
 
     private static StoredKey Keeps(string key, params byte[] values) => new(
-        Peer, Claim.KeyOf(key), [.. values.Select(value => Claim.Sign(Alice, Claim.KeyOf(key), [value], DateTimeOffset.UtcNow.AddDays(1)))]);
+        Peer,
+        Claim.KeyOf(key),
+        [.. values.Select(value => Claim.Sign(Alice, Claim.KeyOf(key), [value], DateTimeOffset.UtcNow.AddDays(1)))]);
 
     /// <summary>A disk on which a write takes until the test says how it ends.</summary>
     private sealed class Disk : IClaimDatabase

@@ -18,7 +18,9 @@ public sealed class GroupTests : TopicsTestKit
         await PublishAsync(topics[2], 0, 200);
         await AwaitAssertAsync(() => Assert.Equal(400, _handled.Count), WaitTimeout);
 
-        Assert.All(_handled.GroupBy(each => each.Member[..^2]), group => Assert.Equal(Enumerable.Range(0, 200), group.Select(each => each.Number).Order()));
+        Assert.All(
+            _handled.GroupBy(each => each.Member[..^2]),
+            group => Assert.Equal(Enumerable.Range(0, 200), group.Select(each => each.Number).Order()));
         Assert.Equal(4, _handled.DistinctBy(each => each.Member).Count());
         Assert.DoesNotContain(_handled, each => each.IsMarked);
     }
@@ -70,7 +72,8 @@ public sealed class GroupTests : TopicsTestKit
 
         await PublishAsync(topics[2], 50, 50);
         await topics[1].SubscribeGroupAsync("orders", "billing", NewMember("second"));
-        await AwaitAssertAsync(() => Assert.Equal(Enumerable.Range(0, 100).Select(i => (i < 50 ? "first" : "second", i, false)), _handled), WaitTimeout);
+        await AwaitAssertAsync(
+            () => Assert.Equal(Enumerable.Range(0, 100).Select(i => (i < 50 ? "first" : "second", i, false)), _handled), WaitTimeout);
     }
 
     private static Task PublishAsync(HyperTokenTopics topics, int first, int count) =>

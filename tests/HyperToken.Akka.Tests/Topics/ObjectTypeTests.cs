@@ -14,8 +14,10 @@ public sealed class ObjectTypeTests : TopicsTestKit
 {
     private static readonly object[] Values =
     [
-        Guid.Parse("c00d34fd-f518-41ac-aa11-b7d3bee7b48a"), Guid.Empty, 5L, long.MaxValue, 5, 1.50m, 2.0, 2.5f, (short)3, (byte)4, ulong.MaxValue, 'c', true, "text",
-        DayOfWeek.Monday, TimeSpan.FromSeconds(1.5), new DateTimeOffset(2026, 1, 2, 3, 4, 5, 6, TimeSpan.FromHours(5.5)), new Uri("https://example.org/a"),
+        Guid.Parse("c00d34fd-f518-41ac-aa11-b7d3bee7b48a"), Guid.Empty, 5L, long.MaxValue, 5, 1.50m, 2.0, 2.5f, (short)3, (byte)4,
+        ulong.MaxValue, 'c', true, "text",
+        DayOfWeek.Monday, TimeSpan.FromSeconds(1.5), new DateTimeOffset(2026, 1, 2, 3, 4, 5, 6, TimeSpan.FromHours(5.5)),
+        new Uri("https://example.org/a"),
     ];
 
     private NewtonSoftJsonSerializer Json => (NewtonSoftJsonSerializer)Sys.Serialization.FindSerializerForType(typeof(Trip));
@@ -26,7 +28,10 @@ public sealed class ObjectTypeTests : TopicsTestKit
         var topics = await StartTopicsAsync(2);
         await topics[1].SubscribeAsync("trips", TestActor);
         List<Leg> legs = [new(1), new(2)];
-        foreach (var sent in (IEnumerable<Leg>[])[[], [new(1)], [new(1), new(2)], [.. legs.Where(leg => leg.Number > 1)], legs.Select(leg => leg with { })])
+        foreach (var sent in (IEnumerable<Leg>[])
+        [
+            [], [new(1)], [new(1), new(2)], [.. legs.Where(leg => leg.Number > 1)], legs.Select(leg => leg with { }),
+        ])
         {
             await topics[0].PublishAsync("trips", new Trip([.. sent], sent));
             var trip = ExpectMsg<Trip>();
@@ -40,7 +45,9 @@ public sealed class ObjectTypeTests : TopicsTestKit
     public void Values_in_fields_of_type_object_should_arrive_as_what_they_were() => Assert.All(Values, value =>
     {
         var loose = (Loose)RoundTrip(new Loose(value, [value], new() { ["key"] = value }));
-        Assert.All([RoundTrip(value), loose.Field, loose.Items[0], loose.ByName["key"]], read => Assert.Equal((value, value.ToString()), (read, read.ToString())));
+        Assert.All(
+            [RoundTrip(value), loose.Field, loose.Items[0], loose.ByName["key"]],
+            read => Assert.Equal((value, value.ToString()), (read, read.ToString())));
     });
 
     [Fact]
@@ -89,7 +96,10 @@ public sealed class ObjectTypeTests : TopicsTestKit
     public void Other_objects_should_be_written_as_Akka_writes_them()
     {
         var leg = new Leg(1);
-        object message = new Loose(new Trip(new[] { leg, leg }, new List<Leg> { leg }), [leg, TestActor, null!, new byte[1], Guid.Empty.ToString()], new() { ["same"] = leg });
+        object message = new Loose(
+            new Trip(new[] { leg, leg }, new List<Leg> { leg }),
+            [leg, TestActor, null!, new byte[1], Guid.Empty.ToString()],
+            new() { ["same"] = leg });
         Assert.Equal(Encoding.UTF8.GetString(Json.ToBinary(message)), Encoding.UTF8.GetString(ExactJson.Write(Json.Settings, message)));
     }
 
@@ -103,14 +113,17 @@ public sealed class ObjectTypeTests : TopicsTestKit
             foreach (var type in (string[])["Shop.Order", "Shop.Refund", "Shop.Order"])
             {
                 var content = Encoding.UTF8.GetBytes($$"""{"$id":"1","$type":"{{type}}, Shop"}""");
-                await topics[0].Peer.BroadcastAsync(TopicMessage.MessageType, new TopicMessage("topic", Json.Identifier, "", content, Sender: "").ToPayload());
+                await topics[0].Peer.BroadcastAsync(
+                    TopicMessage.MessageType, new TopicMessage("topic", Json.Identifier, "", content, Sender: "").ToPayload());
             }
 
             await topics[0].PublishAsync("topic", "next");
             ExpectMsg("next");
         });
 
-        Assert.Equal(new Dictionary<string, long> { ["Shop.Order"] = 2, ["Shop.Refund"] = 1 }, (await topics[1].Peer.InspectAsync()).Topics.Unreadable.ToDictionary());
+        Assert.Equal(
+            new Dictionary<string, long> { ["Shop.Order"] = 2, ["Shop.Refund"] = 1 },
+            (await topics[1].Peer.InspectAsync()).Topics.Unreadable.ToDictionary());
     }
 
     private object RoundTrip(object message) => Sys.Serialization.Deserialize(ExactJson.Write(Json.Settings, message), Json.Identifier, "");

@@ -18,9 +18,12 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
         await topics[2].SubscribeAsync("prices.tea", there);
         var large = new string('x', 2 << 20);
 
-        await Task.WhenAll(Enumerable.Range(0, 500).Select(i => topics[0].PublishAsync("prices.tea", i == 250 ? large : $"{i}", TestActor)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 500).Select(i => topics[0].PublishAsync("prices.tea", i == 250 ? large : $"{i}", TestActor)));
 
-        Assert.All([here, there], subscriber => Assert.Equal(Enumerable.Range(0, 500).Select(i => i == 250 ? large : $"{i}"), subscriber.ReceiveN(500)));
+        Assert.All(
+            [here, there],
+            subscriber => Assert.Equal(Enumerable.Range(0, 500).Select(i => i == 250 ? large : $"{i}"), subscriber.ReceiveN(500)));
         Assert.Equal(TestActor, there.Sender);
         await AwaitAssertAsync(async () => Assert.Equal(500, (await topics[0].Peer.InspectAsync()).Topics.Counters.Sent), WaitTimeout);
         Assert.Equal(0, (await topics[0].Peer.InspectAsync()).Counters.Published);
@@ -113,12 +116,21 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
         await second.SubscribeGroupAsync("prices.tea", "billing", TestActor);
         await second.SubscribeNamedAsync("prices.tea", "archive", TestActor);
 
-        var (one, other) = (new TopicSubscribers(peers[0].Id.ShortId, peers[0].Id, 2), new TopicSubscribers(peers[1].Id.ShortId, peers[1].Id, 1));
+        var (one, other) =
+            (new TopicSubscribers(peers[0].Id.ShortId, peers[0].Id, 2), new TopicSubscribers(peers[1].Id.ShortId, peers[1].Id, 1));
         Assert.Equivalent(
-            (TopicSubscribers[])[one, other with { Pattern = "prices.*" }, other with { Group = "billing" }, other with { Name = "archive" }],
+            (TopicSubscribers[])
+            [
+                one,
+                other with { Pattern = "prices.*" },
+                other with { Group = "billing" },
+                other with { Name = "archive" },
+            ],
             await first.SubscribersAsync("prices.tea"),
             strict: true);
-        var view = (TopicsView)await PeerQueries.Of(peers[2]).Single(query => query.Name == "topics").AnswerAsync("", CancellationToken.None);
+        var view = (TopicsView)await PeerQueries.Of(peers[2])
+            .Single(query => query.Name == "topics")
+            .AnswerAsync("", CancellationToken.None);
         Assert.Equal(["group", "named", "pattern", "topic", "topic"], view.Subscribers.Select(each => each.Kind).Order());
         var status = await (await NetworkStatus.StartAsync(peers[0])).AskAsync();
         Assert.Equal(new Dictionary<string, int> { ["prices.tea"] = 2, ["other"] = 1 }, status.Nodes[0].Topics);

@@ -63,14 +63,17 @@ public sealed class SendAndAskTests : TopicsTestKit
             await node.SubscribeAsync("who-has", Sys.ActorOf(Props.Create(() => new Answering(answer))));
 
         Assert.InRange(await topics[0].AskAsync<int>("who-has", "tea", WaitTimeout), 1, 2);
-        await AwaitAssertAsync(async () => Assert.Equal([1, 2], (await topics[0].AskAllAsync<int>("who-has", "tea", TimeSpan.FromMilliseconds(300))).Order()), WaitTimeout);
+        await AwaitAssertAsync(
+            async () => Assert.Equal([1, 2], (await topics[0].AskAllAsync<int>("who-has", "tea", TimeSpan.FromMilliseconds(300))).Order()),
+            WaitTimeout);
     }
 
     [Fact]
     public async Task A_question_that_nobody_answers_should_time_out_with_its_topic()
     {
         var topics = Assert.Single(await StartTopicsAsync(1));
-        var timeout = await Assert.ThrowsAsync<AskTimeoutException>(() => topics.AskAsync<int>("who-has", "tea", TimeSpan.FromMilliseconds(1)));
+        var timeout = await Assert.ThrowsAsync<AskTimeoutException>(() =>
+            topics.AskAsync<int>("who-has", "tea", TimeSpan.FromMilliseconds(1)));
         Assert.Contains("'who-has'", timeout.Message);
     }
 

@@ -47,7 +47,8 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.System.Terminate()));
 
-    private static async Task<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> StartNodeAsync(Address? seed, ClusterOptions options)
+    private static async Task<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> StartNodeAsync(
+        Address? seed, ClusterOptions options)
     {
         var system = ActorSystem.Create("cluster", $$"""
             akka {
@@ -84,11 +85,16 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
     private async Task SubscribeAsync(DeliveryCount deliveries)
     {
         var random = new Random(1);
-        var topicsOf = _topics.SelectMany(topic => Enumerable.Range(0, Count).OrderBy(_ => random.Next()).Take(SubscriberCount), (topic, node) => (topic, node)).ToLookup(each => each.node, each => each.topic);
+        var topicsOf = _topics.SelectMany(
+            topic => Enumerable.Range(0, Count).OrderBy(_ => random.Next()).Take(SubscriberCount),
+            (topic, node) => (topic, node)).ToLookup(each => each.node, each => each.topic);
         await Task.WhenAll(_nodes.Select(async (node, index) =>
         {
-            var (theirs, ours) = (node.System.ActorOf(Props.Create(() => new Subscriber(deliveries))), node.System.ActorOf(Props.Create(() => new Subscriber(deliveries))));
-            await Task.WhenAll(topicsOf[index].SelectMany(topic => (Task[])[node.Mediator.Ask(new Subscribe(topic, theirs)), node.Peer.Topics.SubscribeAsync(topic, ours)]));
+            var (theirs, ours) = (
+                node.System.ActorOf(Props.Create(() => new Subscriber(deliveries))),
+                node.System.ActorOf(Props.Create(() => new Subscriber(deliveries))));
+            await Task.WhenAll(topicsOf[index].SelectMany(topic =>
+                (Task[])[node.Mediator.Ask(new Subscribe(topic, theirs)), node.Peer.Topics.SubscribeAsync(topic, ours)]));
             await node.Mediator.Ask(new Subscribe($"last-{index}", theirs));
         }));
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));

@@ -5,7 +5,8 @@ namespace HyperToken.Benchmarks.Cluster;
 /// <summary>The options of the verb <c>cluster</c>.</summary>
 internal sealed record ClusterOptions
 {
-    public const string Usage = "cluster [--nodes 5,20,50] [--deliveries 100000] [--in-flight 64,1024] [--bytes 256] [--rounds 3] [--messages bytes|records] [--links remote|direct] [--topics 1]";
+    public const string Usage = "cluster [--nodes 5,20,50] [--deliveries 100000] [--in-flight 64,1024] [--bytes 256] [--rounds 3] "
+        + "[--messages bytes|records] [--links remote|direct] [--topics 1]";
 
     /// <summary>The sizes of the clusters.</summary>
     public IReadOnlyList<int> Nodes { get; private init; } = [5, 20, 50];
@@ -39,7 +40,9 @@ internal sealed record ClusterOptions
         if (args is not [var name, var value, .. var rest] || Read(rest) is not { } options)
             return null;
 
-        var numbers = value.Split(',').Select(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1).ToList();
+        var numbers = value.Split(',')
+            .Select(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1)
+            .ToList();
         return (name, numbers) switch
         {
             ("--nodes", _) when numbers.TrueForAll(number => number is >= 2 and <= 200) => options with { Nodes = numbers },

@@ -3,7 +3,9 @@ using System.Globalization;
 
 namespace HyperToken.Benchmarks.Cluster;
 
-/// <summary>Publishes through Akka.NET's DistributedPubSub and through HyperToken's topics, in turns on the same nodes of one cluster.</summary>
+/// <summary>
+/// Publishes through Akka.NET's DistributedPubSub and through HyperToken's topics, in turns on the same nodes of one cluster.
+/// </summary>
 internal static class ClusterRun
 {
     private const int SingleMessages = 500;
@@ -30,7 +32,8 @@ internal static class ClusterRun
         await foreach (var (nodes, inFlight, ratio, _) in MeasureAsync(options))
         {
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"| {nodes} | {ratio.Name} | {inFlight} | {ratio.Theirs:#,0.##} | {ratio.Ours:#,0.##} | {ratio.Median:0.00} | {ratio.Each.Min():0.00} to {ratio.Each.Max():0.00} |"));
+                $"| {nodes} | {ratio.Name} | {inFlight} | {ratio.Theirs:#,0.##} | {ratio.Ours:#,0.##} | {ratio.Median:0.00} | "
+                + $"{ratio.Each.Min():0.00} to {ratio.Each.Max():0.00} |"));
         }
 
         return 0;
@@ -61,7 +64,10 @@ internal static class ClusterRun
     {
         Payload[] payloads = options.Records ? [Payload.Json, Payload.Hyperion] : [Payload.Bytes(options.Bytes)];
         return payloads.SelectMany(payload => options.InFlight
-            .SelectMany(_ => (int[])[1, nodes.Count], (inFlight, publishers) => new Load(publishers, inFlight, Math.Max(SingleMessages, options.Deliveries / nodes.SubscriberCount), payload))
+            .SelectMany(
+                _ => (int[])[1, nodes.Count],
+                (inFlight, publishers) =>
+                    new Load(publishers, inFlight, Math.Max(SingleMessages, options.Deliveries / nodes.SubscriberCount), payload))
             .Append(new Load(Publishers: 1, InFlight: 1, SingleMessages, payload)));
     }
 
@@ -70,10 +76,15 @@ internal static class ClusterRun
     {
         var results = new List<(Figures Theirs, Figures Ours)>();
         for (var round = 0; round <= rounds; round++)
-            results.Add((await PublishAsync(nodes, count, isHyperToken: false, load), await PublishAsync(nodes, count, isHyperToken: true, load)));
+            results.Add(
+                (await PublishAsync(nodes, count, isHyperToken: false, load), await PublishAsync(nodes, count, isHyperToken: true, load)));
 
         if (load.InFlight == 1)
-            return [RowOf("ms to the last subscriber", figures => figures.Milliseconds), RowOf("bytes that the publisher gives Akka.Remote", figures => figures.SentBytes, isMain: false)];
+            return
+            [
+                RowOf("ms to the last subscriber", figures => figures.Milliseconds),
+                RowOf("bytes that the publisher gives Akka.Remote", figures => figures.SentBytes, isMain: false),
+            ];
 
         return
         [
@@ -86,7 +97,10 @@ internal static class ClusterRun
         Row RowOf(string what, Func<Figures, double> figure, bool moreIsBetter = false, bool isMain = true) => new(
             nodes.Count,
             load.InFlight,
-            new Ratio($"{(load.Publishers == 1 ? "one" : "all")}{load.Payload.Label}: {what}", moreIsBetter, [.. results.Skip(1).Select(round => (figure(round.Theirs), figure(round.Ours)))]),
+            new Ratio(
+                $"{(load.Publishers == 1 ? "one" : "all")}{load.Payload.Label}: {what}",
+                moreIsBetter,
+                [.. results.Skip(1).Select(round => (figure(round.Theirs), figure(round.Ours)))]),
             isMain);
     }
 
@@ -144,5 +158,6 @@ internal static class ClusterRun
     /// <param name="SentBytes">Bytes that the first node sent per message.</param>
     /// <param name="Allocated">Bytes allocated per delivery.</param>
     /// <param name="GcPauseMicros">Garbage collection pauses per delivery, in µs.</param>
-    private sealed record Figures(double PerSecond, double CpuMicros, double Milliseconds, double SentBytes, double Allocated, double GcPauseMicros);
+    private sealed record Figures(
+        double PerSecond, double CpuMicros, double Milliseconds, double SentBytes, double Allocated, double GcPauseMicros);
 }

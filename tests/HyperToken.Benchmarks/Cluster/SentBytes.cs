@@ -30,7 +30,8 @@ internal sealed class SentBytes : ITransportAdapterProvider
 
         protected override SchemeAugmenter SchemeAugmenter { get; } = new(Scheme);
 
-        protected override Task<IAssociationEventListener> InterceptListen(Address listenAddress, Task<IAssociationEventListener> listenerTask) =>
+        protected override Task<IAssociationEventListener> InterceptListen(
+            Address listenAddress, Task<IAssociationEventListener> listenerTask) =>
             Task.FromResult<IAssociationEventListener>(new Listener(this, listenerTask));
 
         protected override async void InterceptAssociate(Address remoteAddress, TaskCompletionSource<AssociationHandle> statusPromise)
@@ -50,7 +51,8 @@ internal sealed class SentBytes : ITransportAdapterProvider
         private sealed class Listener(Counter counter, Task<IAssociationEventListener> upstream) : IAssociationEventListener
         {
             public async void Notify(IAssociationEvent ev) =>
-                (await upstream).Notify(ev is InboundAssociation inbound ? new InboundAssociation(new Handle(counter, inbound.Association)) : ev);
+                (await upstream).Notify(
+                    ev is InboundAssociation inbound ? new InboundAssociation(new Handle(counter, inbound.Association)) : ev);
         }
 
         private sealed class Handle : AbstractTransportAdapterHandle
@@ -60,7 +62,8 @@ internal sealed class SentBytes : ITransportAdapterProvider
             public Handle(Counter counter, AssociationHandle wrapped) : base(wrapped, Scheme)
             {
                 _counter = counter;
-                ReadHandlerSource.Task.ContinueWith(reader => WrappedHandle.ReadHandlerSource.TrySetResult(reader.Result), TaskScheduler.Default);
+                ReadHandlerSource.Task.ContinueWith(
+                    reader => WrappedHandle.ReadHandlerSource.TrySetResult(reader.Result), TaskScheduler.Default);
             }
 
             public override bool Write(ByteString payload)

@@ -21,10 +21,11 @@ internal static class CrowdedRun
             return 2;
         }
 
-        using var relay = Process.Start(new ProcessStartInfo("dotnet", [program, "relay", "--listen", "127.0.0.1:0", "--json", "--log-level", "off"])
-        {
-            RedirectStandardOutput = true,
-        })!;
+        using var relay = Process.Start(
+            new ProcessStartInfo("dotnet", [program, "relay", "--listen", "127.0.0.1:0", "--json", "--log-level", "off"])
+            {
+                RedirectStandardOutput = true,
+            })!;
         using var started = JsonDocument.Parse((await relay.StandardOutput.ReadLineAsync())!);
         var address = new Uri(started.RootElement.GetProperty("address").GetString()!);
         var crowd = new ClientCrowd(new IPEndPoint(IPAddress.Loopback, address.Port));
@@ -67,7 +68,9 @@ internal static class CrowdedRun
             var connections = health.RootElement.GetProperty("connections").GetInt32();
             relay.Refresh();
             Console.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"| {what} | {connections:N0} | {seconds:0.0} | {relay.WorkingSet64 >> 20:N0} MiB | {relay.PeakWorkingSet64 >> 20:N0} MiB |"));
+                CultureInfo.InvariantCulture,
+                $"| {what} | {connections:N0} | {seconds:0.0} | {relay.WorkingSet64 >> 20:N0} MiB | "
+                + $"{relay.PeakWorkingSet64 >> 20:N0} MiB |"));
         }
     }
 }

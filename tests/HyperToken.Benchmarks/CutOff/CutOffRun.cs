@@ -32,7 +32,8 @@ internal static class CutOffRun
             foreach (var trial in trials)
                 await trial.StartAsync();
 
-            await Console.Error.WriteLineAsync($"{trials.Length} networks of {options.Nodes} nodes run; one node of each is cut off for {options.Seconds} s.");
+            await Console.Error.WriteLineAsync(
+                $"{trials.Length} networks of {options.Nodes} nodes run; one node of each is cut off for {options.Seconds} s.");
             var results = await Task.WhenAll(trials.Select(trial => trial.CutAsync()));
 
             // The networks take turns. The best round counts, because background load can only slow a round down.

@@ -14,7 +14,9 @@ internal sealed record DeliverySummary(int Expected, int Missing, int Twice, dou
 {
     public static DeliverySummary Of(IEnumerable<Message> messages, IReadOnlyCollection<int> nodes, long cutEnded)
     {
-        var all = messages.SelectMany(message => nodes.Where(node => node != message.Publisher).Select(node => (Start: message.PublishedAt, Arrival: message.At(node)))).ToList();
+        var all =
+            messages.SelectMany(message => nodes.Where(node =>
+                node != message.Publisher).Select(node => (Start: message.PublishedAt, Arrival: message.At(node)))).ToList();
         var delivered = all.Where(one => one.Arrival.Copies > 0).ToList();
         var delays = delivered.Select(one => Stopwatch.GetElapsedTime(one.Start, one.Arrival.Since).TotalMilliseconds).Order().ToList();
         var late = delivered.Where(one => one.Start < cutEnded && one.Arrival.Since > cutEnded).Select(one => one.Arrival.Since).ToList();

@@ -17,7 +17,8 @@ internal sealed class HyperTokenNetwork(string hocon = "") : INetwork
     {
         var system = ActorSystem.Create("peer", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\n{hocon}");
         var listener = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, ports.Inside));
-        var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Address = $"ws://127.0.0.1:{ports.Outside}{OverlayListener.Path}" });
+        var peer = await system.HyperToken()
+            .StartPeerAsync(new PeerOptions { Address = $"ws://127.0.0.1:{ports.Outside}{OverlayListener.Path}" });
         listener.Serve(peer);
         _nodes.Add((system, listener, peer));
         await peer.SubscribeAsync(peerEvent =>

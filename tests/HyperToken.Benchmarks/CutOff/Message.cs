@@ -37,7 +37,8 @@ internal sealed class Message(int number, int publisher, int nodes)
     public (int Copies, long Since) At(int node) => (Volatile.Read(ref _copies[node]), Volatile.Read(ref _firstReceivedAt[node]));
 
     /// <summary>Returns the latency of the first copy at a node, or zero if none has arrived.</summary>
-    public TimeSpan DelayAt(int node) => At(node) is { Copies: > 0, Since: var since } ? Stopwatch.GetElapsedTime(PublishedAt, since) : default;
+    public TimeSpan DelayAt(int node) =>
+        At(node) is { Copies: > 0, Since: var since } ? Stopwatch.GetElapsedTime(PublishedAt, since) : default;
 
     /// <summary>Whether the first <paramref name="nodes"/> nodes all have the message.</summary>
     public bool IsReceivedBy(int nodes) => Enumerable.Range(0, nodes).All(node => node == Publisher || At(node).Copies > 0);

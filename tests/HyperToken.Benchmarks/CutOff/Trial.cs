@@ -74,7 +74,9 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
         while (published.Count < BurstMessages)
             published.AddRange(await PublishFromAsync(Enumerable.Repeat(0, BurstAtOnce)));
 
-        return await WaitForDeliveryAsync(published, options.Nodes, DeliveryTimeout) ? BurstMessages / Stopwatch.GetElapsedTime(began).TotalSeconds : 0;
+        return await WaitForDeliveryAsync(published, options.Nodes, DeliveryTimeout)
+            ? BurstMessages / Stopwatch.GetElapsedTime(began).TotalSeconds
+            : 0;
     }
 
     public async ValueTask DisposeAsync()

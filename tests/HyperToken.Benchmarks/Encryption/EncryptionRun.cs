@@ -11,7 +11,9 @@ using HyperToken.Relay.Overlay;
 
 namespace HyperToken.Benchmarks.Encryption;
 
-/// <summary>Measures two networks of peers in turns: one with default links, and one with <c>hypertoken.link.encryption = off</c>.</summary>
+/// <summary>
+/// Measures two networks of peers in turns: one with default links, and one with <c>hypertoken.link.encryption = off</c>.
+/// </summary>
 internal static class EncryptionRun
 {
     private const int Peers = 5;
@@ -36,7 +38,10 @@ internal static class EncryptionRun
         foreach (var (inFlight, publishers) in ((int, int)[])[(1024, 1), (1024, Peers), (64, 1), (64, Peers)])
         {
             var load = $"{inFlight} in flight, {(publishers == 1 ? "one" : "all")}";
-            await CompareAsync($"{load}: deliveries a second", $"{load}: µs of CPU time a delivery", network => PublishAsync(network, count, publishers, inFlight));
+            await CompareAsync(
+                $"{load}: deliveries a second",
+                $"{load}: µs of CPU time a delivery",
+                network => PublishAsync(network, count, publishers, inFlight));
         }
 
         await CompareAsync("opening a link: ms", "opening a link: ms of CPU time on both sides", DialAsync);
@@ -50,9 +55,13 @@ internal static class EncryptionRun
 
             foreach (var (index, name) in ((string[])[first, second]).Index())
             {
-                var ratio = new Ratio(name, MoreIsBetter: false, [.. rounds.Skip(WarmUpRounds).Select(round => (round.Plain[index], round.Encrypted[index]))]);
+                var ratio = new Ratio(
+                    name,
+                    MoreIsBetter: false,
+                    [.. rounds.Skip(WarmUpRounds).Select(round => (round.Plain[index], round.Encrypted[index]))]);
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                    $"| {name} | {ratio.Theirs:#,0.##} | {ratio.Ours:#,0.##} | {ratio.Median:0.00} | {ratio.Each.Min():0.00} to {ratio.Each.Max():0.00} |"));
+                    $"| {name} | {ratio.Theirs:#,0.##} | {ratio.Ours:#,0.##} | {ratio.Median:0.00} | {ratio.Each.Min():0.00} to "
+                    + $"{ratio.Each.Max():0.00} |"));
             }
         }
     }
@@ -66,7 +75,11 @@ internal static class EncryptionRun
 
         const double Deliveries = Messages * (Peers - 1);
         return await count.WaitForAllAsync(DeliveryTimeout)
-            ? [Deliveries / Stopwatch.GetElapsedTime(began).TotalSeconds, (Environment.CpuUsage.TotalTime - cpu).TotalMicroseconds / Deliveries]
+            ?
+            [
+                Deliveries / Stopwatch.GetElapsedTime(began).TotalSeconds,
+                (Environment.CpuUsage.TotalTime - cpu).TotalMicroseconds / Deliveries,
+            ]
             : throw new TimeoutException("Some messages were lost.");
     }
 
@@ -80,7 +93,11 @@ internal static class EncryptionRun
         for (var i = 0; i < Dials; i++)
             (await dialler.DialAsync(listener.Contact.Address, listener.Id, CancellationToken.None)).Channel.Close(LinkCloseReason.Leaving);
 
-        return [Stopwatch.GetElapsedTime(began).TotalMilliseconds / Dials, (Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds / Dials];
+        return
+        [
+            Stopwatch.GetElapsedTime(began).TotalMilliseconds / Dials,
+            (Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds / Dials,
+        ];
     }
 
     private sealed class Network : IAsyncDisposable
@@ -95,7 +112,8 @@ internal static class EncryptionRun
             while (network.Peers.Count < EncryptionRun.Peers)
             {
                 var listener = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
-                var system = ActorSystem.Create("links", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\nhypertoken.link.encryption = {encryption}");
+                var system = ActorSystem.Create(
+                    "links", $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\nhypertoken.link.encryption = {encryption}");
                 var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Address = $"ws://{listener.Endpoint}" });
                 listener.Serve(peer);
                 await peer.SubscribeAsync(OnEvent);

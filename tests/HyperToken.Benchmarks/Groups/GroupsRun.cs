@@ -85,7 +85,8 @@ internal static class GroupsRun
 
             """);
 
-        async Task<(double, double)> BothAsync(Func<GroupFleet, Task<Round>> run) => ((await run(theirs)).PerSecond, (await run(ours)).PerSecond);
+        async Task<(double, double)> BothAsync(Func<GroupFleet, Task<Round>> run) =>
+            ((await run(theirs)).PerSecond, (await run(ours)).PerSecond);
 
         static string Row(Ratio rates) =>
             Invariant($"| {rates.Name} | {rates.Ours:#,0} | {rates.Rounds.Min(round => round.Ours):#,0} ")
@@ -97,7 +98,7 @@ internal static class GroupsRun
     {
         var shortJobs = (Count: GroupFleet.Members * options.Seconds * 1000 / JobMillis, JobMillis);
         Console.WriteLine($"""
-            {GroupFleet.Members} members work off {shortJobs.Count} jobs of {JobMillis} ms. The share of the time that each spends in its handler:
+            {GroupFleet.Members} members work off {shortJobs.Count} jobs of {JobMillis} ms. Share of each one's time in its handler:
 
             | members | | each | lowest |
             | --- | --- | --- | --: |

@@ -9,7 +9,8 @@ namespace HyperToken.Benchmarks.Large;
 /// <param name="Damaged">The number of deliveries that match no published message.</param>
 /// <param name="Delays">The latency of each delivery in ms, in ascending order.</param>
 /// <param name="LastDelays">The latency of each message to its last peer in ms, in ascending order.</param>
-internal sealed record LargeResult(int Delivered, int Lost, int Twice, int Damaged, IReadOnlyList<double> Delays, IReadOnlyList<double> LastDelays)
+internal sealed record LargeResult(
+    int Delivered, int Lost, int Twice, int Damaged, IReadOnlyList<double> Delays, IReadOnlyList<double> LastDelays)
 {
     public bool IsFlawless => this is { Lost: 0, Twice: 0, Damaged: 0 };
 
@@ -42,5 +43,6 @@ internal sealed record LargeResult(int Delivered, int Lost, int Twice, int Damag
         | {Delivered:N0} | {Lost:N0} | {Twice:N0} | {Damaged:N0} | {At(Delays, 0.5):N0} ms | {At(Delays, 0.99):N0} ms | {At(LastDelays, 0.5):N0} ms | {At(LastDelays, 1):N0} ms |
         """);
 
-    private static double At(IReadOnlyList<double> sorted, double share) => sorted.Count == 0 ? 0 : sorted[(int)(share * (sorted.Count - 1))];
+    private static double At(IReadOnlyList<double> sorted, double share) =>
+        sorted.Count == 0 ? 0 : sorted[(int)(share * (sorted.Count - 1))];
 }

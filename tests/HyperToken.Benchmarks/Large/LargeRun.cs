@@ -28,11 +28,13 @@ internal static class LargeRun
         }
 
         // A longer frame closes the sender's link, and is counted.
-        await using var network = new HyperTokenNetwork($"hypertoken {{ max-frame = {MaxFrameKiB} KiB, broadcast.repair.max-bytes = {options.Keep} MiB }}");
+        await using var network = new HyperTokenNetwork(
+            $"hypertoken {{ max-frame = {MaxFrameKiB} KiB, broadcast.repair.max-bytes = {options.Keep} MiB }}");
         var traffic = new LargeTraffic(network, options);
         await traffic.StartAsync();
         var before = await InspectAsync();
-        var memory = new StringBuilder($"| MiB; the peers keep up to {options.Peers * options.Keep:N0} for repair | live | working set |\n| --- | --: | --: |\n");
+        var memory = new StringBuilder(
+            $"| MiB; the peers keep up to {options.Peers * options.Keep:N0} for repair | live | working set |\n| --- | --: | --: |\n");
         await MeasureMemoryAsync(Moments[0]);
         var seconds = 0.0;
         var cpuTime = Environment.CpuUsage.TotalTime;
@@ -49,7 +51,8 @@ internal static class LargeRun
         var after = await InspectAsync();
         var result = LargeResult.Of(traffic, options);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"""
-            {options.Messages:N0} messages of {options.Bytes:N0} bytes to {options.Peers} peers, {options.AtOnce} at once: {seconds:0.0} s, {cpuTime.TotalSeconds:0.0} s of processor time
+            {options.Messages:N0} messages of {options.Bytes:N0} bytes to {options.Peers} peers, {options.AtOnce} at once:
+            {seconds:0.0} s, {cpuTime.TotalSeconds:0.0} s of processor time
 
             {result.ToTable()}
 
@@ -68,7 +71,8 @@ internal static class LargeRun
         async Task MeasureMemoryAsync(string moment)
         {
             var workingSet = Environment.WorkingSet >> 20;
-            memory.AppendLine(CultureInfo.InvariantCulture, $"| {moment} | {GC.GetTotalMemory(forceFullCollection: true) >> 20:N0} | {workingSet:N0} |");
+            memory.AppendLine(
+                CultureInfo.InvariantCulture, $"| {moment} | {GC.GetTotalMemory(forceFullCollection: true) >> 20:N0} | {workingSet:N0} |");
             await Console.Error.WriteLineAsync(moment);
         }
     }

@@ -47,7 +47,8 @@ internal sealed class LiveNetwork : IAsyncDisposable
             done += joining;
         }
 
-        await Parallel.ForEachAsync(peers, new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce }, async (peer, _) => await peer.MaintainAsync());
+        await Parallel.ForEachAsync(
+            peers, new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce }, async (peer, _) => await peer.MaintainAsync());
         return new LiveNetwork(system, peers);
     }
 

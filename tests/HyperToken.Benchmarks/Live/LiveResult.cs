@@ -17,7 +17,9 @@ namespace HyperToken.Benchmarks.Live;
 /// <param name="LiveMiBBefore">Live bytes on the heap after a full collection, when measuring began, in MiB.</param>
 /// <param name="LiveMiBAfter">Live bytes on the heap after the last message, in MiB.</param>
 /// <param name="AllocatedBytesPerDelivery">Bytes allocated while measuring ÷ deliveries.</param>
-/// <param name="CpuMicrosPerDelivery">Processor time while measuring ÷ deliveries, in microseconds; does not depend on what else the machine does.</param>
+/// <param name="CpuMicrosPerDelivery">
+/// Processor time while measuring ÷ deliveries, in microseconds; does not depend on what else the machine does.
+/// </param>
 /// <param name="PeakWorkingSetMiB">The largest working set while measuring.</param>
 /// <param name="GcPauseSeconds">The total garbage collection pause time while measuring.</param>
 /// <param name="TellsPerSecond">Akka.NET's bare fan-out.</param>

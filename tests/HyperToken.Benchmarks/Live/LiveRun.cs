@@ -28,7 +28,8 @@ internal static class LiveRun
     {
         var tracker = new DeliveryTracker(options.Window, options.Peers - 1);
         var joining = Stopwatch.GetTimestamp();
-        await using var network = await LiveNetwork.StartAsync(options.Peers, $"hypertoken.links = {options.Links}\n{options.Hocon}", tracker);
+        await using var network = await LiveNetwork.StartAsync(
+            options.Peers, $"hypertoken.links = {options.Links}\n{options.Hocon}", tracker);
         await Console.Error.WriteLineAsync($"{options.Peers} peers joined in {Stopwatch.GetElapsedTime(joining).TotalSeconds:0.0} s");
 
         var load = new Publishers(network.Peers, tracker, options);
@@ -52,7 +53,8 @@ internal static class LiveRun
         return new LiveResult(
             AkkaVersion(), options.Peers, options.Links, options.Bytes, options.Window,
             seconds, published, delivered, delivered / seconds, lowest, rate, (double)payloads / delivered,
-            reports.Sum(report => report.Traffic.Dropped), liveBefore, liveAfter, (double)allocated / delivered, cpuTime.TotalMicroseconds / delivered, peak, paused.TotalSeconds,
+            reports.Sum(report => report.Traffic.Dropped), liveBefore, liveAfter, (double)allocated / delivered,
+            cpuTime.TotalMicroseconds / delivered, peak, paused.TotalSeconds,
             tells, delivered / seconds / tells);
     }
 
@@ -85,7 +87,8 @@ internal static class LiveRun
 
         public long Published => Volatile.Read(ref _published);
 
-        public void Start() => _publishing = Task.WhenAll(Enumerable.Range(0, options.Window).Select(slot => Task.Run(() => PublishAsync(slot))));
+        public void Start() =>
+            _publishing = Task.WhenAll(Enumerable.Range(0, options.Window).Select(slot => Task.Run(() => PublishAsync(slot))));
 
         public async Task StopAsync()
         {

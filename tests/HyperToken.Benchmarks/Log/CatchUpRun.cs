@@ -38,14 +38,16 @@ internal static class CatchUpRun
     public static async Task<int> ReturnAsync(string seed, int expected)
     {
         await using var node = await LogNode.StartAsync(Address.Parse(seed), "node-name = returning");
-        var (all, next, began) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), 0, Stopwatch.GetTimestamp());
+        var (all, next, began) =
+            (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), 0, Stopwatch.GetTimestamp());
         Console.WriteLine("The node has joined.");
         await node.SubscribeNamedAsync(message =>
         {
             if (Payload.NumberOf(message) != next++)
                 all.TrySetException(new InvalidOperationException($"Message {next - 1} is missing."));
             if (next % (Messages / Reports) == 0)
-                Console.WriteLine(FormattableString.Invariant($"{next:#,0} after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s, in {Environment.WorkingSet >> 20} MiB"));
+                Console.WriteLine(FormattableString.Invariant(
+                    $"{next:#,0} after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s, in {Environment.WorkingSet >> 20} MiB"));
             if (next == expected)
                 all.TrySetResult();
         });
@@ -63,8 +65,10 @@ internal static class CatchUpRun
             await Task.WhenAll(numbers.Select(number => publisher.Topics.PublishAsync(LogNode.Topic, payload.Create(number))));
 
         var latencies = new ConcurrentQueue<double>();
-        await other.SubscribeAsync(LiveTopic, sent => latencies.Enqueue(Stopwatch.GetElapsedTime(BitConverter.ToInt64((byte[])sent)).TotalMilliseconds));
-        await using var live = new Timer(_ => publisher.Topics.PublishAsync(LiveTopic, BitConverter.GetBytes(Stopwatch.GetTimestamp())), null, 0, period: 5);
+        await other.SubscribeAsync(
+            LiveTopic, sent => latencies.Enqueue(Stopwatch.GetElapsedTime(BitConverter.ToInt64((byte[])sent)).TotalMilliseconds));
+        await using var live = new Timer(
+            _ => publisher.Topics.PublishAsync(LiveTopic, BitConverter.GetBytes(Stopwatch.GetTimestamp())), null, 0, period: 5);
         await Task.Delay(QuietTime / 3);
         await PrintLatencyAsync("before", Task.Delay(QuietTime));
 
@@ -88,9 +92,13 @@ internal static class CatchUpRun
     private static async Task PrintProgressAsync(Process node)
     {
         for (var i = 0; i < Reports; i++)
-            Console.WriteLine(await node.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException("The returning node has failed."));
+            Console.WriteLine(
+                await node.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException("The returning node has failed."));
     }
 
     private static Process StartNode(LogNode seed, int expected) => Process.Start(
-        new ProcessStartInfo("dotnet", [typeof(CatchUpRun).Assembly.Location, ReturningVerb, $"{seed.Address}", $"{expected}"]) { RedirectStandardOutput = true })!;
+        new ProcessStartInfo("dotnet", [typeof(CatchUpRun).Assembly.Location, ReturningVerb, $"{seed.Address}", $"{expected}"])
+        {
+            RedirectStandardOutput = true,
+        })!;
 }

@@ -77,7 +77,8 @@ internal sealed class JetStream : IDurableSystem
         {
             var store = Path.Combine(folder, $"{port}");
             string[] cluster = count == 1 ? [] : ["--cluster_name", Name, "--cluster", $"nats://127.0.0.1:{port + 1}", "--routes", routes];
-            _servers.Add(Process.Start(program, ["-a", "127.0.0.1", "-p", $"{port}", "-n", $"n{port}", "-js", "-sd", store, "-l", $"{store}.log", .. cluster]));
+            _servers.Add(Process.Start(
+                program, ["-a", "127.0.0.1", "-p", $"{port}", "-n", $"n{port}", "-js", "-sd", store, "-l", $"{store}.log", .. cluster]));
         }
 
         return ports;
@@ -88,9 +89,11 @@ internal sealed class JetStream : IDurableSystem
         for (var i = 0; i < LogRun.Subscribers; i++)
             _clients.Add(new NatsJSContext(new NatsConnection(new NatsOpts { Url = $"nats://127.0.0.1:{ports[i % ports.Length]}" })));
 
-        await WhenReadyAsync(() => _clients[0].CreateStreamAsync(new StreamConfig(Name, [Name]) { NumReplicas = ports.Length, Storage = StreamConfigStorage.File }));
+        await WhenReadyAsync(() => _clients[0].CreateStreamAsync(
+            new StreamConfig(Name, [Name]) { NumReplicas = ports.Length, Storage = StreamConfigStorage.File }));
         foreach (var (i, client) in _clients.Index())
-            _ = ConsumeAsync(await WhenReadyAsync(() => client.CreateOrUpdateConsumerAsync(Name, new ConsumerConfig($"billing{i}"))), count);
+            _ = ConsumeAsync(
+                await WhenReadyAsync(() => client.CreateOrUpdateConsumerAsync(Name, new ConsumerConfig($"billing{i}"))), count);
     }
 
     private async Task ConsumeAsync(INatsJSConsumer consumer, DeliveryCount count)

@@ -50,9 +50,11 @@ internal sealed class LogNode(ActorSystem system, HyperTokenTopics topics) : IAs
         return new LogNode(system, peer.Topics);
     }
 
-    public Task SubscribeAsync(string topic, Action<object> handle) => topics.SubscribeAsync(topic, system.ActorOf(Props.Create<Subscriber>(handle)));
+    public Task SubscribeAsync(string topic, Action<object> handle) =>
+        topics.SubscribeAsync(topic, system.ActorOf(Props.Create<Subscriber>(handle)));
 
-    public Task SubscribeNamedAsync(Action<object> handle) => topics.SubscribeNamedAsync(Topic, "billing", system.ActorOf(Props.Create<Subscriber>(handle)));
+    public Task SubscribeNamedAsync(Action<object> handle) =>
+        topics.SubscribeNamedAsync(Topic, "billing", system.ActorOf(Props.Create<Subscriber>(handle)));
 
     public async ValueTask DisposeAsync() => await system.Terminate();
 

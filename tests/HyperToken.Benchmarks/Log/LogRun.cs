@@ -72,7 +72,8 @@ internal static class LogRun
         {
             var cpu = new Ratio(name, MoreIsBetter: false, [.. results[0].Zip(rounds, (without, with) => (without.Cpu, with.Cpu))]);
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"| {inFlight} | {name} | {Ratio.MedianOf(rounds.Select(each => each.PerSecond)):#,0} | {cpu.Ours:0.0} | {cpu.Median:0.00} | {cpu.Each.Min():0.00} to {cpu.Each.Max():0.00} |"));
+                $"| {inFlight} | {name} | {Ratio.MedianOf(rounds.Select(each => each.PerSecond)):#,0} | {cpu.Ours:0.0} | {cpu.Median:0.00} "
+                + $"| {cpu.Each.Min():0.00} to {cpu.Each.Max():0.00} |"));
         }
     }
 

@@ -32,7 +32,9 @@ internal sealed record OverloadOptions
         if (args is not [var name, var value, .. var rest] || Read(rest) is not { } options)
             return null;
 
-        var numbers = value.Split(',').Select(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1).ToList();
+        var numbers = value.Split(',')
+            .Select(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1)
+            .ToList();
         return (name, numbers) switch
         {
             ("--nodes", [>= 2 and <= 200]) => options with { Nodes = numbers[0] },

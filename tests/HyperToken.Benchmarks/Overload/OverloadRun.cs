@@ -56,7 +56,9 @@ internal static class OverloadRun
         {
             text.AppendLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"| {same[0].Name} | {Median(same, result => result.DeliveriesPerSecond):N0} | {Median(same, result => result.MedianMs):N0} ms | {same.Max(result => result.SlowestMs):N0} ms | {same.Sum(result => result.Missing):N0} | {same.Sum(result => result.Twice):N0} |"));
+                $"| {same[0].Name} | {Median(same, result => result.DeliveriesPerSecond):N0} | "
+                + $"{Median(same, result => result.MedianMs):N0} ms | {same.Max(result => result.SlowestMs):N0} ms | "
+                + $"{same.Sum(result => result.Missing):N0} | {same.Sum(result => result.Twice):N0} |"));
         }
 
         return text.ToString();

@@ -50,17 +50,24 @@ internal sealed class PublishingNodes(INetwork network, int nodes) : IAsyncDispo
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
         var deliveries = DeliverySummary.Of(_messages.Values, Enumerable.Range(0, nodes).ToList(), began);
         var slowest = _messages.Values.Max(message => Enumerable.Range(0, nodes).Max(node => message.DelayAt(node)));
-        return new OverloadResult(name, (deliveries.Expected - deliveries.Missing) / seconds, deliveries.MedianMs ?? 0, slowest.TotalMilliseconds, deliveries.Missing, deliveries.Twice);
+        return new OverloadResult(
+            name,
+            (deliveries.Expected - deliveries.Missing) / seconds,
+            deliveries.MedianMs ?? 0,
+            slowest.TotalMilliseconds,
+            deliveries.Missing,
+            deliveries.Twice);
     }
 
-    private Task PublishFromAsync(int node, int calls, int messages) => Task.WhenAll(Enumerable.Range(0, calls).Select(call => Task.Run(async () =>
-    {
-        for (var sent = call; sent < messages; sent += calls)
+    private Task PublishFromAsync(int node, int calls, int messages) =>
+        Task.WhenAll(Enumerable.Range(0, calls).Select(call => Task.Run(async () =>
         {
-            var message = NewMessage(node);
-            await network.PublishAsync(node, message.ToBytes());
-        }
-    })));
+            for (var sent = call; sent < messages; sent += calls)
+            {
+                var message = NewMessage(node);
+                await network.PublishAsync(node, message.ToBytes());
+            }
+        })));
 
     private Message NewMessage(int publisher)
     {

@@ -100,7 +100,8 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         return published;
     }
 
-    private TimeSpan CpuTimeOf(ResourceUsage[] nodes) => nodes.Aggregate(_server?.CpuTime ?? TimeSpan.Zero, (sum, node) => sum + node.CpuTime);
+    private TimeSpan CpuTimeOf(ResourceUsage[] nodes) =>
+        nodes.Aggregate(_server?.CpuTime ?? TimeSpan.Zero, (sum, node) => sum + node.CpuTime);
 
     private Task<T[]> AskAllAsync<T>(string command) => Task.WhenAll(_nodes.Select(node => node.AskAsync<T>(command)));
 }

@@ -79,7 +79,8 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
 
     private async Task RoundsAsync(Case[] cases, bool readsPeaks)
     {
-        var turns = cases.SelectMany(load => fleets.Where(fleet => fleet.Contender.Supports(load)), (load, fleet) => (load, fleet)).ToList();
+        var turns = cases.SelectMany(load => fleets.Where(fleet => fleet.Contender.Supports(load)), (load, fleet) => (load, fleet))
+            .ToList();
         if (turns is [])
             return;
 

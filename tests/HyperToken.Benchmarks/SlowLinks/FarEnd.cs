@@ -25,7 +25,8 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
         if (!extension.Network.TryConnect(endpoint, remote, extension.Settings.Link, out var channel))
             throw new InvalidOperationException("The publisher is not there.");
 
-        await new FrameWriter(channel.Output, 1 << 20).WriteAsync([FrameCodec.Encode(new HelloFrame(Self)), FrameCodec.Encode(new PongFrame(1))], null);
+        await new FrameWriter(channel.Output, 1 << 20)
+            .WriteAsync([FrameCodec.Encode(new HelloFrame(Self)), FrameCodec.Encode(new PongFrame(1))], null);
         return channel;
     }
 

@@ -15,7 +15,8 @@ namespace HyperToken.Benchmarks.SlowLinks;
 /// <param name="Dropped">Payload frames dropped by all links of the publisher.</param>
 /// <param name="Cuts">Links that were cut.</param>
 internal sealed record SlowLinkResult(
-    int Delivered, double P50, double P99, double Max, double LiveMiBBefore, double LiveMiBAfter, int QueuedFrames, long QueuedBytes, long Dropped, int Cuts)
+    int Delivered, double P50, double P99, double Max, double LiveMiBBefore, double LiveMiBAfter, int QueuedFrames, long QueuedBytes,
+    long Dropped, int Cuts)
 {
     /// <summary>Formats the medians for each kind of receiver, and the ratio to the baseline receiver.</summary>
     public static string ToTable(IReadOnlyDictionary<Receiver, List<SlowLinkResult>> results)

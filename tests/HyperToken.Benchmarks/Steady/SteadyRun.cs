@@ -16,8 +16,11 @@ internal static class SteadyRun
 
     public static async Task<int> RunAsync(string[] args)
     {
-        var numbers = args.Select(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0).ToArray();
-        if (numbers.Length > 3 || numbers.Contains(0) || Comparison.Find(Comparison.OwnCheckout(), "HyperToken.Node", "hypertoken.dll") is not { } program)
+        var numbers = args.Select(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0)
+            .ToArray();
+        if (numbers.Length > 3
+            || numbers.Contains(0)
+            || Comparison.Find(Comparison.OwnCheckout(), "HyperToken.Node", "hypertoken.dll") is not { } program)
         {
             await Console.Error.WriteLineAsync($"{Usage}\nFirst, dotnet build HyperToken.Akka.sln -c Release");
             return 2;
@@ -33,7 +36,8 @@ internal static class SteadyRun
             await foreach (var (publishers, micros, missing) in MeasureAsync(program, signatures, values[0], values[1], values[2]))
             {
                 Console.WriteLine(string.Create(
-                    CultureInfo.InvariantCulture, $"| {publishers} of {values[0]} peers, {values[1]:N0} a second | {signatures} | {micros:0} µs | {missing} |"));
+                    CultureInfo.InvariantCulture,
+                    $"| {publishers} of {values[0]} peers, {values[1]:N0} a second | {signatures} | {micros:0} µs | {missing} |"));
             }
         }
 
@@ -110,7 +114,12 @@ internal static class SteadyRun
 
         public static async Task<SteadyPeer> StartAsync(string program, string signatures, string? join)
         {
-            var start = new ProcessStartInfo("dotnet", [program, "peer", "--listen", "127.0.0.1:0", "--json", "--log-level", "off", .. join is null ? [] : new[] { "--join", join }])
+            var start = new ProcessStartInfo(
+                "dotnet",
+                [
+                    program, "peer", "--listen", "127.0.0.1:0",
+                    "--json", "--log-level", "off", .. join is null ? [] : new[] { "--join", join },
+                ])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,

@@ -14,7 +14,8 @@ public sealed class DownloadFolderTests : IDisposable
     public async Task Files_of_the_same_name_should_get_numbers_and_overwrite_nothing()
     {
         var folder = DownloadFolder.Open(Path.Combine(_temporary.Path, "new"));
-        var paths = await Task.WhenAll(Enumerable.Range(0, 4).Select(index => Task.Run(() => folder.Save("../film.mp4", new byte[] { (byte)index }))));
+        var paths = await Task.WhenAll(
+            Enumerable.Range(0, 4).Select(index => Task.Run(() => folder.Save("../film.mp4", new byte[] { (byte)index }))));
 
         Assert.Equal(["film (2).mp4", "film (3).mp4", "film (4).mp4", "film.mp4"], _temporary.Files);
         Assert.Equal([0, 1, 2, 3], paths.Select(path => File.ReadAllBytes(path).Single()));

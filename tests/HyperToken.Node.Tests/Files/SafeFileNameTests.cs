@@ -21,7 +21,8 @@ public sealed class SafeFileNameTests
     [InlineData("..", "file")]
     [InlineData("folder/", "file")]
     [InlineData("", "file")]
-    public void A_name_should_have_no_path_and_no_meaning_to_any_system(string told, string safe) => Assert.Equal(safe, SafeFileName.Of(told));
+    public void A_name_should_have_no_path_and_no_meaning_to_any_system(string told, string safe) =>
+        Assert.Equal(safe, SafeFileName.Of(told));
 
     [Theory]
     [InlineData("x")]

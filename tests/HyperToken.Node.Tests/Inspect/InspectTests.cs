@@ -58,7 +58,8 @@ public sealed class InspectTests : IAsyncLifetime
         var (exitCode, output, _) = await RunAsync(_address, "table", "--json");
 
         Assert.Equal(0, exitCode);
-        var table = JsonSerializer.Deserialize<TableView>(Assert.Single(output.Split('\n', StringSplitOptions.RemoveEmptyEntries)), JsonSerializerOptions.Web)!;
+        var table = JsonSerializer.Deserialize<TableView>(
+            Assert.Single(output.Split('\n', StringSplitOptions.RemoveEmptyEntries)), JsonSerializerOptions.Web)!;
         Assert.Equal(
             _peers[1..].Select(peer => peer.Id.ToString()).Order(), table.Buckets.SelectMany(bucket => bucket.Contacts).Order());
     }

@@ -18,7 +18,9 @@ public sealed class UpAdminTests
 
         Assert.Equal(PeerId.Derive(1, 0).ToString(), (await InspectAsync(address, "peer")).GetProperty("id").GetString());
         Assert.Equal(PeerId.Derive(1, 3).ToString(), (await InspectAsync(address, "table", "3")).GetProperty("id").GetString());
-        Assert.Equal(PeerId.Derive(1, 4).ToString(), (await InspectAsync(address, "links", PeerId.Derive(1, 4).ToString()[..12])).GetProperty("id").GetString());
+        Assert.Equal(
+            PeerId.Derive(1, 4).ToString(),
+            (await InspectAsync(address, "links", PeerId.Derive(1, 4).ToString()[..12])).GetProperty("id").GetString());
         Assert.Equal(10, (await InspectAsync(address, "peers")).GetProperty("peers").GetArrayLength());
         Assert.True((await InspectAsync(address, "lookup", PeerId.Derive(1, 5).ToString())).GetProperty("found").GetBoolean());
         using var unknown = await NodeProcess.RunAsync([], "inspect", address, "table", "99");
@@ -26,7 +28,9 @@ public sealed class UpAdminTests
         Assert.Contains("no live peer has the number 99", unknown.Error);
 
         using var http = new HttpClient();
-        Assert.Contains($"hypertoken_link_open{{hypertoken_peer_id=\"{PeerId.Derive(1, 0).ShortId}\"}} ", await http.GetStringAsync(new Uri($"{address}metrics")));
+        Assert.Contains(
+            $"hypertoken_link_open{{hypertoken_peer_id=\"{PeerId.Derive(1, 0).ShortId}\"}} ",
+            await http.GetStringAsync(new Uri($"{address}metrics")));
 
         // The first peer is among the dead.
         await up.Input.WriteLineAsync("/kill 90%");

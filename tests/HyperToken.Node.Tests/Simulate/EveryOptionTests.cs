@@ -31,7 +31,8 @@ public sealed class EveryOptionTests
 
     [Fact]
     public void Every_option_should_be_in_a_command() =>
-        Assert.Empty(SimulationSettings.All.Select(setting => setting.OptionName).Except(Commands.SelectMany(command => command.Split(' '))));
+        Assert.Empty(
+            SimulationSettings.All.Select(setting => setting.OptionName).Except(Commands.SelectMany(command => command.Split(' '))));
 
     [Theory]
     [MemberData(nameof(AllCommands))]
@@ -51,7 +52,8 @@ public sealed class EveryOptionTests
     public async Task Random_combinations_of_options_should_run_or_be_refused_in_one_line(int seed)
     {
         var random = new Random(seed);
-        string[] options = [.. Commands.SelectMany(command => command[2..].Split(" --")).Where(option => !option.StartsWith("peers", StringComparison.Ordinal))];
+        string[] options = [.. Commands.SelectMany(command => command[2..].Split(" --")).Where(option =>
+            !option.StartsWith("peers", StringComparison.Ordinal))];
         var exitCodes = new List<int>();
         for (var round = 0; round < 6; round++)
         {
@@ -60,7 +62,9 @@ public sealed class EveryOptionTests
 
             var (exitCode, output, error) = await Verb.RunAsync(command);
 
-            Assert.True(exitCode == 0 ? output.Length > 0 : exitCode == 2 && !error.TrimEnd().Contains('\n'), $"{string.Join(' ', command)}: {error}");
+            Assert.True(
+                exitCode == 0 ? output.Length > 0 : exitCode == 2 && !error.TrimEnd().Contains('\n'),
+                $"{string.Join(' ', command)}: {error}");
             exitCodes.Add(exitCode);
         }
 

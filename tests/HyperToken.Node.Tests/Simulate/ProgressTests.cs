@@ -11,8 +11,10 @@ public sealed class ProgressTests
     {
         var text = new ProgressText();
 
-        Assert.Equal("run 2 of 3, 1000 peers kademlia: building, 0.1 M events, 0.05 M/s", text.Of(At(2, SimulationPhase.Building, null, 2)));
-        Assert.Equal("run 2 of 3, 1000 peers kademlia: broadcasts 0 %, 0.2 M events, 0.05 M/s", text.Of(At(2, SimulationPhase.Broadcasting, 0, 4)));
+        Assert.Equal(
+            "run 2 of 3, 1000 peers kademlia: building, 0.1 M events, 0.05 M/s", text.Of(At(2, SimulationPhase.Building, null, 2)));
+        Assert.Equal(
+            "run 2 of 3, 1000 peers kademlia: broadcasts 0 %, 0.2 M events, 0.05 M/s", text.Of(At(2, SimulationPhase.Broadcasting, 0, 4)));
         Assert.Equal(
             "run 2 of 3, 1000 peers kademlia: broadcasts 25 %, 0.5 M events, 0.05 M/s, 18 s left",
             text.Of(At(2, SimulationPhase.Broadcasting, 0.25, 10)));
@@ -61,11 +63,15 @@ public sealed class ProgressTests
 
         var written = terminal.ToString();
         Assert.DoesNotContain('\n', written);
-        Assert.Equal(["", "run 1 of 3, 1000 peers kademl\u001b[K", "run 1 of 3, 1000 peers kademl\u001b[K", "\u001b[K"], written.Split('\r'));
+        Assert.Equal(
+            ["", "run 1 of 3, 1000 peers kademl\u001b[K", "run 1 of 3, 1000 peers kademl\u001b[K", "\u001b[K"], written.Split('\r'));
     }
 
     private static string[] Lines(StringWriter writer) => writer.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     private static SimulationBatchProgress At(int run, SimulationPhase phase, double? done, double seconds) => new(
-        run, 3, new SimulationOptions(), new SimulationProgress(phase, done, (long)(seconds * 50_000), 50_000, TimeSpan.FromSeconds(seconds)));
+        run,
+        3,
+        new SimulationOptions(),
+        new SimulationProgress(phase, done, (long)(seconds * 50_000), 50_000, TimeSpan.FromSeconds(seconds)));
 }

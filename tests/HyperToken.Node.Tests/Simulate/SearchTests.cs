@@ -55,7 +55,10 @@ public sealed class SearchTests
         var finding = Assert.Single(json.RootElement.GetProperty("findings").EnumerateArray());
         Assert.Equal(["seed", "invariant", "figures", "scenario", "command"], Names(finding));
         Assert.Equal(
-            ["9", "nothing is delivered twice", "3 deliveries", FaultSearch.Describe(FaultSearch.ScenarioOf(9)), "hypertoken simulate --search 1 --seed 9"],
+            [
+                "9", "nothing is delivered twice",
+                "3 deliveries", FaultSearch.Describe(FaultSearch.ScenarioOf(9)), "hypertoken simulate --search 1 --seed 9",
+            ],
             finding.EnumerateObject().Select(field => field.Value.ToString()));
     }
 

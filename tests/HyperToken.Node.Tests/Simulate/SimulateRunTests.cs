@@ -105,7 +105,11 @@ public sealed class SimulateRunTests : IDisposable
     [Fact]
     public void Results_name_the_case_of_their_run()
     {
-        var settings = new SimulateSettings { Runs = [new(new(), "1 % loss", Expectations.None), new(new(), null, Expectations.None)], Format = OutputFormat.Json };
+        var settings = new SimulateSettings
+        {
+            Runs = [new(new(), "1 % loss", Expectations.None), new(new(), null, Expectations.None)],
+            Format = OutputFormat.Json,
+        };
         new SimulateRun(settings, new FakeSimulator().Run, new ProgressTicker(_error), _output, _error).Run(CancellationToken.None);
 
         using var json = JsonDocument.Parse(Output);
@@ -124,7 +128,8 @@ public sealed class SimulateRunTests : IDisposable
     public void A_broken_limit_is_printed_and_costs_exit_code_1()
     {
         Assert.Equal(1, Run(OutputFormat.Csv, expected: Expect(atMost: 19.5)));
-        Assert.Contains("broken: run 2 (20 peers kademlia, tree, build protocol, seed 1): copiesPerPeer is 20, at most 19.5 allowed", Error);
+        Assert.Contains(
+            "broken: run 2 (20 peers kademlia, tree, build protocol, seed 1): copiesPerPeer is 20, at most 19.5 allowed", Error);
         Assert.EndsWith("limits: 3 checked, 3 broken\n", Error.ReplaceLineEndings("\n"));
         Assert.DoesNotContain("broken", Output);
     }
@@ -161,7 +166,12 @@ public sealed class SimulateRunTests : IDisposable
                     _stop.Cancel();
             },
         };
-        var settings = new SimulateSettings { Runs = [.. Sizes.Select(size => new PlannedRun(size, null, expected ?? Expectations.None))], Format = format, Plots = plots };
+        var settings = new SimulateSettings
+        {
+            Runs = [.. Sizes.Select(size => new PlannedRun(size, null, expected ?? Expectations.None))],
+            Format = format,
+            Plots = plots,
+        };
         return new SimulateRun(settings, simulator.Run, new ProgressTicker(_error), _output, _error).Run(_stop.Token);
     }
 }

@@ -59,7 +59,10 @@ public sealed class SimulateVerbTests
         Assert.True(examples.Count >= 9);
         foreach (var example in examples)
         {
-            var arguments = example.Trim().Replace("--plot plots", $"--plot {folder.Path}").Replace("--report ", $"--report {folder.Path}/").Split(' ')[2..];
+            var arguments = example.Trim()
+                .Replace("--plot plots", $"--plot {folder.Path}")
+                .Replace("--report ", $"--report {folder.Path}/")
+                .Split(' ')[2..];
             var (exitCode, _, error, _) = await RunAsync(arguments);
             Assert.Equal((0, ""), (exitCode, WithoutWrittenFiles(error)));
         }
@@ -72,7 +75,8 @@ public sealed class SimulateVerbTests
             ("--peers 300 --plan epidemic --build warm --broadcasts 5 --rate 2.5 --size 64 --large 100000@2 --max-whole 65536 "
             + "--latency lognormal:40,0.5 --latency-model frame --loss 0.1 --bandwidth 125000 --processing 5000 "
             + "--dial-cost --max-links 128 --crash 0.2 --crash-window 0..500 --holes 0.3 --partition 0.5@1000+60000,oneway "
-            + "--churn 600,30,0.6 --slow 0.1@5 --settle 2 --lookups 100 --stale 0.5 --k 16 --alpha 5 --fan-out 8 --ttl 6 --seed 7 --threads 1 --duration 30").Split(' '));
+            + "--churn 600,30,0.6 --slow 0.1@5 --settle 2 --lookups 100 --stale 0.5 --k 16 --alpha 5 --fan-out 8 --ttl 6 --seed 7 "
+            + "--threads 1 --duration 30").Split(' '));
 
         Assert.Equal((0, ""), (exitCode, error));
         Assert.Equal(
@@ -206,7 +210,9 @@ public sealed class SimulateVerbTests
     {
         var (exitCode, _, error, _) = await RunAsync("--seed", "1,2", "--seeds", "3");
 
-        Assert.Equal((2, "hypertoken: --seeds counts from --seed, which is '1,2'; give --seed one whole number, or leave out --seeds.\n"), (exitCode, error));
+        Assert.Equal(
+            (2, "hypertoken: --seeds counts from --seed, which is '1,2'; give --seed one whole number, or leave out --seeds.\n"),
+            (exitCode, error));
     }
 
     [Theory]
@@ -226,7 +232,8 @@ public sealed class SimulateVerbTests
     [Fact]
     public async Task Sizes_and_times_take_units()
     {
-        var run = Assert.Single((await RunAsync("--size", "512 KB", "--large", "1MiB@2", "--bandwidth", "4mb", "--duration", "1 min")).Runs);
+        var run = Assert.Single(
+            (await RunAsync("--size", "512 KB", "--large", "1MiB@2", "--bandwidth", "4mb", "--duration", "1 min")).Runs);
 
         Assert.Equal((512_000, 1 << 20, 4_000_000, TimeSpan.FromMinutes(1)), (run.Size, run.Large!.Size, run.Bandwidth, run.Duration));
     }
@@ -245,7 +252,8 @@ public sealed class SimulateVerbTests
     private static string WithoutWrittenFiles(string error) =>
         string.Concat(error.Split('\n').Where(line => line.Split(' ')[0] is not ("plot:" or "report:")));
 
-    private static async Task<(int ExitCode, string Output, string Error, IReadOnlyList<SimulationOptions> Runs)> RunAsync(params string[] arguments)
+    private static async Task<(int ExitCode, string Output, string Error, IReadOnlyList<SimulationOptions> Runs)> RunAsync(
+        params string[] arguments)
     {
         var simulator = new FakeSimulator();
         using var output = new CapturedText();

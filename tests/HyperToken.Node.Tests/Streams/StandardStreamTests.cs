@@ -5,7 +5,8 @@ namespace HyperToken.Node.Tests.Streams;
 public sealed class StandardStreamTests
 {
     /// <summary>Opens descriptor 3 as a full pipe that nobody reads.</summary>
-    private const string FullPipe = """f=$(mktemp -u); mkfifo "$f"; exec 3<>"$f"; dd if=/dev/zero of="$f" oflag=nonblock 2>/dev/null; rm "$f";""";
+    private const string FullPipe =
+        """f=$(mktemp -u); mkfifo "$f"; exec 3<>"$f"; dd if=/dev/zero of="$f" oflag=nonblock 2>/dev/null; rm "$f";""";
 
     private static readonly string[] Anywhere = ["--listen", "127.0.0.1:0", "--json"];
 

@@ -43,7 +43,8 @@ public sealed class EnvelopeCodecTests
     [Fact]
     public void An_envelope_that_peers_of_version_0_1_cannot_read_should_not_open()
     {
-        // They would close the link to whoever passes it on. Only the lower 32 bits of a field count for them, so the last one is a second body.
+        // They would close the link to whoever passes it on. Only the lower 32 bits of a field count for them, so the last one is a second
+        // body.
         byte[][] odd = [[0x00, 1], [0x02, 0], [0x8A, 0x80, 0x80, 0x80, 0x10, 0]];
         foreach (var field in odd)
         {

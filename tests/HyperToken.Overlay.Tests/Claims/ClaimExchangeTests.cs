@@ -295,7 +295,8 @@ public sealed class ClaimExchangeTests
 
         // Two claims that contradict each other have a tag of their own.
         Receive(new ClaimDigestFrame([(Key, ClaimTag.Conflict)]));
-        Assert.Equal(FrameVerdict.Malformed, Reply(1, Assert.Single(_output.TakeSent<FindClaimsFrame>()).Frame.Request, Make.Forged(Second)));
+        Assert.Equal(
+            FrameVerdict.Malformed, Reply(1, Assert.Single(_output.TakeSent<FindClaimsFrame>()).Frame.Request, Make.Forged(Second)));
     }
 
     [Fact]
@@ -333,7 +334,9 @@ public sealed class ClaimExchangeTests
     {
         var self = Ids.Of(0);
         var others = Ids.Peers(400).Skip(1)
-            .Select(peer => self.DistanceTo(peer.Id).LeadingZeros < 2 ? peer : new Contact(peer.Id, Contact.InProcessAddress, plans: PlanSet.All & ~PlanSet.Claims));
+            .Select(peer => self.DistanceTo(peer.Id).LeadingZeros < 2
+                ? peer
+                : new Contact(peer.Id, Contact.InProcessAddress, plans: PlanSet.All & ~PlanSet.Claims));
         _peer.Handle(new SnapshotPublished(Tables.Snapshot(self, others)), default, _output);
         Answer(new KeepClaimFrame(5, Make.Claim(Make.Alice, self, 1)));
         _peer.Advance(Make.At(5), _output);
@@ -348,7 +351,8 @@ public sealed class ClaimExchangeTests
         Answer(new KeepClaimFrame(5, First));
         Assert.Equal(1, ListsAfterConnecting(neighbour, second: 0));
         Assert.Equal(0, ListsAfterConnecting(neighbour, second: 10));
-        Assert.Equal(1, ListsAfterConnecting(new Contact(neighbour.Id, Contact.InProcessAddress, sequence: neighbour.Sequence + 1), second: 20));
+        Assert.Equal(
+            1, ListsAfterConnecting(new Contact(neighbour.Id, Contact.InProcessAddress, sequence: neighbour.Sequence + 1), second: 20));
 
         int ListsAfterConnecting(Contact contact, double second)
         {
@@ -397,7 +401,8 @@ public sealed class ClaimExchangeTests
     private ulong Found(Contact[] keepers)
     {
         var lookup = Assert.Single(_output.Take<LookupRequested>());
-        _peer.Handle(new LookupCompleted(lookup.Number, LookupPurpose.Claim, new LookupResult(Key, keepers, 0, 0, 0, false)), default, _output);
+        _peer.Handle(
+            new LookupCompleted(lookup.Number, LookupPurpose.Claim, new LookupResult(Key, keepers, 0, 0, 0, false)), default, _output);
         return lookup.Number;
     }
 

@@ -96,7 +96,8 @@ public sealed class ClaimNetworkTests
     [Fact]
     public void Leaves_should_make_and_find_claims_and_hear_of_contradictions_but_keep_nothing()
     {
-        var network = new VirtualNetwork(new PeerSettings { Strategy = RoutingStrategy.Hybrid, Supernode = SupernodePreset.Quick.Settings });
+        var network = new VirtualNetwork(
+            new PeerSettings { Strategy = RoutingStrategy.Hybrid, Supernode = SupernodePreset.Quick.Settings });
         network.JoinAll(40, TimeSpan.FromMilliseconds(100L));
         network.RunFor(TimeSpan.FromMinutes(1));
         var leaves = network.Nodes.Where(node => node.Peer.Peer.Neighbours.Role!.Role == PeerRole.Leaf).ToList();
@@ -164,7 +165,8 @@ public sealed class ClaimNetworkTests
     private static ClaimResult Do(VirtualNetwork network, VirtualNode author, Claim claim) =>
         Ask(network, author, peer => peer.MakeClaim(claim, network.Now));
 
-    private static ClaimResult Find(VirtualNetwork network, VirtualNode asker) => Ask(network, asker, peer => peer.FindClaims(Key, network.Now));
+    private static ClaimResult Find(VirtualNetwork network, VirtualNode asker) =>
+        Ask(network, asker, peer => peer.FindClaims(Key, network.Now));
 
     private static ClaimResult Ask(VirtualNetwork network, VirtualNode node, Action<LocalPeer> question)
     {

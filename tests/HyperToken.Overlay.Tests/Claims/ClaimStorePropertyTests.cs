@@ -45,7 +45,8 @@ public sealed class ClaimStorePropertyTests
             foreach (var key in Keys)
             {
                 var after = store.Find(key, date);
-                foreach (var claim in before.GetValueOrDefault(key, []).Where(claim => claim.Until > date.AddSeconds(10) && after.Count > 0))
+                foreach (var claim in before.GetValueOrDefault(key, []).Where(claim =>
+                    claim.Until > date.AddSeconds(10) && after.Count > 0))
                     Assert.Contains(after, claim.HasSameStatement);
 
                 before[key] = after;
@@ -68,7 +69,16 @@ public sealed class ClaimStorePropertyTests
         for (var seed = 1UL; seed <= 10; seed++)
             Run(seed, (_, _, _, outcome, _) => seen.Add(outcome));
 
-        Assert.Superset(new HashSet<ClaimOutcome> { ClaimOutcome.Kept, ClaimOutcome.Conflict, ClaimOutcome.Ended, ClaimOutcome.Full, ClaimOutcome.Busy }, seen);
+        Assert.Superset(
+            new HashSet<ClaimOutcome>
+            {
+                ClaimOutcome.Kept,
+                ClaimOutcome.Conflict,
+                ClaimOutcome.Ended,
+                ClaimOutcome.Full,
+                ClaimOutcome.Busy,
+            },
+            seen);
     }
 
     private static void Run(ulong seed, Action<PeerCounters, ClaimStore, Claim, ClaimOutcome, DateTimeOffset> check)

@@ -151,7 +151,13 @@ public sealed class ClaimStoreTests
     public void A_restart_should_bring_back_what_was_kept_whatever_its_author_may_write_now()
     {
         var store = Store(new ClaimSettings { MaxKeys = 3, MaxClaimsOfAuthor = 1, AuthorBurst = 1 });
-        Claim[] kept = [Make.Claim(Make.Alice, Keys[0], 1), Make.Claim(Make.Alice, Keys[0], 2), Make.Claim(Make.Alice, Keys[1], 1), Make.Claim(Make.Alice, Keys[2], 1)];
+        Claim[] kept =
+        [
+            Make.Claim(Make.Alice, Keys[0], 1),
+            Make.Claim(Make.Alice, Keys[0], 2),
+            Make.Claim(Make.Alice, Keys[1], 1),
+            Make.Claim(Make.Alice, Keys[2], 1),
+        ];
         foreach (var claim in (Claim[])[.. kept, Make.Claim(Make.Bob, Keys[0], 3), kept[0], Make.Claim(Make.Bob, Keys[5], 1, until: 10)])
             store.Restore(claim, Make.Date(10));
 
@@ -164,7 +170,8 @@ public sealed class ClaimStoreTests
         Assert.Equal([(Keys[7], 0)], Changes(store));
     }
 
-    private static IEnumerable<(PeerId Key, int Claims)> Changes(ClaimStore store) => store.TakeChanges().Select(change => (change.Key, change.Claims.Count));
+    private static IEnumerable<(PeerId Key, int Claims)> Changes(ClaimStore store) =>
+        store.TakeChanges().Select(change => (change.Key, change.Claims.Count));
 
     private static ClaimOutcome Put(ClaimStore store, Claim claim) => store.Put(claim, Self, Make.Date(0), default);
 

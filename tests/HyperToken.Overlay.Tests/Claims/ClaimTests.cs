@@ -31,7 +31,8 @@ public sealed class ClaimTests
     {
         // For any ECDSA signature a second public key can be computed that fits it, too.
         var claim = Make.Claim(Make.Alice, Ids.Of(1), 7, until: 0x0102);
-        byte[] signed = [.. "hypertoken claim v1\0"u8, .. Ids.Of(1).ToByteArray(), .. Make.Alice.Id.ToByteArray(), 0, 0, 0, 0, 0, 0, 1, 2, 7];
+        byte[] signed =
+            [.. "hypertoken claim v1\0"u8, .. Ids.Of(1).ToByteArray(), .. Make.Alice.Id.ToByteArray(), 0, 0, 0, 0, 0, 0, 1, 2, 7];
         Assert.True(KeyPair.Verify(Make.Alice.PublicKey.Span, signed, claim.Signature.Span));
     }
 

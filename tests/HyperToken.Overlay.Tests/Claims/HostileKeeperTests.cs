@@ -51,7 +51,8 @@ public sealed class HostileKeeperTests
         var network = Network(seed: 1);
         Surround(network);
         Ask(network, network.Nodes[7], peer => peer.MakeClaim(Make.Claim(Make.Alice, Key, 1, Until), network.Now));
-        Assert.True(Ask(network, network.Nodes[8], peer => peer.MakeClaim(Make.Claim(Make.Alice, Key, 2, Until), network.Now)).Result.IsConflict);
+        Assert.True(
+            Ask(network, network.Nodes[8], peer => peer.MakeClaim(Make.Claim(Make.Alice, Key, 2, Until), network.Now)).Result.IsConflict);
         network.RunFor(TimeSpan.FromSeconds(5));
         Assert.All(network.Nodes.Where(node => node.Lie is null), node => Assert.Equal(1, node.Counters.ClaimConflicts));
     }

@@ -33,7 +33,9 @@ public sealed class KeeperRangeTests
     [Fact]
     public void Only_peers_that_know_claims_should_count()
     {
-        var mixed = All.Select((peer, i) => i % 4 == 0 ? peer : new Contact(peer.Id, Contact.InProcessAddress, plans: PlanSet.All & ~PlanSet.Claims)).ToArray();
+        var mixed =
+            All.Select((peer, i) =>
+                i % 4 == 0 ? peer : new Contact(peer.Id, Contact.InProcessAddress, plans: PlanSet.All & ~PlanSet.Claims)).ToArray();
         var densities = Enumerable.Range(0, 100).Select(i => RegionOf(i, mixed).Density).ToList();
         Assert.InRange(densities.Average(), Peers / 4 * 0.8, Peers / 4 * 1.3);
     }

@@ -18,5 +18,6 @@ internal static class Make
         Overlay.Claims.Claim.Sign(author, key, Enumerable.Repeat(value, bytes).ToArray(), DateTimeOffset.FromUnixTimeSeconds(until));
 
     /// <summary>Creates a claim with a signature that does not belong to it.</summary>
-    public static Claim Forged(Claim claim) => Overlay.Claims.Claim.FromWire(claim.Key, claim.UntilSeconds + 1, claim.Value, claim.PublicKey, claim.Signature);
+    public static Claim Forged(Claim claim) =>
+        Overlay.Claims.Claim.FromWire(claim.Key, claim.UntilSeconds + 1, claim.Value, claim.PublicKey, claim.Signature);
 }

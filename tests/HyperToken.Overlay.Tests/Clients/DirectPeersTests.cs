@@ -3,13 +3,16 @@ using HyperToken.Overlay.Clients;
 
 namespace HyperToken.Overlay.Tests.Clients;
 
-/// <summary>Clients with <c>hypertoken.js</c> name those that got a broadcast directly. That concerns relays only, so nobody else receives it.</summary>
+/// <summary>
+/// Clients with <c>hypertoken.js</c> name those that got a broadcast directly. That concerns relays only, so nobody else receives it.
+/// </summary>
 public sealed class DirectPeersTests
 {
     [Theory]
     [InlineData("""{"type":"a","directPeerIds":["p","q"]}""", """{"type":"a","fromPeerId":"peer-1"}""")]
     [InlineData("""{"type":"a", "directPeerIds" : ["p","q"] , "b":1}""", """{"type":"a" , "b":1,"fromPeerId":"peer-1"}""")]
-    [InlineData("""{"a":1,"direct\u0050eerIds":["p",{"x":[]},7,"\u0071"],"fromPeerId":"x","b":1}""", """{"a":1,"fromPeerId":"peer-1","b":1}""")]
+    [InlineData(
+        """{"a":1,"direct\u0050eerIds":["p",{"x":[]},7,"\u0071"],"fromPeerId":"x","b":1}""", """{"a":1,"fromPeerId":"peer-1","b":1}""")]
     [InlineData("""{"fromPeerId":"x","directPeerIds":["p","q"],"b":1,"fromPeerId":"y"}""", """{"fromPeerId":"peer-1","b":1}""")]
     [InlineData("""{"a":1,"directPeerIds":["o"],"b":1,"directPeerIds":["p","q"]}""", """{"a":1,"b":1,"fromPeerId":"peer-1"}""")]
     [InlineData("""{"directPeerIds":["p","q"],"a":1}""", """{"directPeerIds":["p","q"],"a":1,"fromPeerId":"peer-1"}""")]
@@ -40,7 +43,8 @@ public sealed class DirectPeersTests
     public void Anything_else_names_nobody(string sent, int count)
     {
         Assert.Equal(count, Read(Encoding.UTF8.GetBytes(sent)).DirectPeerIds!.Count);
-        Assert.Equal(count, Read(new ServerMessage(MessageFormat.Json, Encoding.UTF8.GetBytes(sent)).In(MessageFormat.Binary)).DirectPeerIds!.Count);
+        Assert.Equal(
+            count, Read(new ServerMessage(MessageFormat.Json, Encoding.UTF8.GetBytes(sent)).In(MessageFormat.Binary)).DirectPeerIds!.Count);
     }
 
     [Fact]

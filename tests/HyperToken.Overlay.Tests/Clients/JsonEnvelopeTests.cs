@@ -152,7 +152,8 @@ public sealed class JsonEnvelopeTests
 
         Assert.Null(ClientMessage.TryRead(sent, out var message));
         var received = message!.From("peer-1").In(MessageFormat.Json);
-        Assert.Equal("{\"a\":\"\uFFFDä\uFFFD\uFFFD\uFFFD\",\"fromPeerId\":\"peer-1\"}", new UTF8Encoding(false, true).GetString(received.Span));
+        Assert.Equal(
+            "{\"a\":\"\uFFFDä\uFFFD\uFFFD\uFFFD\",\"fromPeerId\":\"peer-1\"}", new UTF8Encoding(false, true).GetString(received.Span));
     }
 
     [Fact]

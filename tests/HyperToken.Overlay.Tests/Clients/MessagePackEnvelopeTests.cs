@@ -45,7 +45,8 @@ public sealed class MessagePackEnvelopeTests
     [InlineData(65_535, "df00010000")]
     public void The_head_of_the_map_grows(int keys, string head)
     {
-        var frame = ClientBytes.Frame((keys < 16 ? $"{0x80 + keys:x2}" : $"de{keys:x4}") + string.Concat(Enumerable.Repeat("a161c0", keys)));
+        var frame = ClientBytes.Frame(
+            (keys < 16 ? $"{0x80 + keys:x2}" : $"de{keys:x4}") + string.Concat(Enumerable.Repeat("a161c0", keys)));
         Assert.Null(ClientMessage.TryRead(frame, out var message));
 
         Assert.Null(BinaryFrame.TryUnpack(message!.From("p1").In(MessageFormat.Binary), 1 << 20, out var body));

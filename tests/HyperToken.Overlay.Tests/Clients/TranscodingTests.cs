@@ -37,7 +37,8 @@ public sealed class TranscodingTests
     [InlineData("9223372036854775807", "cb43e0000000000000")]
     [InlineData("9223372036854775808", "cb43e0000000000000")]
     [InlineData("123456789012345678901234567890", "cb45f8ee90ff6c373e")]
-    public void Numbers_become_the_shortest_integer_or_a_double(string json, string hex) => Assert.Equal(hex, ClientBytes.ValueInBinary(json));
+    public void Numbers_become_the_shortest_integer_or_a_double(string json, string hex) =>
+        Assert.Equal(hex, ClientBytes.ValueInBinary(json));
 
     [Theory]
     [InlineData("null", "c0")]
@@ -112,7 +113,8 @@ public sealed class TranscodingTests
     [InlineData("c40300ff0a", """{"0":0,"1":255,"2":10}""")]
     [InlineData("d40501", """{"type":5,"data":{"0":1}}""")]
     [InlineData("c700fe", """{"type":-2,"data":{}}""")]
-    public void MessagePack_becomes_what_JavaScript_makes_of_it(string hex, string json) => Assert.Equal(json, ClientBytes.ValueInJson(hex));
+    public void MessagePack_becomes_what_JavaScript_makes_of_it(string hex, string json) =>
+        Assert.Equal(json, ClientBytes.ValueInJson(hex));
 
     [Theory]
     [InlineData("d6ff00000000", "\"1970-01-01T00:00:00.000Z\"")]

@@ -49,7 +49,8 @@ public abstract class HandlerTest : ServiceTest
     private protected object? Ask(ServiceNode node, SteeringRequest request)
     {
         List<object?> answers = [];
-        node.Process.Do(() => node.Process.Parts.Signal(new LogRequest(request with { Caller = new HostRef((Action<object?>)answers.Add) })));
+        node.Process.Do(() =>
+            node.Process.Parts.Signal(new LogRequest(request with { Caller = new HostRef((Action<object?>)answers.Add) })));
         Run(10);
         return Assert.Single(answers);
     }

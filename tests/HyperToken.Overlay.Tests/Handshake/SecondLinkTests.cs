@@ -16,7 +16,8 @@ public sealed class SecondLinkTests
         Assert.False(KeepsOwnDial(Ids[1], new Contact(Ids[0])));
 
         bool KeepsOwnDial(PeerId self, Contact other) =>
-            SecondLink.Decide(self, (other, isOwnFirst), (other, !isOwnFirst)) == (isOwnFirst ? SecondLink.Verdict.Redundant : SecondLink.Verdict.Replaces);
+            SecondLink.Decide(self, (other, isOwnFirst), (other, !isOwnFirst))
+            == (isOwnFirst ? SecondLink.Verdict.Redundant : SecondLink.Verdict.Replaces);
     }
 
     [Fact]

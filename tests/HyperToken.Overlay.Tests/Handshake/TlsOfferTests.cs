@@ -11,7 +11,13 @@ public sealed class TlsOfferTests
         var wishes = Enum.GetValues<TlsPreference>();
         var agreed = from one in wishes from other in wishes where TlsOffer.IsAgreed(Nonce(one), Nonce(other)) select (one, other);
 
-        Assert.Equal([(TlsPreference.Supported, TlsPreference.Preferred), (TlsPreference.Preferred, TlsPreference.Supported), (TlsPreference.Preferred, TlsPreference.Preferred)], agreed);
+        Assert.Equal(
+            [
+                (TlsPreference.Supported, TlsPreference.Preferred),
+                (TlsPreference.Preferred, TlsPreference.Supported),
+                (TlsPreference.Preferred, TlsPreference.Preferred),
+            ],
+            agreed);
     }
 
     [Fact]
@@ -19,12 +25,16 @@ public sealed class TlsOfferTests
     {
         using var keys = KeyPair.Generate();
         using var otherKeys = KeyPair.Generate();
-        var (dialler, listener) = (new LinkHandshake(keys, isDialler: true, Nonce(TlsPreference.Preferred)), new LinkHandshake(otherKeys, isDialler: false, Nonce(TlsPreference.Preferred)));
+        var (dialler, listener) = (
+            new LinkHandshake(keys, isDialler: true, Nonce(TlsPreference.Preferred)),
+            new LinkHandshake(otherKeys, isDialler: false, Nonce(TlsPreference.Preferred)));
         listener.Receive(Stripped(dialler.Challenge), out var listenersProof);
         dialler.Receive(Stripped(listener.Challenge), out var diallersProof);
 
         Assert.False(dialler.AgreesOnTls || listener.AgreesOnTls);
-        Assert.Equal((HandshakeError.BadProof, HandshakeError.BadProof), (dialler.Receive(listenersProof.Span, out _), listener.Receive(diallersProof.Span, out _)));
+        Assert.Equal(
+            (HandshakeError.BadProof, HandshakeError.BadProof),
+            (dialler.Receive(listenersProof.Span, out _), listener.Receive(diallersProof.Span, out _)));
     }
 
     private static byte[] Nonce(TlsPreference wish)

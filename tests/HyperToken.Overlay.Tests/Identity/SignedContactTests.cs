@@ -63,9 +63,11 @@ public sealed class SignedContactTests : IDisposable
     public void Key_and_signature_should_stand_behind_the_rest_on_the_wire()
     {
         var id = new PeerId(Enumerable.Range(32, 32).Select(i => (byte)i).ToArray());
-        var signed = Contact.FromWire(new Contact(id, "ws://b:1", plans: PlanSet.Naive | PlanSet.Epidemic, sequence: 9), new byte[] { 1, 2, 3 }, new byte[] { 4, 5 });
+        var signed = Contact.FromWire(
+            new Contact(id, "ws://b:1", plans: PlanSet.Naive | PlanSet.Epidemic, sequence: 9), new byte[] { 1, 2, 3 }, new byte[] { 4, 5 });
         Assert.Equal(
-            "01010a390a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f120877733a2f2f623a31200328093203010203" + "3a020405" + "120101",
+            "01010a390a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f120877733a2f2f623a31200328093203010203"
+            + "3a020405" + "120101",
             Convert.ToHexStringLower(FrameCodec.Encode(new HelloFrame(signed)).Head.Span));
     }
 
@@ -73,7 +75,9 @@ public sealed class SignedContactTests : IDisposable
     public void A_signed_contact_should_come_over_the_wire_as_it_was()
     {
         var signed = Contact.Sign(_keys, Contact.NoAddress, ContactMode.Leaf, sequence: ulong.MaxValue);
-        Assert.Equal(FrameError.None, FrameCodec.TryDecode(FrameCodec.Encode(new HelloFrame(signed)), FrameCodec.DefaultMaxFrameBytes, out var frame));
+        Assert.Equal(
+            FrameError.None,
+            FrameCodec.TryDecode(FrameCodec.Encode(new HelloFrame(signed)), FrameCodec.DefaultMaxFrameBytes, out var frame));
         var read = Assert.IsType<HelloFrame>(frame).Contact;
         Assert.True(read.Verify());
         Assert.True(read.IsSameAs(signed));

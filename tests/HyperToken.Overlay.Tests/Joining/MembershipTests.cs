@@ -310,7 +310,8 @@ public sealed class MembershipTests
     [InlineData(true, 2)]
     public void A_round_should_look_up_the_own_id_twice_if_contacts_were_lost(bool isContactLost, int lookupsOfOwnId)
     {
-        _neighbours.Table = Tables.Snapshot(Self, Enumerable.Range(0, Settings.Kademlia.K).Select(i => new Contact(Ids.InBucket(Self, 254, i))));
+        _neighbours.Table = Tables.Snapshot(
+            Self, Enumerable.Range(0, Settings.Kademlia.K).Select(i => new Contact(Ids.InBucket(Self, 254, i))));
         var found = new LookupResult(Self, _neighbours.Table.Closest(Self, Settings.Kademlia.K), 1, 1, 0, false);
         _membership.Maintain(_output);
         if (isContactLost)

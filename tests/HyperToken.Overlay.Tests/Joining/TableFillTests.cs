@@ -84,7 +84,8 @@ public sealed class TableFillTests
     [InlineData(0, 5, false)]
     [InlineData(1, 0, true)]
     [InlineData(0, 6, true)]
-    public void The_own_id_should_be_looked_up_again_after_a_failure_or_with_many_new_neighbours(int failures, int newNeighbours, bool isRepeated)
+    public void The_own_id_should_be_looked_up_again_after_a_failure_or_with_many_new_neighbours(
+        int failures, int newNeighbours, bool isRepeated)
     {
         var first = Result(Settings.K, bucket: 254);
         var table = Tables.Snapshot(Self, first.Closest.Concat(Result(newNeighbours, bucket: 250).Closest));

@@ -63,7 +63,13 @@ public sealed class NeighbourSnapshotTests
     public void The_near_buckets_should_hold_no_more_than_the_k_closest()
     {
         var table = Tables.Snapshot(
-            TreeTables.Self, [.. TreeTables.InBucket(240, 8), .. TreeTables.InBucket(244, 12), .. TreeTables.InBucket(245, 1), .. TreeTables.InBucket(255, 9)]);
+            TreeTables.Self,
+            [
+                .. TreeTables.InBucket(240, 8),
+                .. TreeTables.InBucket(244, 12),
+                .. TreeTables.InBucket(245, 1),
+                .. TreeTables.InBucket(255, 9),
+            ]);
         Assert.Equal(245, table.NearHeight);
     }
 

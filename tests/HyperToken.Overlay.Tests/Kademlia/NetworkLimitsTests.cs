@@ -50,7 +50,10 @@ public sealed class NetworkLimitsTests
         var outcomes = See(index => $"ws://203.0.113.{index % 256}");
 
         Assert.Contains(SeenOutcome.Crowded, outcomes);
-        var buckets = Tables.All(_table.Snapshot()).GroupBy(entry => Self.DistanceTo(entry.Contact.Id).BucketIndex).Select(bucket => bucket.Count()).ToArray();
+        var buckets = Tables.All(_table.Snapshot())
+            .GroupBy(entry => Self.DistanceTo(entry.Contact.Id).BucketIndex)
+            .Select(bucket => bucket.Count())
+            .ToArray();
         Assert.All(buckets, count => Assert.InRange(count, 1, 2));
 
         // Beyond ten, contacts only enter buckets that would be empty.
@@ -63,7 +66,8 @@ public sealed class NetworkLimitsTests
     {
         See(index => index % 2 == 0 ? $"ws://203.0.113.{index % 256}" : $"ws://{20 + (index / 256)}.{index % 256}.0.1");
 
-        Assert.InRange(Tables.All(_table.Snapshot()).Count(entry => entry.Contact.Address.Contains("203.0.113", StringComparison.Ordinal)), 1, 16);
+        Assert.InRange(
+            Tables.All(_table.Snapshot()).Count(entry => entry.Contact.Address.Contains("203.0.113", StringComparison.Ordinal)), 1, 16);
         Assert.InRange(_table.Count, 100, 300);
     }
 
@@ -83,7 +87,9 @@ public sealed class NetworkLimitsTests
     {
         var bucket = Enumerable.Range(1, 200).Select(Ids.Of).Where(id => Self.DistanceTo(id).BucketIndex == 255).Take(21).ToArray();
         foreach (var (index, id) in bucket[..20].Index())
-            Assert.Equal(SeenOutcome.Added, _table.Seen(new Contact(id, index == 0 ? "ws://203.0.113.1" : $"ws://{20 + index}.0.0.1"), Instant.Zero));
+            Assert.Equal(
+                SeenOutcome.Added,
+                _table.Seen(new Contact(id, index == 0 ? "ws://203.0.113.1" : $"ws://{20 + index}.0.0.1"), Instant.Zero));
 
         var waiting = new Contact(bucket[20], "ws://203.0.113.2");
         Assert.Equal(_table.Seen(waiting, Instant.Zero), _table.Seen(waiting, Instant.Zero));

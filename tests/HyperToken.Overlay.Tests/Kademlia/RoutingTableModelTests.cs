@@ -48,7 +48,8 @@ public sealed class RoutingTableModelTests
         {
             foreach (var skipSuspects in new[] { false, true })
             {
-                Assert.Equal(snapshot.Closest(peer.Id, 5, skipSuspects).Select(contact => contact.Id), Closest(table, peer.Id, skipSuspects));
+                Assert.Equal(
+                    snapshot.Closest(peer.Id, 5, skipSuspects).Select(contact => contact.Id), Closest(table, peer.Id, skipSuspects));
                 var expected = Tables.All(snapshot)
                     .Where(entry => !skipSuspects || !entry.IsSuspect)
                     .Select(entry => entry.Contact.Id)
@@ -165,7 +166,8 @@ public sealed class RoutingTableModelTests
         Assert.Equal(expected.Count, snapshot.Count);
         Assert.True(Tables.All(expected).Select(Described).ToHashSet().SetEquals(Tables.All(snapshot).Select(Described)));
         foreach (var peer in Peers)
-            Assert.Equal(expected.Closest(peer.Id, 5).Select(contact => contact.Id), snapshot.Closest(peer.Id, 5).Select(contact => contact.Id));
+            Assert.Equal(
+                expected.Closest(peer.Id, 5).Select(contact => contact.Id), snapshot.Closest(peer.Id, 5).Select(contact => contact.Id));
     }
 
     private static (PeerId, int, TimeSpan?) Described(TableEntry entry) => (entry.Contact.Id, entry.Failures, entry.RoundTrip);

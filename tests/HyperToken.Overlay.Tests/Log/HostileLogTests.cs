@@ -81,7 +81,8 @@ public sealed class HostileLogTests : ServiceTest
             foreach (var entry in message.Page?.Entries ?? [])
             {
                 var body = Envelope.FromWire(entry.Content.Memory).OpenAll()[0];
-                entry.Content = ByteString.CopyFrom(Envelope.Seal(body with { Payload = new byte[1], Proof = isUnsigned ? null : body.Proof }).Bytes.Span);
+                entry.Content = ByteString.CopyFrom(
+                    Envelope.Seal(body with { Payload = new byte[1], Proof = isUnsigned ? null : body.Proof }).Bytes.Span);
             }
         };
         var node = FreePeer();
@@ -166,7 +167,8 @@ public sealed class HostileLogTests : ServiceTest
     {
         var (liar, publisher, other, node) = (FreePeer(), FreePeer(), FreePeer(), FreePeer());
         var last = 1_000_000UL;
-        liar.Tamper = message => message.Heads?.Heads.Add(new Head { Stream = publisher.Process.Stream.ToBytes(), Last = last++, LastAge = age });
+        liar.Tamper = message =>
+            message.Heads?.Heads.Add(new Head { Stream = publisher.Process.Stream.ToBytes(), Last = last++, LastAge = age });
         var subscriber = Subscribe(node);
         Publish(other, 1);
         for (var round = 1; round <= 3; round++)
@@ -198,7 +200,13 @@ public sealed class HostileLogTests : ServiceTest
         var (liar, node) = (FreePeer(), FreePeer(hasFile: true));
         Publish(node, 1);
         liar.Tamper = message => message.Heads?.Heads.Add(Enumerable.Range(0, LogFrame.MaxItems - 2).Select(_ =>
-            new Head { Stream = new StreamId(1, Service.Random.NextBits()).ToBytes(), Last = 1, LastAge = ulong.MaxValue, RememberFor = ulong.MaxValue }));
+            new Head
+            {
+                Stream = new StreamId(1, Service.Random.NextBits()).ToBytes(),
+                Last = 1,
+                LastAge = ulong.MaxValue,
+                RememberFor = ulong.MaxValue,
+            }));
         Run(30);
         Publish(liar, 3);
 
@@ -240,7 +248,10 @@ public sealed class HostileLogTests : ServiceTest
     }
 
     private static void ReceiveUnsigned(ServiceNode node, PeerId origin, ulong number) =>
-        Receive(node, Envelope.Seal(new EnvelopeBody(origin, Incarnation: 1, number, CreatedMicros: 0, "event", new byte[1])), MessageForm.Whole);
+        Receive(
+            node,
+            Envelope.Seal(new EnvelopeBody(origin, Incarnation: 1, number, CreatedMicros: 0, "event", new byte[1])),
+            MessageForm.Whole);
 
     private static void Receive(ServiceNode node, Envelope envelope, MessageForm form)
     {

@@ -123,7 +123,8 @@ public sealed class ChunkReceiverTests
         new(Ids.Of(0), settings, new SeenCache(TimeSpan.FromMinutes(1), 1000), _counters);
 
     private EnvelopeBody Whole(int origin = 1, int length = Length) => new(
-        Ids.Of(origin), 7, ++_sequence, 0, "film", Enumerable.Range(0, length).Select(index => (byte)(index / 7)).ToArray(), Ids.Of(0), "peer-1");
+        Ids.Of(origin), 7, ++_sequence, 0, "film", Enumerable.Range(0, length).Select(index => (byte)(index / 7)).ToArray(), Ids.Of(0),
+        "peer-1");
 
     private EnvelopeBody[] Cut(EnvelopeBody whole) => [.. Chunk.Split(whole, 1).Select(Again)];
 

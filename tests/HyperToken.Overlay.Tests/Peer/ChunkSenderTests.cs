@@ -143,7 +143,8 @@ public sealed class ChunkSenderTests
     [Fact]
     public void Messages_whose_chunks_are_refused_at_once_should_pause_between_attempts_and_end_once()
     {
-        _peer = new PeerComponent(Ids.Peer(0), Settings with { MaxRoutes = 1, RouteTimeout = TimeSpan.FromMinutes(1) }, 5, new RandomSource(1));
+        _peer = new PeerComponent(
+            Ids.Peer(0), Settings with { MaxRoutes = 1, RouteTimeout = TimeSpan.FromMinutes(1) }, 5, new RandomSource(1));
         _peer.Handle(new SnapshotPublished(Tables.Snapshot(Ids.Of(0), Target)), _now, _output);
         var small = Send(Target, 1);
         var large = Enumerable.Range(0, 128).Select(_ => Send(Target, 40_000)).ToArray();

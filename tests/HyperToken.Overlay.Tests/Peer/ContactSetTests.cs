@@ -8,7 +8,8 @@ namespace HyperToken.Overlay.Tests.Peer;
 public sealed class ContactSetTests
 {
     /// <summary>Peers that compete for the same slots, or for slots at the end of the hash table, where it wraps around.</summary>
-    private static readonly PeerId[] Crowded = [.. from home in new byte[] { 0, 1, 3, 14, 15, 31, 255 } from n in Enumerable.Range(0, 8) select At(home, n)];
+    private static readonly PeerId[] Crowded =
+        [.. from home in new byte[] { 0, 1, 3, 14, 15, 31, 255 } from n in Enumerable.Range(0, 8) select At(home, n)];
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 300, EndSize = 400)]
     public void Whatever_is_set_and_removed_should_be_found_as_in_a_dictionary(byte[] program)

@@ -261,7 +261,9 @@ public sealed class HandOversTests
 
     private void Keep(params int[] supernodes) => Assert.Equal(
         StoreOutcome.Stored,
-        _store.Put(LocateRecord.Create(Target, [.. supernodes.Select(distance => At(distance))], 1, SignedRecord.MaxTimeToLive, keys: null), _now));
+        _store.Put(
+            LocateRecord.Create(Target, [.. supernodes.Select(distance => At(distance))], 1, SignedRecord.MaxTimeToLive, keys: null),
+            _now));
 
     private MessageId Send()
     {

@@ -15,7 +15,8 @@ public sealed class IdleLinksTests
     public void Links_unused_for_the_timeout_should_be_due_and_no_others()
     {
         var almost = Timeout - TimeSpan.FromMicroseconds(1);
-        Assert.Equal([Ids.Of(2), Ids.Of(3)], Due(RoutingStrategy.Kademlia, null, (1, almost), (2, Timeout), (3, 2 * Timeout), (4, TimeSpan.Zero)));
+        Assert.Equal(
+            [Ids.Of(2), Ids.Of(3)], Due(RoutingStrategy.Kademlia, null, (1, almost), (2, Timeout), (3, 2 * Timeout), (4, TimeSpan.Zero)));
     }
 
     [Theory]
@@ -45,5 +46,6 @@ public sealed class IdleLinksTests
         Assert.Throws<ArgumentOutOfRangeException>(() => IdleLinks.Due([], TimeSpan.Zero, Now, RoutingStrategy.Kademlia));
 
     private static IEnumerable<PeerId> Due(RoutingStrategy strategy, RoleSnapshot? role, params (int Index, TimeSpan Unused)[] links) =>
-        IdleLinks.Due(links.Select(link => (Ids.Peer(link.Index), Now + -link.Unused)), Timeout, Now, strategy, role).Select(contact => contact.Id);
+        IdleLinks.Due(links.Select(link => (Ids.Peer(link.Index), Now + -link.Unused)), Timeout, Now, strategy, role).Select(contact =>
+            contact.Id);
 }

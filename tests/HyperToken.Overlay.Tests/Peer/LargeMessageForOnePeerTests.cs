@@ -67,7 +67,8 @@ public sealed class LargeMessageForOnePeerTests
         var from = network.Nodes[0];
         var targets = isLeaf ? network.Nodes.FindAll(IsLeaf) : StrangersTo(from, network);
         var chunks = 0;
-        network.Sent = (_, frame) => chunks += frame is RouteFrame route && route.Envelope.TryOpen(out var body) && body.ChunkCount > 1 ? 1 : 0;
+        network.Sent = (_, frame) =>
+            chunks += frame is RouteFrame route && route.Envelope.TryOpen(out var body) && body.ChunkCount > 1 ? 1 : 0;
         foreach (var old in targets.Where(node => node.Contact.Plans == Released).Take(3))
         {
             AssertDelivered(network, from, old, 1 << 20);
@@ -150,7 +151,8 @@ public sealed class LargeMessageForOnePeerTests
         network.RunFor(TimeSpan.FromMinutes(1));
 
         var delivered = Assert.Single(to.Delivered);
-        Assert.Equal((sent.Id, from.Id, to.Id, "film", 1), (delivered.Id, delivered.Origin, delivered.Target, delivered.Type, delivered.ChunkCount));
+        Assert.Equal(
+            (sent.Id, from.Id, to.Id, "film", 1), (delivered.Id, delivered.Origin, delivered.Target, delivered.Type, delivered.ChunkCount));
         Assert.True(delivered.Payload.Span.SequenceEqual(payload));
         Assert.Equal(0, to.Counters.LargeGivenUp);
     }

@@ -82,7 +82,8 @@ public sealed class LocalPeerTests
     public void What_a_host_says_while_it_is_given_a_frame_should_take_effect_afterwards()
     {
         var host = new LinkingHost();
-        var peer = new LocalPeer(Ids.Peer(0), new PeerSettings { Strategy = RoutingStrategy.Naive }, 1, new RandomSource(1), Instant.Zero, host);
+        var peer = new LocalPeer(
+            Ids.Peer(0), new PeerSettings { Strategy = RoutingStrategy.Naive }, 1, new RandomSource(1), Instant.Zero, host);
         host.Peer = peer;
         foreach (var contact in Ids.Peers(6)[1..])
             peer.Handle(new LinkOpened(contact), Instant.Zero);
@@ -111,7 +112,9 @@ public sealed class LocalPeerTests
         var peer = new LocalPeer(Ids.Peer(0), new PeerSettings(), 1, new RandomSource(1), Instant.Zero, _host, table);
         Assert.Same(table, peer.Peer.Neighbours.Table);
         peer.Receive(Ids.Peer(1), new FindNodeFrame(7, Ids.Of(500), 20), Instant.Zero);
-        Assert.Equal(table.Closest(Ids.Of(500), 21).Where(contact => contact.Id != Ids.Of(1)).Take(20), Assert.Single(_host.TakeSent<FindNodeReplyFrame>()).Frame.Contacts);
+        Assert.Equal(
+            table.Closest(Ids.Of(500), 21).Where(contact => contact.Id != Ids.Of(1)).Take(20),
+            Assert.Single(_host.TakeSent<FindNodeReplyFrame>()).Frame.Contacts);
     }
 
     [Fact]

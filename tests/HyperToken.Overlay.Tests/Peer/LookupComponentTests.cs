@@ -135,7 +135,10 @@ public sealed class LookupComponentTests
     [Fact]
     public void A_lookup_that_ends_without_a_silent_contact_should_have_the_table_ping_it()
     {
-        var pace = new LookupPace(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: ulong.MaxValue) { WaitsForAll = false };
+        var pace = new LookupPace(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: ulong.MaxValue)
+        {
+            WaitsForAll = false,
+        };
         var lookup = Start(pace, 10, 11, 12, 13);
         foreach (var distance in new[] { 10, 11, 12 })
             lookup.Handle(Answer(distance), Millis(1), _output);

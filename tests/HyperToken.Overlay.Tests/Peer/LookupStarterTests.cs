@@ -28,14 +28,16 @@ public sealed class LookupStarterTests
     public void A_lookup_should_hurry_if_somebody_waits_for_it(LookupPurpose purpose, bool hurries)
     {
         var output = new RecordingOutput();
-        new LookupStarter(new PeerSettings(), new PeerCounters()).Start(purpose, Ids.Of(1), 20, new PeerNeighbours(Tables.Snapshot(Ids.Of(0))), output);
+        new LookupStarter(new PeerSettings(), new PeerCounters())
+            .Start(purpose, Ids.Of(1), 20, new PeerNeighbours(Tables.Snapshot(Ids.Of(0))), output);
         Assert.Equal(hurries, Assert.Single(output.Take<LookupRequested>()).Pace is not null);
     }
 
     private static int Wanted(PeerSettings settings, int width)
     {
         var output = new RecordingOutput();
-        new LookupStarter(settings, new PeerCounters()).Start(LookupPurpose.Maintenance, Ids.Of(1), width, new PeerNeighbours(Tables.Snapshot(Ids.Of(0))), output);
+        new LookupStarter(settings, new PeerCounters())
+            .Start(LookupPurpose.Maintenance, Ids.Of(1), width, new PeerNeighbours(Tables.Snapshot(Ids.Of(0))), output);
         return Assert.Single(output.Take<LookupRequested>()).Wanted;
     }
 }

@@ -14,7 +14,8 @@ public sealed class MeshLookupTests
     {
         var settings = new PeerSettings { Strategy = RoutingStrategy.Naive, MaxNaiveLinks = 128 };
         var output = new RecordingOutput();
-        new LookupStarter(settings, new PeerCounters()).Start(purpose, Ids.Of(1), 20, new PeerNeighbours(Tables.Snapshot(Ids.Of(0))), output);
+        new LookupStarter(settings, new PeerCounters())
+            .Start(purpose, Ids.Of(1), 20, new PeerNeighbours(Tables.Snapshot(Ids.Of(0))), output);
         Assert.Equal(40, Assert.Single(output.Take<LookupRequested>()).Wanted);
     }
 }

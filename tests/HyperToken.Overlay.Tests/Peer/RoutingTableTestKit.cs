@@ -12,7 +12,9 @@ public abstract class RoutingTableTestKit
     private protected static readonly KademliaSettings Settings = new(K: 2) { MaxPings = 8, MaxFailures = 2 };
 
     /// <summary>Five contacts of one bucket, which has room for two.</summary>
-    private protected static readonly Contact[] Rivals = Enumerable.Range(0, 5).Select(i => new Contact(Ids.InBucket(Self, 250, i))).ToArray();
+    private protected static readonly Contact[] Rivals = Enumerable.Range(0, 5)
+        .Select(i => new Contact(Ids.InBucket(Self, 250, i)))
+        .ToArray();
 
     private protected readonly RoutingTableComponent _component = new(Self, Settings, Instant.Zero);
     private protected readonly RecordingOutput _output = new();

@@ -93,5 +93,6 @@ public sealed class ContactVerifierTests : IDisposable
         Contact.FromWire(new Contact(real.Id, "ws://attacker/overlay", sequence: sequence), real.Proof!.PublicKey, real.Proof.Signature);
 
     private Contact? Tell(Contact contact) =>
-        Assert.IsType<FindNodeReplyFrame>(_told.Check(Teller, new FindNodeReplyFrame(1, [contact]), Instant.Zero)).Contacts.SingleOrDefault();
+        Assert.IsType<FindNodeReplyFrame>(_told.Check(Teller, new FindNodeReplyFrame(1, [contact]), Instant.Zero))
+            .Contacts.SingleOrDefault();
 }

@@ -124,7 +124,8 @@ public sealed class LeafLocatorTests : IDisposable
     {
         var lookup = Search(7);
         var itself = new Contact(Leaf);
-        _locator.OnLookupCompleted(new LookupCompleted(lookup.Number, LookupPurpose.Locate, new LookupResult(Leaf, [itself], 3, 2, 0, false)), Turn);
+        _locator.OnLookupCompleted(
+            new LookupCompleted(lookup.Number, LookupPurpose.Locate, new LookupResult(Leaf, [itself], 3, 2, 0, false)), Turn);
         Assert.Equal([itself], Assert.Single(_output.Take<LocateCompleted>()).Result.Supernodes);
     }
 
@@ -243,7 +244,8 @@ public sealed class LeafLocatorTests : IDisposable
     private void Start(PeerSettings settings)
     {
         _store = new RecordStore(Self, settings.Records, _counters);
-        _locator = new LeafLocator(settings, _store, new LookupStarter(settings, _counters), _counters, (result, _) => _located.Add(result));
+        _locator = new LeafLocator(
+            settings, _store, new LookupStarter(settings, _counters), _counters, (result, _) => _located.Add(result));
     }
 
     private SignedRecord Signed(ulong sequence, params Contact[] supernodes) =>
@@ -258,7 +260,8 @@ public sealed class LeafLocatorTests : IDisposable
     private int[] LookedUp(LookupRequested lookup, int found)
     {
         Contact[] closest = [.. Enumerable.Range(1, found).Select(Ids.Peer)];
-        _locator.OnLookupCompleted(new LookupCompleted(lookup.Number, LookupPurpose.Locate, new LookupResult(Leaf, closest, found, 2, 0, false)), Turn);
+        _locator.OnLookupCompleted(
+            new LookupCompleted(lookup.Number, LookupPurpose.Locate, new LookupResult(Leaf, closest, found, 2, 0, false)), Turn);
         return Asked();
     }
 
@@ -285,7 +288,8 @@ public sealed class LeafLocatorTests : IDisposable
     private void AssertFound(uint number, int[] supernodes, int queries)
     {
         var completed = Assert.Single(_output.Take<LocateCompleted>());
-        Assert.Equal((number, Leaf, queries, 2), (completed.Number, completed.Result.Leaf, completed.Result.Queries, completed.Result.Rounds));
+        Assert.Equal(
+            (number, Leaf, queries, 2), (completed.Number, completed.Result.Leaf, completed.Result.Queries, completed.Result.Rounds));
         Assert.Equal(supernodes.Select(Ids.Of), completed.Result.Supernodes.Select(contact => contact.Id));
         Assert.Same(completed.Result, Assert.Single(_located));
     }

@@ -182,7 +182,8 @@ public sealed class LocatePublisherTests
         Assert.Equal(RecordVerdict.Unsigned, Publish(1, 2).Verify());
 
         using var keys = KeyPair.Generate();
-        _publisher = new LocatePublisher(keys.Id, 1, keys, new RandomSource(1), new LookupStarter(new PeerSettings(), _counters), _counters);
+        _publisher = new LocatePublisher(
+            keys.Id, 1, keys, new RandomSource(1), new LookupStarter(new PeerSettings(), _counters), _counters);
         Assert.Equal(RecordVerdict.Valid, Publish(1, 2).Verify());
     }
 

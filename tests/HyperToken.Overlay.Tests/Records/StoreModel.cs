@@ -44,7 +44,10 @@ internal sealed class StoreModel(PeerId self, RecordSettings settings)
     /// <summary>Returns the records that stay next to a new one. Null if that would remove a record that is not farther away.</summary>
     private List<SignedRecord>? Remaining(SignedRecord newcomer)
     {
-        var others = _held.Select(held => held.Record).Where(held => held.Key != newcomer.Key).OrderBy(held => self.DistanceTo(held.Key)).ToList();
+        var others = _held.Select(held => held.Record)
+            .Where(held => held.Key != newcomer.Key)
+            .OrderBy(held => self.DistanceTo(held.Key))
+            .ToList();
         while (others.Count + 1 > settings.MaxRecords || others.Sum(other => other.Length) + newcomer.Length > settings.MaxBytes)
         {
             if (others.Count == 0 || self.CompareDistance(others[^1].Key, newcomer.Key) < 0)

@@ -29,11 +29,13 @@ public sealed class ClaimRequestTests : IDisposable
 
         client.SendToRelay($$"""{"type":"relay:claim","request":7,"claim":{{Json(claim)}}}""");
         var (number, key, asked) = Assert.Single(_relay.AskedKeepers);
-        _relay.Component.ClaimsAnswered(number, new ClaimResult(Coin, [claim], Keepers: 19, Answers: 20) { Refusal = ClaimOutcome.TooLongLived });
+        _relay.Component.ClaimsAnswered(
+            number, new ClaimResult(Coin, [claim], Keepers: 19, Answers: 20) { Refusal = ClaimOutcome.TooLongLived });
 
         Assert.Equal((Coin, Json(claim)), (key, Json(asked!)));
         Assert.Equal(
-            [$$"""{"type":"relay:claim","request":7,"keepers":19,"answers":20,"refusal":"tooLongLived","claims":[{{Json(claim)}}]}"""], client.Take());
+            [$$"""{"type":"relay:claim","request":7,"keepers":19,"answers":20,"refusal":"tooLongLived","claims":[{{Json(claim)}}]}"""],
+            client.Take());
     }
 
     [Fact]
@@ -49,7 +51,8 @@ public sealed class ClaimRequestTests : IDisposable
 
         Assert.Equal((Coin, null), (key, asked));
         Assert.Equal(
-            [$$"""{"type":"relay:find","request":1.5,"keepers":20,"answers":20,"claims":[{{Json(claims[0])}},{{Json(claims[1])}}]}"""], client.Take());
+            [$$"""{"type":"relay:find","request":1.5,"keepers":20,"answers":20,"claims":[{{Json(claims[0])}},{{Json(claims[1])}}]}"""],
+            client.Take());
     }
 
     [Fact]
@@ -121,7 +124,8 @@ public sealed class ClaimRequestTests : IDisposable
         client.SendToRelay($$"""{"type":"relay:find","key":"{{Coin}}"}""");
         client.SendToRelay($$"""{"type":"relay:find","request":1,"key":"{{new string('x', 8192)}}"}""");
 
-        const string error = """{"cmd":"error","message":"A message 'relay:find' needs the number of a request, and has at most 8,192 bytes."}""";
+        const string error =
+            """{"cmd":"error","message":"A message 'relay:find' needs the number of a request, and has at most 8,192 bytes."}""";
         Assert.Equal([error, error], client.Take());
     }
 
@@ -140,7 +144,8 @@ public sealed class ClaimRequestTests : IDisposable
         Assert.Equal(refused, greedy.Take()[^1]);
         Assert.Empty(other.Take());
         Assert.Equal(ClaimAccount.MaxRunning + 1, _relay.AskedKeepers.Count);
-        Assert.Equal((ClaimAccount.MaxRunning + 2, 1), (_relay.Component.Counters.ClaimRequests, _relay.Component.Counters.ClaimRequestsRefused));
+        Assert.Equal(
+            (ClaimAccount.MaxRunning + 2, 1), (_relay.Component.Counters.ClaimRequests, _relay.Component.Counters.ClaimRequestsRefused));
     }
 
     [Fact]
@@ -192,7 +197,8 @@ public sealed class ClaimRequestTests : IDisposable
         return client;
     }
 
-    private Claim Sign(string value) => Claim.Sign(_alice, Coin, Encoding.UTF8.GetBytes(value), DateTimeOffset.FromUnixTimeSeconds(2_000_000_000));
+    private Claim Sign(string value) =>
+        Claim.Sign(_alice, Coin, Encoding.UTF8.GetBytes(value), DateTimeOffset.FromUnixTimeSeconds(2_000_000_000));
 
     private void Fails(string request, string error)
     {

@@ -86,7 +86,9 @@ public sealed class FederationTests
             var heard = client.Take();
             foreach (var sender in clients)
             {
-                var expected = sender == client ? [] : Enumerable.Range(0, 200).Select(i => $$"""{"type":"count","payload":{{i}},"fromPeerId":"{{sender.Id}}"}""");
+                var expected = sender == client
+                    ? []
+                    : Enumerable.Range(0, 200).Select(i => $$"""{"type":"count","payload":{{i}},"fromPeerId":"{{sender.Id}}"}""");
                 Assert.Equal(expected, heard.Where(message => message.Contains(sender.Id, StringComparison.Ordinal)));
             }
         }
@@ -177,7 +179,11 @@ public sealed class FederationTests
 
         Assert.Contains("\"payload\":1,", Assert.Single(b.Take()));
         Assert.StartsWith("""{"type":"all",""", Assert.Single(c.Take()));
-        Assert.All(a.Take(), told => Assert.Matches("""^\{"cmd":"error","message":"The message is too long for clients of other relays: 9\d\d bytes; allowed: 824\."\}$""", told));
+        Assert.All(
+            a.Take(),
+            told => Assert.Matches(
+                """^\{"cmd":"error","message":"The message is too long for clients of other relays: 9\d\d bytes; allowed: 824\."\}$""",
+                told));
         Assert.Equal(2, x.Component.Counters.LettersLost);
     }
 
@@ -417,7 +423,8 @@ public sealed class FederationTests
         Assert.Equal(x.Id.Prefix, ClientLetter.HomeOf(a.Id).Prefix);
 
         var letter = ClientLetter.Write(a.Id, "question", "how are you?"u8.ToArray());
-        x.Component.Hear(new EnvelopeBody(peer, 1, EnvelopeBody.FirstDirectSequence, 0, RelayComponent.MessageType, letter, x.Id), _network.Now, x);
+        x.Component.Hear(
+            new EnvelopeBody(peer, 1, EnvelopeBody.FirstDirectSequence, 0, RelayComponent.MessageType, letter, x.Id), _network.Now, x);
         a.SendToRelay($$"""{"type":"answer","targetPeerId":"{{peer}}"}""");
 
         Assert.Equal([$$"""{"type":"question","payload":"how are you?","targetPeerId":"{{a.Id}}","fromPeerId":"{{peer}}"}"""], a.Take());
@@ -439,14 +446,18 @@ public sealed class FederationTests
         _network.RunFor(Moment);
 
         Assert.Equal(
-            [$$"""{"type":"line","payload":"hello","fromPeerId":"{{peer}}"}""", $$"""{"type":"data","payload":{"x":[1,2]},"fromPeerId":"{{peer}}"}"""],
+            [
+                $$"""{"type":"line","payload":"hello","fromPeerId":"{{peer}}"}""",
+                $$"""{"type":"data","payload":{"x":[1,2]},"fromPeerId":"{{peer}}"}""",
+            ],
             a.Take());
         Assert.Equal(2, x.Component.Counters.Refused);
 
         void Hear(ulong sequence, string type, string payload, string? clientId = null)
         {
             _network.Latency = TimeSpan.FromMicroseconds(1);
-            _network.Broadcast(from: null, new EnvelopeBody(peer, 1, sequence, 0, type, Encoding.UTF8.GetBytes(payload), ClientId: clientId));
+            _network.Broadcast(
+                from: null, new EnvelopeBody(peer, 1, sequence, 0, type, Encoding.UTF8.GetBytes(payload), ClientId: clientId));
             _network.RunFor(TimeSpan.FromMilliseconds(1));
         }
     }

@@ -36,7 +36,8 @@ public sealed class IceSettingsTests
     [InlineData("", "[]")]
     [InlineData("stun:s.example", """[{"urls":["stun:s.example"]}]""")]
     public void Without_TURN_servers_there_is_no_password(string server, string json) =>
-        Assert.Equal(json, Json(new IceSettings { Servers = server.Length == 0 ? [] : [server], TurnSecret = "north-of-sixteen-letters" }, NewYear));
+        Assert.Equal(
+            json, Json(new IceSettings { Servers = server.Length == 0 ? [] : [server], TurnSecret = "north-of-sixteen-letters" }, NewYear));
 
     private static string Json(IceSettings settings, DateTimeOffset now) => Encoding.UTF8.GetString(settings.ToJson(Client, now));
 }

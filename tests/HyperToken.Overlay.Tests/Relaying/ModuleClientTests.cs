@@ -85,7 +85,8 @@ public sealed class ModuleClientTests
     [Fact]
     public void Fresh_credentials_for_TURN_follow_the_clock()
     {
-        var ice = new IceSettings { Servers = ["turn:t.example"], TurnSecret = "north-of-sixteen-letters", TurnLifetime = TimeSpan.FromHours(1) };
+        var ice =
+            new IceSettings { Servers = ["turn:t.example"], TurnSecret = "north-of-sixteen-letters", TurnLifetime = TimeSpan.FromHours(1) };
         var network = VirtualNetwork.ForRelays(settings: new RelaySettings { Ice = ice });
         var relay = network.Start(0);
         relay.Component.TimeOrigin = DateTimeOffset.FromUnixTimeSeconds(1_000_000);
@@ -114,7 +115,10 @@ public sealed class ModuleClientTests
 
         Assert.Equal(["""{"type":"room:error","message":"Room not found"}"""], a.Take());
         Assert.Equal(
-            [$$"""{"type":"relay:ice","fromPeerId":"{{a.Id}}"}""", $$"""{"type":"chat","directPeerIds":["{{b.Id}}"],"fromPeerId":"{{a.Id}}"}"""],
+            [
+                $$"""{"type":"relay:ice","fromPeerId":"{{a.Id}}"}""",
+                $$"""{"type":"chat","directPeerIds":["{{b.Id}}"],"fromPeerId":"{{a.Id}}"}""",
+            ],
             b.Take());
     }
 
@@ -197,7 +201,11 @@ public sealed class ModuleClientTests
     {
         var other = _network.Start(1);
         _network.RunFor(TimeSpan.FromSeconds(3));
-        FakeClient[] clients = [_relay.ConnectModule(), _relay.ConnectModule(), _relay.ConnectModule(), _relay.Connect(), other.ConnectModule(), other.ConnectModule(), other.Connect()];
+        FakeClient[] clients =
+        [
+            _relay.ConnectModule(), _relay.ConnectModule(), _relay.ConnectModule(), _relay.Connect(), other.ConnectModule(),
+            other.ConnectModule(), other.Connect(),
+        ];
         foreach (var client in clients)
         {
             if (isInRoom)
@@ -222,7 +230,8 @@ public sealed class ModuleClientTests
     private FakeClient SayPaths(int relay, int direct, int turn, string roundTrip)
     {
         var client = _relay.ConnectModule();
-        client.SendToRelay($$"""{"type":"relay:paths","payload":{"roundTrip":{{roundTrip}},"relay":{{relay}},"direct":{{direct}},"turn":{{turn}} } }""");
+        client.SendToRelay(
+            $$"""{"type":"relay:paths","payload":{"roundTrip":{{roundTrip}},"relay":{{relay}},"direct":{{direct}},"turn":{{turn}} } }""");
         return client;
     }
 }

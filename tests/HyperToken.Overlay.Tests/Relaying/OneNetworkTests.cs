@@ -62,7 +62,8 @@ public sealed partial class OneNetworkTests
             }
 
             _network.RunFor(Settled);
-            return string.Join('\n', _people.SelectMany((someone, index) => (someone?.Take() ?? []).Select(message => $"{index}: {WithNames(message)}").Order()));
+            return string.Join('\n', _people.SelectMany((someone, index) =>
+                (someone?.Take() ?? []).Select(message => $"{index}: {WithNames(message)}").Order()));
         }
 
         private void Act(int action, FakeClient person, int who, string target)

@@ -22,7 +22,9 @@ public sealed class OvertakingTests
         a.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{b.Id}}"}""");
         network.RunFor(Settled);
 
-        Assert.Equal([$$"""{"type":"bye","fromPeerId":"{{a.Id}}"}""", Left(a)], b.Take().Where(message => !message.Contains("p2p", StringComparison.Ordinal)));
+        Assert.Equal(
+            [$$"""{"type":"bye","fromPeerId":"{{a.Id}}"}""", Left(a)],
+            b.Take().Where(message => !message.Contains("p2p", StringComparison.Ordinal)));
     });
 
     [Fact]

@@ -7,7 +7,8 @@ namespace HyperToken.Overlay.Tests.Relaying;
 
 public sealed class PendingRoomRequestTests
 {
-    private readonly PendingRoomRequest _wait = new(new RoomRequest("ROOM", IsNew: false, MayCreate: false, Entry: null, Permit: null), Instant.Zero);
+    private readonly PendingRoomRequest _wait = new(
+        new RoomRequest("ROOM", IsNew: false, MayCreate: false, Entry: null, Permit: null), Instant.Zero);
 
     [Fact]
     public void What_waits_has_at_most_a_mebibyte_together()

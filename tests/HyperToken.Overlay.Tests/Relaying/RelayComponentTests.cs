@@ -164,7 +164,8 @@ public sealed class RelayComponentTests
 
     internal static string Left(FakeClient client) => $$"""{"type":"peer:left","peerId":"{{client.Id}}"}""";
 
-    internal static string CodeIn(string answer) => System.Text.Json.JsonDocument.Parse(answer).RootElement.GetProperty("roomCode").GetString()!;
+    internal static string CodeIn(string answer) =>
+        System.Text.Json.JsonDocument.Parse(answer).RootElement.GetProperty("roomCode").GetString()!;
 
     private (FakeClient A, FakeClient B, FakeClient C) Three()
     {

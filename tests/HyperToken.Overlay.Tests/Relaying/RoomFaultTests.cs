@@ -22,7 +22,9 @@ public sealed class RoomFaultTests
         foreach (var page in run.Pages)
         {
             var others = run.Pages.Where(other => other != page).ToArray();
-            Assert.All(others, other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.PayloadsBySender.GetValueOrDefault(other.Id) ?? []));
+            Assert.All(
+                others,
+                other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.PayloadsBySender.GetValueOrDefault(other.Id) ?? []));
             Assert.Empty(page.Events);
             Assert.Equal(run.Pages[0].State, page.State);
             Assert.Equal((run.Pages.Count, run.Host), (page.View.Size, page.View.Host));

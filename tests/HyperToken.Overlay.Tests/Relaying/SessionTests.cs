@@ -38,7 +38,11 @@ public sealed class SessionTests
         var told = after.Take();
         Assert.Equal($$"""{"type":"welcome","peerId":"{{after.Id}}","clientCount":3,"resumed":true}""", told[0]);
         Assert.Equal(
-            [$$"""{"type":"room:joined","roomCode":"{{code}}"}""", $$"""{"type":"news","fromPeerId":"{{member.Id}}"}""", $$"""{"type":"p2p","targetPeerId":"{{after.Id}}","fromPeerId":"{{_witness.Id}}"}"""],
+            [
+                $$"""{"type":"room:joined","roomCode":"{{code}}"}""",
+                $$"""{"type":"news","fromPeerId":"{{member.Id}}"}""",
+                $$"""{"type":"p2p","targetPeerId":"{{after.Id}}","fromPeerId":"{{_witness.Id}}"}""",
+            ],
             told[^3..]);
         Assert.Empty(member.Take());
         Assert.Empty(_witness.Take());

@@ -14,7 +14,11 @@ internal sealed class VirtualPage : IRoomClientOutput
     private Connection? _connection;
 
     public VirtualPage(
-        VirtualNetwork network, RelayMachine relay, RoomJoinOptions wish, ClientTraits? traits = null, Func<VirtualPage, IPageSocket>? wrap = null)
+        VirtualNetwork network,
+        RelayMachine relay,
+        RoomJoinOptions wish,
+        ClientTraits? traits = null,
+        Func<VirtualPage, IPageSocket>? wrap = null)
     {
         (_network, _wrap) = (network, wrap);
         Client = new RoomClient(wish, this, network.Random.NextBits);

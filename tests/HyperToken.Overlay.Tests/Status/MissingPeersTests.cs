@@ -92,6 +92,8 @@ public sealed class MissingPeersTests
     private static Contact Neighbour(ulong id) => new(PeerId.Derive(1, id), "ws://box.test/overlay");
 
     private IReadOnlyList<MissingPeer> Find(int minute, params (ulong Id, string Name, int UptimeMinutes)[] answers) => _missing.Find(
-        answers.ToDictionary(answer => PeerId.Derive(1, answer.Id), answer => new NodeStatus(answer.Name, "1", "server") { Uptime = TimeSpan.FromMinutes(answer.UptimeMinutes) }),
+        answers.ToDictionary(
+            answer => PeerId.Derive(1, answer.Id),
+            answer => new NodeStatus(answer.Name, "1", "server") { Uptime = TimeSpan.FromMinutes(answer.UptimeMinutes) }),
         Instant.Zero + TimeSpan.FromMinutes(minute));
 }

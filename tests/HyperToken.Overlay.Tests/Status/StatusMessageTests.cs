@@ -85,7 +85,8 @@ public sealed class StatusMessageTests
         var read = NodeStatus.TryRead(Message(status.ToPayload(question: 1)), out _)!;
 
         Assert.Equal((NodeStatus.MaxNameLength, NodeStatus.MaxLinked), (read.Name.Length, read.Linked.Count));
-        Assert.Equal((NodeStatus.MaxNameLength, NodeStatus.MaxSubscriptions), (read.Subscriptions[0].Name.Length, read.Subscriptions.Count));
+        Assert.Equal(
+            (NodeStatus.MaxNameLength, NodeStatus.MaxSubscriptions), (read.Subscriptions[0].Name.Length, read.Subscriptions.Count));
         Assert.Equal((200, NodeStatus.MaxSubscriptions), (read.Unattended[0].OldestFailure!.Cause.Length, read.Unattended.Count));
     }
 
@@ -107,5 +108,6 @@ public sealed class StatusMessageTests
         Assert.InRange(Enumerable.Range(0, 1000).Count(i => question.IsFor(PeerId.Derive(1, (ulong)i))), least, most);
     }
 
-    private static EnvelopeBody Message(byte[] payload) => new(PeerId.Derive(1, 1), Incarnation: 1, Sequence: 1, CreatedMicros: 0, StatusQuestion.MessageType, payload);
+    private static EnvelopeBody Message(byte[] payload) =>
+        new(PeerId.Derive(1, 1), Incarnation: 1, Sequence: 1, CreatedMicros: 0, StatusQuestion.MessageType, payload);
 }

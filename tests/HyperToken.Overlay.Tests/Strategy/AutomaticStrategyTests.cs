@@ -57,7 +57,8 @@ public sealed class AutomaticStrategyTests
 
         _network.RunFor(TimeSpan.FromSeconds(30));
         Assert.All(_network.Alive, node => Assert.Equal(RoutingStrategy.Naive, node.Peer.Peer.Strategy));
-        Assert.Superset(new HashSet<RoutingStrategy> { RoutingStrategy.Naive, RoutingStrategy.Supernode, RoutingStrategy.Kademlia }, strategies);
+        Assert.Superset(
+            new HashSet<RoutingStrategy> { RoutingStrategy.Naive, RoutingStrategy.Supernode, RoutingStrategy.Kademlia }, strategies);
         Assert.All(_network.Alive, node => Assert.InRange(node.Counters.StrategyChanges, 0, 6));
         var missed = _sent.Where(message => message.Expected.Any(node => node.IsAlive && !Got(node, message.Number))).ToList();
         Assert.True(missed.Count == 0, string.Join(Environment.NewLine, missed.Select(Describe)));
@@ -65,7 +66,8 @@ public sealed class AutomaticStrategyTests
     }
 
     private string Describe((VirtualNode Origin, int Number, HashSet<VirtualNode> Expected) message) =>
-        $"{message.Number} from {message.Origin.Id}: {message.Expected.Count(node => node.IsAlive && !Got(node, message.Number))} of {message.Expected.Count(node => node.IsAlive)}";
+        $"{message.Number} from {message.Origin.Id}: {message.Expected.Count(node => node.IsAlive && !Got(node, message.Number))} of "
+        + $"{message.Expected.Count(node => node.IsAlive)}";
 
     private static bool Got(VirtualNode node, int number) => node.Delivered.Exists(body => body.Type == $"m{number}");
 

@@ -35,7 +35,8 @@ internal sealed class MessageFlow
         where receiver.IsAlive
         let took = message.Arrivals.TryGetValue(receiver, out var at) ? at - message.At : TimeSpan.MaxValue
         where took > limit
-        select $"{message.At.Micros / 1_000_000.0:0.0} s: {Describe(message.Origin)} to {Describe(receiver)}: {(took == TimeSpan.MaxValue ? "never" : $"{took.TotalSeconds:0.0} s")}";
+        select $"{message.At.Micros / 1_000_000.0:0.0} s: {Describe(message.Origin)} to {Describe(receiver)}: "
+            + $"{(took == TimeSpan.MaxValue ? "never" : $"{took.TotalSeconds:0.0} s")}";
 
     private void Publish()
     {
@@ -60,7 +61,8 @@ internal sealed class MessageFlow
     }
 
     private string Describe(VirtualNode node) =>
-        $"{_network.Nodes.IndexOf(node)} ({node.Peer.Peer.Strategy} {node.Peer.Role?.Role}, {node.Peer.Peer.Neighbours.Table.Count} contacts)";
+        $"{_network.Nodes.IndexOf(node)} ({node.Peer.Peer.Strategy} {node.Peer.Role?.Role}, "
+        + $"{node.Peer.Peer.Neighbours.Table.Count} contacts)";
 
     private sealed record Message(VirtualNode Origin, Instant At, VirtualNode[] Receivers)
     {

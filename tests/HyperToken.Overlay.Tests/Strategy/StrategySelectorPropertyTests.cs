@@ -41,21 +41,22 @@ public sealed class StrategySelectorPropertyTests
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 200)]
     public Property Growing_from_10_to_500_and_shrinking_again_should_pass_each_strategy_once() =>
-        Prop.ForAll(Gen.Choose(300, Hour).ToArbitrary(), OverlayArbitraries.Seeds(), Gen.Choose(0, 2).ToArbitrary(), (seconds, seed, kind) =>
-        {
-            var estimates = new NoisyEstimates(seed);
-            var changes = Run(3 * seconds, second =>
+        Prop.ForAll(
+            Gen.Choose(300, Hour).ToArbitrary(), OverlayArbitraries.Seeds(), Gen.Choose(0, 2).ToArbitrary(), (seconds, seed, kind) =>
             {
-                var share = Math.Clamp(second < 2 * seconds ? second / (double)seconds : 3 - (second / (double)seconds), 0, 1);
-                var peers = (int)Math.Round(10 * Math.Pow(50, share));
+                var estimates = new NoisyEstimates(seed);
+                var changes = Run(3 * seconds, second =>
+                {
+                    var share = Math.Clamp(second < 2 * seconds ? second / (double)seconds : 3 - (second / (double)seconds), 0, 1);
+                    var peers = (int)Math.Round(10 * Math.Pow(50, share));
 
-                // The size is counted, estimated, or counted only while a table with buckets of 20 can be complete.
-                var isExact = kind == 0 || (kind == 2 && peers < 40);
-                return (isExact ? peers : estimates.Of(peers), isExact, true);
+                    // The size is counted, estimated, or counted only while a table with buckets of 20 can be complete.
+                    var isExact = kind == 0 || (kind == 2 && peers < 40);
+                    return (isExact ? peers : estimates.Of(peers), isExact, true);
+                });
+                Assert.Equal(
+                    [RoutingStrategy.Supernode, RoutingStrategy.Kademlia, RoutingStrategy.Supernode, RoutingStrategy.Naive], changes);
             });
-            Assert.Equal(
-                [RoutingStrategy.Supernode, RoutingStrategy.Kademlia, RoutingStrategy.Supernode, RoutingStrategy.Naive], changes);
-        });
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 500, EndSize = 500)]
     public Property Whatever_comes_a_change_should_be_told_once_and_after_the_dwell_time() => Prop.ForAll(Programs(), program =>
@@ -95,7 +96,8 @@ public sealed class StrategySelectorPropertyTests
     }
 
     /// <summary>Generates mostly sizes near the thresholds.</summary>
-    private static Arbitrary<int> Sizes() => Arb.From(Gen.Frequency((8, Gen.Choose(20, 160)), (1, Gen.Choose(1, 20)), (1, Gen.Choose(160, 100_000))));
+    private static Arbitrary<int> Sizes() =>
+        Arb.From(Gen.Frequency((8, Gen.Choose(20, 160)), (1, Gen.Choose(1, 20)), (1, Gen.Choose(160, 100_000))));
 
     private static Arbitrary<(int Size, bool IsExact, bool HasStableNodes, int Millis)[]> Programs() =>
         (from size in Gen.Frequency((6, Gen.Choose(20, 160)), (1, Gen.Elements(int.MinValue, 0, 1, int.MaxValue)))

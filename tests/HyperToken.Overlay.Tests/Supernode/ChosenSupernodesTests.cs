@@ -210,7 +210,8 @@ public sealed class ChosenSupernodesTests
     [InlineData(20, 200, 11, true)]
     [InlineData(20, 200, 30, false)]
     [InlineData(1, 3, 10, false)]
-    public void A_new_standby_that_is_much_nearer_should_become_the_primary_unless_it_has_many_more_leaves(int nearMs, int farMs, int leaves, bool isAsked)
+    public void A_new_standby_that_is_much_nearer_should_become_the_primary_unless_it_has_many_more_leaves(
+        int nearMs, int farMs, int leaves, bool isAsked)
     {
         Know(2);
         _attachments.Fill(_directory, Turns.Of(_now, _output));

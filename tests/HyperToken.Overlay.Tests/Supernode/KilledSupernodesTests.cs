@@ -30,7 +30,8 @@ public sealed class KilledSupernodesTests
         foreach (var supernode in supernodes[..((supernodes.Length + 1) / 2)])
             supernode.Crash();
 
-        Assert.Contains(network.Alive, node => Role(node).IsLeaf && Role(node).Supernodes.All(supernode => !network.Find(supernode.Id).IsAlive));
+        Assert.Contains(
+            network.Alive, node => Role(node).IsLeaf && Role(node).Supernodes.All(supernode => !network.Find(supernode.Id).IsAlive));
         network.RunFor(TimeSpan.FromSeconds(1));
         flow.Close();
         network.RunFor(TimeSpan.FromSeconds(10));

@@ -7,7 +7,8 @@ namespace HyperToken.Overlay.Tests.Supernode;
 
 public sealed class LeafSetTests
 {
-    private static readonly SupernodeSettings Settings = new() { MaxLeaves = 3, MaxStandbyLeaves = 2, HeartbeatInterval = TimeSpan.FromSeconds(2) };
+    private static readonly SupernodeSettings Settings =
+        new() { MaxLeaves = 3, MaxStandbyLeaves = 2, HeartbeatInterval = TimeSpan.FromSeconds(2) };
     private readonly LeafSet _leaves = new(Settings);
 
     [Fact]
@@ -89,7 +90,8 @@ public sealed class LeafSetTests
         Assert.Null(_leaves.Best(isUrgent: true, region: default, new RandomSource(1)));
     }
 
-    private (RegisterOutcome Outcome, bool IsNew) Register(int peer, bool isPrimary, float score = 0.5f, bool isEligible = true, double seconds = 0) =>
+    private (RegisterOutcome Outcome, bool IsNew) Register(
+        int peer, bool isPrimary, float score = 0.5f, bool isEligible = true, double seconds = 0) =>
         _leaves.Register(Ids.Peer(peer), new RegisterFrame(isPrimary, score, isEligible), At(seconds));
 
     private static Instant At(double seconds) => Instant.Zero + TimeSpan.FromSeconds(seconds);

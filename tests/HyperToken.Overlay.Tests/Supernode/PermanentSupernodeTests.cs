@@ -9,7 +9,8 @@ namespace HyperToken.Overlay.Tests.Supernode;
 /// <summary>Peers that are supernodes by configuration, among others that qualify by their score.</summary>
 public sealed class PermanentSupernodeTests
 {
-    private static readonly PeerSettings Ordinary = new() { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings };
+    private static readonly PeerSettings Ordinary =
+        new() { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings };
     private static readonly PeerSettings Permanent = Ordinary with { Supernode = Ordinary.Supernode with { IsPermanent = true } };
     private readonly VirtualNetwork _network = new(Ordinary);
 
@@ -30,7 +31,9 @@ public sealed class PermanentSupernodeTests
     public void It_should_stay_one_where_there_are_far_too_many_while_others_step_down()
     {
         var relays = Enumerable.Range(0, 15).Select(_ => Join(Permanent, _network.Nodes)).ToArray();
-        var others = Enumerable.Range(0, 15).Select(_ => Join(Ordinary with { Strategy = RoutingStrategy.Kademlia }, _network.Nodes)).ToArray();
+        var others = Enumerable.Range(0, 15)
+            .Select(_ => Join(Ordinary with { Strategy = RoutingStrategy.Kademlia }, _network.Nodes))
+            .ToArray();
         foreach (var other in others)
             other.Do(peer => peer.SwitchStrategy(RoutingStrategy.Supernode, _network.Now));
 
@@ -54,7 +57,9 @@ public sealed class PermanentSupernodeTests
         var relay = Join(Permanent, leaf);
         _network.RunFor(TimeSpan.FromSeconds(20));
 
-        Assert.All(_network.Nodes.Where(RoleNetwork.IsSupernode).Where(node => node != relay), node => Assert.True(node.Peer.Peer.Neighbours.Table.Contains(relay.Id)));
+        Assert.All(
+            _network.Nodes.Where(RoleNetwork.IsSupernode).Where(node => node != relay),
+            node => Assert.True(node.Peer.Peer.Neighbours.Table.Contains(relay.Id)));
         Assert.NotEmpty(RoleNetwork.RoleOf(relay).PrimaryLeaves);
     }
 

@@ -9,7 +9,8 @@ namespace HyperToken.Overlay.Tests.Supernode;
 /// <summary>Whole peers with the supernode strategy, and the conditions that their roles must meet once there are no more faults.</summary>
 internal sealed class RoleNetwork
 {
-    private static readonly PeerSettings Settings = new() { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings };
+    private static readonly PeerSettings Settings =
+        new() { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings };
     private readonly ulong _seed;
     private readonly Dictionary<VirtualNode, int> _halves = [];
     private readonly VirtualNode[] _seeds;
@@ -80,9 +81,11 @@ internal sealed class RoleNetwork
         foreach (var leaf in Leaves)
         {
             var role = RoleOf(leaf);
-            var attached = role.Supernodes.Count(contact => supernodes.TryGetValue(contact.Id, out var supernode) && Knows(supernode, leaf));
+            var attached = role.Supernodes.Count(contact =>
+                supernodes.TryGetValue(contact.Id, out var supernode) && Knows(supernode, leaf));
             if (attached < wanted)
-                return $"Peer {Network.Nodes.IndexOf(leaf)} ({role.Role}) is attached to {attached} of {supernodes.Count} supernodes and thinks {role.Supernodes.Count} (seed {_seed}).";
+                return $"Peer {Network.Nodes.IndexOf(leaf)} ({role.Role}) is attached to {attached} of {supernodes.Count} supernodes and "
+                    + $"thinks {role.Supernodes.Count} (seed {_seed}).";
             if (!RoleOf(supernodes[role.Primary!.Id]).PrimaryLeaves.Any(contact => contact.Id == leaf.Id))
                 return $"Peer {Network.Nodes.IndexOf(leaf)} is no primary leaf of its primary (seed {_seed}).";
         }
@@ -126,6 +129,8 @@ internal sealed class RoleNetwork
             Assert.Empty(role.PrimaryLeaves.Concat(role.StandbyLeaves));
 
         // A leaf that enters the mesh is a server already, and one that leaves it still has its routing table.
-        Assert.True(isSupernode || component.Role == PeerRole.Candidate || component.Self.Mode == ContactMode.Leaf, $"{role.Role} in mode {component.Self.Mode} (seed {_seed})");
+        Assert.True(
+            isSupernode || component.Role == PeerRole.Candidate || component.Self.Mode == ContactMode.Leaf,
+            $"{role.Role} in mode {component.Self.Mode} (seed {_seed})");
     }
 }

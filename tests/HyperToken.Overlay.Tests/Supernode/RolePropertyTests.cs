@@ -12,8 +12,10 @@ namespace HyperToken.Overlay.Tests.Supernode;
 public sealed class RolePropertyTests
 {
     private static readonly Gen<int> Whos = Gen.Frequency((12, Gen.Choose(1, 12)), (3, Gen.Choose(1, 150)), (1, Gen.Constant(0)));
-    private static readonly Gen<int> Loads = Gen.Frequency((6, Gen.Choose(0, 12)), (1, Gen.Elements(100, 65_535, int.MaxValue)), (1, Gen.Elements(-1, int.MinValue)));
-    private static readonly Gen<float> Scores = Gen.Elements(0, 0.3f, 0.69f, 0.7f, 1, float.NaN, float.PositiveInfinity, float.NegativeInfinity, -5);
+    private static readonly Gen<int> Loads = Gen.Frequency(
+        (6, Gen.Choose(0, 12)), (1, Gen.Elements(100, 65_535, int.MaxValue)), (1, Gen.Elements(-1, int.MinValue)));
+    private static readonly Gen<float> Scores = Gen.Elements(
+        0, 0.3f, 0.69f, 0.7f, 1, float.NaN, float.PositiveInfinity, float.NegativeInfinity, -5);
     private static readonly Gen<bool> Coins = Gen.Elements(true, false);
 
     private static readonly Gen<SupernodeLoad> SupernodeLoads =
@@ -31,10 +33,12 @@ public sealed class RolePropertyTests
         from rival in Whos
         from score in Scores
         from hasRival in Coins
-        select (Frame)new RegisteredFrame(outcome, primary, standby, size, [.. others], hasRival ? new Rival(RoleRig.Other(rival), score) : null);
+        select (Frame)new RegisteredFrame(
+            outcome, primary, standby, size, [.. others], hasRival ? new Rival(RoleRig.Other(rival), score) : null);
 
     private static readonly Gen<Frame> Frames = Gen.Frequency(
-        (4, from isPrimary in Coins from score in Scores from isEligible in Coins select (Frame)new RegisterFrame(isPrimary, score, isEligible)),
+        (4, from isPrimary in Coins from score in Scores from isEligible in Coins select (Frame)new RegisterFrame(
+            isPrimary, score, isEligible)),
         (6, Registered),
         (2, from who in Whos
             from role in Gen.Elements(PeerRole.Leaf, PeerRole.Candidate, PeerRole.Supernode)
@@ -52,7 +56,8 @@ public sealed class RolePropertyTests
         (2, from who in Whos
             from load in Loads
             from score in Scores
-            select (Action<RoleRig>)(rig => rig.Receive(who, new AnnounceFrame(RoleRig.Other(who), PeerRole.Supernode, score, load, load, load)))),
+            select (Action<RoleRig>)(rig =>
+                rig.Receive(who, new AnnounceFrame(RoleRig.Other(who), PeerRole.Supernode, score, load, load, load)))),
         (6, Gen.Choose(0, 4_000).Select(millis => (Action<RoleRig>)(rig => rig.RunFor(TimeSpan.FromMilliseconds(millis))))),
         (1, Gen.Choose(0, 100_000).Select(seconds => (Action<RoleRig>)(rig => rig.RunFor(TimeSpan.FromSeconds(seconds))))),
         (2, Whos.Select(who => (Action<RoleRig>)(rig => rig.Handle(new LinkOpened(RoleRig.Other(who)))))),

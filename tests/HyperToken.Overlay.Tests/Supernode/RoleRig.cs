@@ -75,7 +75,9 @@ internal sealed class RoleRig
         Assert.InRange(_published.PrimaryLeaves.Count, 0, Settings.MaxLeaves);
         Assert.InRange(_published.StandbyLeaves.Count, 0, Settings.MaxStandbyLeaves);
         Assert.InRange(_published.Supernodes.Count, 0, Settings.SupernodesPerLeaf);
-        Assert.DoesNotContain(_role.Self.Id, _published.Supernodes.Concat(_published.PrimaryLeaves).Concat(_published.StandbyLeaves).Select(contact => contact.Id));
+        Assert.DoesNotContain(
+            _role.Self.Id,
+            _published.Supernodes.Concat(_published.PrimaryLeaves).Concat(_published.StandbyLeaves).Select(contact => contact.Id));
         if (_role.Role == PeerRole.Supernode)
             Assert.Equal(ContactMode.Server, _role.Self.Mode);
         else

@@ -15,7 +15,10 @@ public sealed class SupernodeDirectoryTests
         for (var i = 0; i < 10; i++)
             Hear(i, leaves: i);
 
-        var named = Enumerable.Range(0, 2_000).Select(_ => _directory.Draw(_random, _ => true)!.PrimaryLeaves).GroupBy(leaves => leaves).ToDictionary(group => group.Key, group => group.Count());
+        var named = Enumerable.Range(0, 2_000)
+            .Select(_ => _directory.Draw(_random, _ => true)!.PrimaryLeaves)
+            .GroupBy(leaves => leaves)
+            .ToDictionary(group => group.Key, group => group.Count());
 
         // When two of ten are drawn, the least loaded one wins in 19 of 100 cases, and the most loaded one in 1.
         Assert.InRange(named[0], 300, 460);

@@ -9,7 +9,9 @@ public sealed class SupernodePresetTests
     {
         Assert.Equal(new SupernodeSettings(), SupernodePreset.Named("standard").Settings);
         var settings = new SupernodeSettings();
-        Assert.Equal((TimeSpan.FromHours(1), 500_000, 10), (settings.Minima.MinUptime, settings.Minima.MinBandwidth, settings.Minima.MinConnections));
+        Assert.Equal(
+            (TimeSpan.FromHours(1), 500_000, 10),
+            (settings.Minima.MinUptime, settings.Minima.MinBandwidth, settings.Minima.MinConnections));
         Assert.Equal((0.7, 100, 3, 24), (settings.MinScore, settings.MaxLeaves, settings.SupernodesPerLeaf, settings.MeshFanOut));
         Assert.Equal((TimeSpan.FromSeconds(60), TimeSpan.FromSeconds(300)), (settings.EvaluationInterval, settings.GracePeriod));
     }

@@ -21,7 +21,8 @@ public sealed class SupernodeRestoreTests
     public void A_supernode_should_stay_one_and_keep_its_leaves()
     {
         var last = new RoleSnapshot(PeerRole.Supernode, [], [Ids.Peer(11)], [Ids.Peer(12)]);
-        _role.Restore(last, Tables.Snapshot(Ids.Of(0), Ids.Peers(6)[1..]), RoutingStrategy.Supernode, isAutomatic: false, [], Instant.Zero, _output);
+        _role.Restore(
+            last, Tables.Snapshot(Ids.Of(0), Ids.Peers(6)[1..]), RoutingStrategy.Supernode, isAutomatic: false, [], Instant.Zero, _output);
 
         Assert.Equal((PeerRole.Supernode, ContactMode.Server), (_role.Role, _role.Self.Mode));
         Assert.Empty(_output.Take<RoleChanged>());
@@ -40,7 +41,14 @@ public sealed class SupernodeRestoreTests
     public void A_candidate_should_turn_to_supernodes_it_knew_and_leave_the_mesh_once_the_others_know()
     {
         var last = new RoleSnapshot(PeerRole.Candidate, [], [], []);
-        _role.Restore(last, Tables.Snapshot(Ids.Of(0), Ids.Peers(6)[1..]), RoutingStrategy.Supernode, isAutomatic: false, [Ids.Peer(20)], Instant.Zero, _output);
+        _role.Restore(
+            last,
+            Tables.Snapshot(Ids.Of(0), Ids.Peers(6)[1..]),
+            RoutingStrategy.Supernode,
+            isAutomatic: false,
+            [Ids.Peer(20)],
+            Instant.Zero,
+            _output);
         var asked = _output.TakeSent<RegisterFrame>();
         Assert.Equal(4, asked.Count);
         Assert.Contains(Ids.Of(20), asked.Select(sent => sent.To.Id));
@@ -58,11 +66,15 @@ public sealed class SupernodeRestoreTests
     public void On_a_strategy_without_roles_it_should_go_on_as_the_server_it_is()
     {
         var last = new RoleSnapshot(PeerRole.Supernode, [], [Ids.Peer(11)], []);
-        _role.Restore(last, Tables.Snapshot(Ids.Of(0), Ids.Peers(6)[1..]), RoutingStrategy.Kademlia, isAutomatic: true, [], Instant.Zero, _output);
+        _role.Restore(
+            last, Tables.Snapshot(Ids.Of(0), Ids.Peers(6)[1..]), RoutingStrategy.Kademlia, isAutomatic: true, [], Instant.Zero, _output);
 
         Assert.Equal((PeerRole.Supernode, ContactMode.Server), (_role.Role, _role.Self.Mode));
         Assert.Empty(_output.TakeSent<RegisteredFrame>());
-        _role.Handle(new RoleFrameReceived(Ids.Peer(11).With(ContactMode.Leaf), new RegisterFrame(IsPrimary: true, 0.5f, IsEligible: false)), Instant.Zero, _output);
+        _role.Handle(
+            new RoleFrameReceived(Ids.Peer(11).With(ContactMode.Leaf), new RegisterFrame(IsPrimary: true, 0.5f, IsEligible: false)),
+            Instant.Zero,
+            _output);
         Assert.Equal(RegisterOutcome.Primary, Assert.Single(_output.TakeSent<RegisteredFrame>()).Frame.Outcome);
     }
 
@@ -70,7 +82,8 @@ public sealed class SupernodeRestoreTests
     public void A_leaf_should_keep_its_supernodes()
     {
         var last = new RoleSnapshot(PeerRole.Leaf, Ids.Peers(4)[1..], [], []);
-        _role.Restore(last, Tables.Snapshot(Ids.Of(0)), RoutingStrategy.Supernode, isAutomatic: false, [Ids.Peer(20)], Instant.Zero, _output);
+        _role.Restore(
+            last, Tables.Snapshot(Ids.Of(0)), RoutingStrategy.Supernode, isAutomatic: false, [Ids.Peer(20)], Instant.Zero, _output);
 
         Assert.Empty(_output.Take<RoleChanged>());
         Assert.Equal([Ids.Of(1), Ids.Of(2), Ids.Of(3), Ids.Of(20)], _output.TakeSent<RegisterFrame>().Select(sent => sent.To.Id));
@@ -94,7 +107,8 @@ public sealed class SupernodeRestoreTests
     {
         var (seed, supernode) = (Ids.Peer(1), Ids.Peer(2));
         _role.Handle(new RoleStarted([seed], RoutingStrategy.Supernode, IsServer: false), Instant.Zero, _output);
-        _role.Handle(new RoleFrameReceived(supernode, new RegisteredFrame(RegisterOutcome.Primary, 1, 0, 10, [], null)), Instant.Zero, _output);
+        _role.Handle(
+            new RoleFrameReceived(supernode, new RegisteredFrame(RegisterOutcome.Primary, 1, 0, 10, [], null)), Instant.Zero, _output);
         Assert.Equal(PeerRole.Leaf, _role.Role);
 
         // No peer answers any more, until the leaf gives up and asks every contact it ever knew.

@@ -20,7 +20,8 @@ public sealed class SupernodeScoreTests
     }
 
     [Fact]
-    public void Nothing_but_failures_should_be_the_worst() => Assert.Equal(0, SupernodeScore.Of(new NodeStats(TimeSpan.Zero, 0, 1, 0), Minima));
+    public void Nothing_but_failures_should_be_the_worst() =>
+        Assert.Equal(0, SupernodeScore.Of(new NodeStats(TimeSpan.Zero, 0, 1, 0), Minima));
 
     [Fact]
     public void Each_part_should_have_the_weight_of_the_seed()
@@ -59,7 +60,8 @@ public sealed class SupernodeScoreTests
     [InlineData(double.PositiveInfinity, 1_000_000)]
     public void A_bandwidth_that_cannot_be_should_count_as_none_or_as_very_much(double said, double counted)
     {
-        Assert.Equal(SupernodeScore.Of(Best with { BandwidthOut = counted }, Minima), SupernodeScore.Of(Best with { BandwidthOut = said }, Minima));
+        Assert.Equal(
+            SupernodeScore.Of(Best with { BandwidthOut = counted }, Minima), SupernodeScore.Of(Best with { BandwidthOut = said }, Minima));
         Assert.Equal(counted > 0, SupernodeScore.MeetsMinima(Best with { BandwidthOut = said }, Minima));
     }
 
@@ -70,7 +72,8 @@ public sealed class SupernodeScoreTests
     [InlineData(-3, 0)]
     [InlineData(double.NegativeInfinity, 0)]
     public void A_failure_rate_that_cannot_be_should_count_as_all_or_none(double said, double counted) =>
-        Assert.Equal(SupernodeScore.Of(Best with { FailureRate = counted }, Minima), SupernodeScore.Of(Best with { FailureRate = said }, Minima));
+        Assert.Equal(
+            SupernodeScore.Of(Best with { FailureRate = counted }, Minima), SupernodeScore.Of(Best with { FailureRate = said }, Minima));
 
     [Fact]
     public void Minima_should_be_met_by_exactly_as_much_and_only_by_all_three()
@@ -83,12 +86,13 @@ public sealed class SupernodeScoreTests
     }
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 1000)]
-    public Property Whatever_is_said_should_give_a_score_in_range_and_the_same_again() => Prop.ForAll(AnyStats(), AnyMinima(), (stats, minima) =>
-    {
-        var score = SupernodeScore.Of(stats, minima);
-        Assert.InRange(score, 0, 1);
-        Assert.Equal(score, SupernodeScore.Of(stats with { }, minima with { }));
-    });
+    public Property Whatever_is_said_should_give_a_score_in_range_and_the_same_again() =>
+        Prop.ForAll(AnyStats(), AnyMinima(), (stats, minima) =>
+        {
+            var score = SupernodeScore.Of(stats, minima);
+            Assert.InRange(score, 0, 1);
+            Assert.Equal(score, SupernodeScore.Of(stats with { }, minima with { }));
+        });
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 1000)]
     public Property More_of_anything_should_never_score_less() => Prop.ForAll(AnyStats(), AnyStats(), AnyMinima(), (one, other, minima) =>

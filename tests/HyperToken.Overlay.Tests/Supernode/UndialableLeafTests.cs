@@ -69,5 +69,6 @@ public sealed class UndialableLeafTests
         _role.Handle(new RoleStarted(seeds, RoutingStrategy.Hybrid, IsServer: false), Instant.Zero, _output);
 
     private void Accept(Contact supernode) =>
-        _role.Handle(new RoleFrameReceived(supernode, new RegisteredFrame(RegisterOutcome.Primary, 1, 0, 2, [], null)), Instant.Zero, _output);
+        _role.Handle(
+            new RoleFrameReceived(supernode, new RegisteredFrame(RegisterOutcome.Primary, 1, 0, 2, [], null)), Instant.Zero, _output);
 }

@@ -2,7 +2,9 @@ using HyperToken.Simulation.Engine;
 
 namespace HyperToken.Overlay.Tests.Support;
 
-/// <summary>Takes single events from the simulator's calendar. All have the same receiver, so they are sorted by time and then by sequence.</summary>
+/// <summary>
+/// Takes single events from the simulator's calendar. All have the same receiver, so they are sorted by time and then by sequence.
+/// </summary>
 internal sealed class EventQueue
 {
     private const long WindowMicros = 1000;

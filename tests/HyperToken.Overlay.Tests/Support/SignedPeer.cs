@@ -47,5 +47,6 @@ internal sealed class SignedPeer : IDisposable
 
     public void Dispose() => Keys.Dispose();
 
-    private LocalPeer Start(Instant now) => new(Contact, _settings, ++_incarnation, new RandomSource(1), now, Host, memory: Memory, keys: Keys);
+    private LocalPeer Start(Instant now) =>
+        new(Contact, _settings, ++_incarnation, new RandomSource(1), now, Host, memory: Memory, keys: Keys);
 }

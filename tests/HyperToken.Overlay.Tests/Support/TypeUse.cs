@@ -47,7 +47,8 @@ public sealed record TypeUse(Type User, Type Used)
             // Instructions of two bytes begin with FE.
             var instruction = Instructions[code[at] == 0xFE ? (short)(0xFE00 | code[at + 1]) : code[at]];
             at += instruction.Size;
-            if (instruction.OperandType is OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineTok or OperandType.InlineType)
+            if (instruction.OperandType is OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineTok
+                or OperandType.InlineType)
             {
                 var member = Resolve(method, BitConverter.ToInt32(code, at));
                 yield return member as Type ?? member.DeclaringType;

@@ -12,7 +12,9 @@ internal sealed partial class VirtualNetwork(PeerSettings? settings = null, ulon
     private readonly EventQueue _events = new();
     private Instant _freeAt;
 
-    /// <summary>A member that schedules no timers, because tests call it directly. The network reads its deadline before each step.</summary>
+    /// <summary>
+    /// A member that schedules no timers, because tests call it directly. The network reads its deadline before each step.
+    /// </summary>
     public interface IPolled
     {
         Instant NextDeadline { get; }

@@ -41,7 +41,9 @@ internal sealed class VirtualNode : IPeerOutput
 
     public bool IsAlive { get; set; } = true;
 
-    /// <summary>If set, the node is hostile: it answers each frame with the result instead of following the protocol, or is silent.</summary>
+    /// <summary>
+    /// If set, the node is hostile: it answers each frame with the result instead of following the protocol, or is silent.
+    /// </summary>
     public Func<Frame, Frame?>? Lie { get; set; }
 
     /// <summary>Collects the peers that this node looks up others or claims at, if set.</summary>

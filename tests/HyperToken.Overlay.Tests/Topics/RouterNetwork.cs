@@ -132,7 +132,8 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
     /// <summary>The deliveries that the dispatcher has confirmed to the log.</summary>
     public HashSet<long> Confirmed { get; } = [];
 
-    public static byte[] PayloadOf(string topic, string text) => new TopicMessage(topic, 0, "", Encoding.UTF8.GetBytes(text), "").ToPayload();
+    public static byte[] PayloadOf(string topic, string text) =>
+        new TopicMessage(topic, 0, "", Encoding.UTF8.GetBytes(text), "").ToPayload();
 
     public void Do(Action<TopicRouter> input)
     {
@@ -150,7 +151,8 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
             Do(static _ => { });
     }
 
-    public void Register(RegistrationKind kind, string name, int count = 1) => Do(router => router.Register(new Registration(kind, name), count));
+    public void Register(RegistrationKind kind, string name, int count = 1) =>
+        Do(router => router.Register(new Registration(kind, name), count));
 
     public void Publish(string topic, string text) => Do(router =>
     {

@@ -120,7 +120,8 @@ public sealed class TopicInboxTests
     private EnvelopeBody Hear(ulong sequence, string? topic, int bytes = 1, long at = 0, ulong incarnation = 1)
     {
         var message = new TopicMessage(topic ?? "", 1, "", new byte[bytes], "");
-        var body = new EnvelopeBody(Publisher, incarnation, sequence, 0, topic is null ? "other" : TopicMessage.MessageType, message.ToPayload());
+        var body = new EnvelopeBody(
+            Publisher, incarnation, sequence, 0, topic is null ? "other" : TopicMessage.MessageType, message.ToPayload());
         _inbox.Hear(body, new Instant(at), next => _delivered.Add(next.Topic));
         return body;
     }

@@ -34,7 +34,10 @@ public sealed class TopicRouterTests
         network.RunUntil(() => since.Keys.All(node => node.Received.LastOrDefault()?.Trim() == "299"));
 
         Assert.NotEmpty(since);
-        Assert.All(nodes.Skip(1), node => Assert.Equal(since.TryGetValue(node, out var first) ? Enumerable.Range(first, 300 - first) : [], node.Received.Select(int.Parse)));
+        Assert.All(
+            nodes.Skip(1),
+            node => Assert.Equal(
+                since.TryGetValue(node, out var first) ? Enumerable.Range(first, 300 - first) : [], node.Received.Select(int.Parse)));
         Assert.Empty(nodes[0].Broadcasts);
     }
 
@@ -144,7 +147,10 @@ public sealed class TopicRouterTests
     public void A_silent_node_should_hold_up_publishers_only_for_seconds_and_cost_bounded_memory()
     {
         var defaults = new PeerSettings();
-        var network = new RouterNetwork { Settings = defaults with { Broadcast = defaults.Broadcast with { Repair = defaults.Broadcast.Repair with { MaxBytes = 1 << 20 } } } };
+        var network = new RouterNetwork { Settings = defaults with
+        {
+            Broadcast = defaults.Broadcast with { Repair = defaults.Broadcast.Repair with { MaxBytes = 1 << 20 } },
+        } };
         var nodes = network.Start(2);
         nodes[1].Register(Topic, "tea");
         network.Run(1);
@@ -271,5 +277,6 @@ public sealed class TopicRouterTests
     [InlineData("prices.t*", "prices.tea", false)]
     [InlineData("prices", "prices.tea", false)]
     [InlineData(">", "any thing", true)]
-    public void Patterns_should_match_as_in_NATS(string pattern, string topic, bool matches) => Assert.Equal(matches, TopicPattern.Matches(pattern, topic));
+    public void Patterns_should_match_as_in_NATS(string pattern, string topic, bool matches) =>
+        Assert.Equal(matches, TopicPattern.Matches(pattern, topic));
 }

@@ -18,24 +18,29 @@ internal static class FrameComparison
         FetchFrame fetch => $"fetch {Describe(fetch.Streams)}",
         StoreFrame store => $"store {store.Request} {Describe(store.Record)}",
         FindRecordReplyFrame reply =>
-            $"record {reply.Request} {(reply.Record is null ? "none" : Describe(reply.Record))} {string.Join(", ", reply.Closest.Select(Describe))}",
+            $"record {reply.Request} {(reply.Record is null ? "none" : Describe(reply.Record))} "
+            + $"{string.Join(", ", reply.Closest.Select(Describe))}",
         KeepClaimFrame keep => $"keep {keep.Request} {Describe(keep.Claim)}",
         KeptClaimsFrame kept => $"kept {kept.Request} {kept.Outcome} {string.Join(", ", kept.Claims.Select(Describe))}",
         ClaimDigestFrame digest => $"claims {string.Join(", ", digest.Keys)}",
         RegisteredFrame registered =>
-            $"{registered with { Others = [] }} {string.Join(", ", registered.Others.Select(other => $"{Describe(other.Contact)} {other.PrimaryLeaves} {other.StandbyLeaves}"))}",
+            $"{registered with { Others = [] }} "
+            + string.Join(", ", registered.Others.Select(each => $"{Describe(each.Contact)} {each.PrimaryLeaves} {each.StandbyLeaves}")),
         _ => frame.ToString(),
     };
 
     private static string Describe(IEnumerable<StreamRanges> streams) =>
-        string.Join(", ", streams.Select(stream => $"{stream.Stream} {stream.AgeMillis} {stream.NewestAgeMillis} {string.Join(' ', stream.Ranges)}"));
+        string.Join(
+            ", ",
+            streams.Select(stream => $"{stream.Stream} {stream.AgeMillis} {stream.NewestAgeMillis} {string.Join(' ', stream.Ranges)}"));
 
     private static string Describe(SignedRecord record) =>
         $"{record.Kind} {record.Key} {record.Sequence} {record.TimeToLive} {Convert.ToHexString(record.Content.Span)} "
         + $"{Convert.ToHexString(record.PublicKey.Span)} {Convert.ToHexString(record.Signature.Span)}";
 
     private static string Describe(Claim claim) =>
-        $"{claim.Key} {claim.UntilSeconds} {Convert.ToHexString(claim.Value.Span)} {Convert.ToHexString(claim.PublicKey.Span)} {Convert.ToHexString(claim.Signature.Span)}";
+        $"{claim.Key} {claim.UntilSeconds} {Convert.ToHexString(claim.Value.Span)} {Convert.ToHexString(claim.PublicKey.Span)} "
+        + $"{Convert.ToHexString(claim.Signature.Span)}";
 
     private static string Describe(Contact contact) =>
         $"{contact.Id} {contact.Address} {contact.Mode} {contact.Plans} {contact.Sequence}";

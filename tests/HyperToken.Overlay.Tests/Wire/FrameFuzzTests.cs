@@ -93,7 +93,9 @@ public sealed class FrameFuzzTests
         FrameKind.Route => new RouteFrame(ArbitraryId(random), PeerId.Random(random), (byte)random.Next(256), ArbitraryEnvelope(random)),
         FrameKind.RouteResult => new RouteResultFrame(ArbitraryId(random), (RouteOutcome)(1 + random.Next(2))),
         FrameKind.Ack => new AckFrame(
-            ArbitraryId(random), ArbitraryHeight(random), (ushort)random.NextBits(), random.Next(2) == 0 ? null : (uint)random.Next(int.MaxValue)),
+            ArbitraryId(random), ArbitraryHeight(random), (ushort)random.NextBits(), random.Next(2) == 0
+                ? null
+                : (uint)random.Next(int.MaxValue)),
         FrameKind.Offer => new OfferFrame(ArbitraryId(random), ArbitraryHeight(random)),
         FrameKind.Have => new HaveFrame(ArbitraryId(random), ArbitraryHeight(random)),
         FrameKind.Want => new WantFrame(ArbitraryId(random)),
@@ -111,9 +113,12 @@ public sealed class FrameFuzzTests
         FrameKind.KeepClaim => new KeepClaimFrame(random.NextBits(), ArbitraryClaim(random)),
         FrameKind.FindClaims => new FindClaimsFrame(random.NextBits(), PeerId.Random(random)),
         FrameKind.KeptClaims => new KeptClaimsFrame(
-            random.NextBits(), (ClaimOutcome)(1 + random.Next(8)), Enumerable.Range(0, random.Next(3)).Select(_ => ArbitraryClaim(random)).ToArray()),
+            random.NextBits(),
+            (ClaimOutcome)(1 + random.Next(8)),
+            Enumerable.Range(0, random.Next(3)).Select(_ => ArbitraryClaim(random)).ToArray()),
         FrameKind.ClaimDigest => new ClaimDigestFrame(
-            [.. Enumerable.Range(0, 1 + random.Next(9)).Select(_ => (PeerId.Random(random), new ClaimTag(random.NextBits(), random.NextBits())))]),
+            [.. Enumerable.Range(0, 1 + random.Next(9)).Select(_ =>
+                (PeerId.Random(random), new ClaimTag(random.NextBits(), random.NextBits())))]),
         _ => GoodbyeFrame.Instance,
     };
 

@@ -59,7 +59,8 @@ public sealed class RecordFrameTests
     {
         var bytes = GoldenFrames.Bytes(FrameKind.FindRecord);
         bytes[10] = 200;
-        Assert.Equal(FrameError.None, FrameCodec.TryDecode(new EncodedFrame(bytes, default), FrameCodec.DefaultMaxFrameBytes, out var frame));
+        Assert.Equal(
+            FrameError.None, FrameCodec.TryDecode(new EncodedFrame(bytes, default), FrameCodec.DefaultMaxFrameBytes, out var frame));
         Assert.Equal((RecordKind)200, Assert.IsType<FindRecordFrame>(frame).RecordKind);
     }
 
@@ -67,7 +68,8 @@ public sealed class RecordFrameTests
     public void A_signed_record_should_still_hold_when_it_arrives()
     {
         using var keys = KeyPair.Generate();
-        var record = SignedRecord.Create(RecordKind.Locate, keys.Id, 1, SignedRecord.MaxTimeToLive, new byte[SignedRecord.MaxContentLength], keys);
+        var record = SignedRecord.Create(
+            RecordKind.Locate, keys.Id, 1, SignedRecord.MaxTimeToLive, new byte[SignedRecord.MaxContentLength], keys);
         var encoded = FrameCodec.Encode(new StoreFrame(1, record));
         Assert.Equal(FrameError.None, FrameCodec.TryDecode(encoded, FrameCodec.DefaultMaxFrameBytes, out var frame));
         Assert.Equal(RecordVerdict.Valid, Assert.IsType<StoreFrame>(frame).Record.Verify());
@@ -92,7 +94,8 @@ public sealed class RecordFrameTests
 
     private static FindRecordReply Reply(int contacts) => new()
     {
-        Closest = { Enumerable.Range(0, contacts).Select(_ => new ContactRecord { Id = ByteString.CopyFrom(new byte[32]), Addresses = { "inprocess:" } }) },
+        Closest = { Enumerable.Range(0, contacts).Select(_ =>
+            new ContactRecord { Id = ByteString.CopyFrom(new byte[32]), Addresses = { "inprocess:" } }) },
     };
 
     private static FrameError Decode(FrameKind kind, IMessage message, out Frame? frame)

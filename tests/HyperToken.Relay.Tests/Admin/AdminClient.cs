@@ -39,7 +39,8 @@ internal sealed class AdminClient : IDisposable
     }
 
     /// <summary>Why a question is refused: the status, and the error in the answer.</summary>
-    public async Task<(HttpStatusCode Status, string Error)> RefusalAsync(string path, HttpMethod? method = null, params (string Name, string Value)[] headers)
+    public async Task<(HttpStatusCode Status, string Error)> RefusalAsync(
+        string path, HttpMethod? method = null, params (string Name, string Value)[] headers)
     {
         using var response = await SendAsync(path, method, headers);
         var json = await JsonOf(response);

@@ -93,9 +93,14 @@ public sealed class AdminGateTests
 
         using var answered = await client.SendAsync("/admin/echo", headers: [("Host", "127.0.0.1"), ("Authorization", $"Bearer {Token}")]);
         Assert.Equal(HttpStatusCode.OK, answered.StatusCode);
-        foreach (var wrong in (string?[])[null, "", Token, "Bearer", "Bearer ", $"Basic {Token}", $"Bearer {Token}x", $"Bearer {Token[..^1]}", $"Bearer {Token.ToUpperInvariant()}"])
+        foreach (var wrong in (string?[])
+        [
+            null, "", Token, "Bearer", "Bearer ", $"Basic {Token}", $"Bearer {Token}x", $"Bearer {Token[..^1]}",
+            $"Bearer {Token.ToUpperInvariant()}",
+        ])
         {
-            using var refused = await client.SendAsync("/admin/echo", headers: wrong is null ? [("Host", "127.0.0.1")] : [("Host", "127.0.0.1"), ("Authorization", wrong)]);
+            using var refused = await client.SendAsync(
+                "/admin/echo", headers: wrong is null ? [("Host", "127.0.0.1")] : [("Host", "127.0.0.1"), ("Authorization", wrong)]);
             Assert.Equal(HttpStatusCode.Unauthorized, refused.StatusCode);
             Assert.Equal("Bearer", Assert.Single(refused.Headers.WwwAuthenticate).Scheme);
         }
@@ -121,7 +126,8 @@ public sealed class AdminGateTests
         await using var server = await StartAsync("0.0.0.0:0", Token);
         using var client = new AdminClient(server);
 
-        using var answered = await client.SendAsync("/admin/echo", headers: [("Host", "peer.example:9100"), ("Authorization", $"Bearer {Token}")]);
+        using var answered = await client.SendAsync(
+            "/admin/echo", headers: [("Host", "peer.example:9100"), ("Authorization", $"Bearer {Token}")]);
 
         Assert.Equal(HttpStatusCode.OK, answered.StatusCode);
     }

@@ -18,7 +18,8 @@ public sealed class AdminLimitsTests
             await end.Task;
             return new { Done = true };
         });
-        await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0") with { MaxRequests = 2 }, [slow, TestQuery.Echo()]);
+        await using var server = await AdminServer.StartAsync(
+            AdminSettings.Parse("127.0.0.1:0") with { MaxRequests = 2 }, [slow, TestQuery.Echo()]);
         using var client = new AdminClient(server);
         Task<System.Text.Json.JsonElement>[] answers = [client.AnswerAsync("/admin/slow"), client.AnswerAsync("/admin/slow")];
         Assert.True(await begun.WaitAsync(WaitTimeout) && await begun.WaitAsync(WaitTimeout));
@@ -35,8 +36,12 @@ public sealed class AdminLimitsTests
     public async Task What_makes_other_peers_work_is_answered_so_often_and_the_rest_is_not_held_up_by_it()
     {
         var asked = 0;
-        var costly = new TestQuery("costly", _ => Task.FromResult<object>(new { Asked = Interlocked.Increment(ref asked) })) { AsksOthers = true };
-        await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0") with { LookupsPerSecond = 1 }, [costly, TestQuery.Echo()]);
+        var costly = new TestQuery("costly", _ => Task.FromResult<object>(new { Asked = Interlocked.Increment(ref asked) }))
+        {
+            AsksOthers = true,
+        };
+        await using var server = await AdminServer.StartAsync(
+            AdminSettings.Parse("127.0.0.1:0") with { LookupsPerSecond = 1 }, [costly, TestQuery.Echo()]);
         using var client = new AdminClient(server);
 
         var statuses = new List<HttpStatusCode>();
@@ -71,7 +76,8 @@ public sealed class AdminLimitsTests
         await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), [broken, TestQuery.Echo()]);
         using var client = new AdminClient(server);
 
-        Assert.Equal((HttpStatusCode.InternalServerError, "the answer failed: the disk is full"), await client.RefusalAsync("/admin/broken"));
+        Assert.Equal(
+            (HttpStatusCode.InternalServerError, "the answer failed: the disk is full"), await client.RefusalAsync("/admin/broken"));
         await client.AnswerAsync("/admin/echo");
     }
 }

@@ -69,7 +69,9 @@ public sealed class AdminServerTests : IAsyncLifetime
         using var page = await http.GetAsync(_server.Address);
         var text = await page.Content.ReadAsStringAsync();
 
-        Assert.Equal((HttpStatusCode.OK, "/admin/view", "text/html"), (page.StatusCode, page.RequestMessage!.RequestUri!.AbsolutePath, page.Content.Headers.ContentType!.MediaType));
+        Assert.Equal(
+            (HttpStatusCode.OK, "/admin/view", "text/html"),
+            (page.StatusCode, page.RequestMessage!.RequestUri!.AbsolutePath, page.Content.Headers.ContentType!.MediaType));
         Assert.Contains("ask('network')", text, StringComparison.Ordinal);
         Assert.DoesNotMatch("""(src|href)=""", text);
     }
@@ -99,7 +101,10 @@ public sealed class AdminServerTests : IAsyncLifetime
     [InlineData("/admin/lookup", HttpStatusCode.BadRequest, "ID is ''")]
     [InlineData("/admin/lookup/abc", HttpStatusCode.BadRequest, "ID is 'abc'")]
     [InlineData("/admin/peer/abc", HttpStatusCode.BadRequest, "'peer' takes no argument")]
-    [InlineData("/admin/clients", HttpStatusCode.NotFound, "'clients' is not a query; available: peer, table, links, roles, stats, lookup ID, echo [TEXT]")]
+    [InlineData(
+        "/admin/clients",
+        HttpStatusCode.NotFound,
+        "'clients' is not a query; available: peer, table, links, roles, stats, lookup ID, echo [TEXT]")]
     [InlineData("/admin/a/b/c", HttpStatusCode.NotFound, "/admin lists what can be asked")]
     [InlineData("/nothing", HttpStatusCode.NotFound, "/admin lists what can be asked")]
     public async Task A_question_that_makes_no_sense_is_told_so(string path, HttpStatusCode status, string said)
@@ -123,7 +128,8 @@ public sealed class AdminServerTests : IAsyncLifetime
 
     [Fact]
     public async Task A_question_of_another_source_is_answered_beside_those_of_the_peer() =>
-        Assert.Equal("grüße an alle", (await _client.AnswerAsync("/admin/echo/gr%C3%BC%C3%9Fe%20an%20alle")).GetProperty("saidBefore").GetString());
+        Assert.Equal(
+            "grüße an alle", (await _client.AnswerAsync("/admin/echo/gr%C3%BC%C3%9Fe%20an%20alle")).GetProperty("saidBefore").GetString());
 
     [Fact]
     public async Task Metrics_are_those_of_the_moment()

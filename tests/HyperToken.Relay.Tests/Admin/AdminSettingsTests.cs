@@ -42,7 +42,8 @@ public sealed class AdminSettingsTests
     [InlineData("example.org:9100")]
     [InlineData("localhost:http")]
     public void What_is_no_address_is_refused(string listen) =>
-        Assert.Contains("is not an address to listen on", Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse(listen, Token)).Message);
+        Assert.Contains(
+            "is not an address to listen on", Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse(listen, Token)).Message);
 
     [Theory]
     [InlineData("")]
@@ -52,7 +53,9 @@ public sealed class AdminSettingsTests
     [InlineData("0123456789abcdef\n")]
     [InlineData("0123456789abcdefü")]
     public void A_token_that_is_short_or_does_not_fit_a_header_is_refused(string token) =>
-        Assert.Contains("at least 16 printable ASCII characters", Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse("127.0.0.1:0", token)).Message);
+        Assert.Contains(
+            "at least 16 printable ASCII characters",
+            Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse("127.0.0.1:0", token)).Message);
 
     [Fact]
     public void Limits_of_nothing_are_refused()

@@ -11,7 +11,8 @@ public sealed class DocumentedInstrumentsTests
     public void The_page_of_metrics_should_describe_every_instrument_as_the_code_does()
     {
         const string Page = "docs/reference/metrics.md";
-        var cells = PeerCounterInstrument.All.Select(counter => (counter.Name, Cells: $"Counter | `{counter.Unit}` | {counter.Description}"))
+        var cells = PeerCounterInstrument.All.Select(counter =>
+            (counter.Name, Cells: $"Counter | `{counter.Unit}` | {counter.Description}"))
             .Concat(ReportInstrument.All.Select(CellsOf))
             .Concat(HostInstrument.All.Select(CellsOf))
             .Concat(RelayInstrument.All.Select(CellsOf))
@@ -36,7 +37,10 @@ public sealed class DocumentedInstrumentsTests
             .. RelayInstrument.All.Select(NameOf),
             "hypertoken_peer_id", "hypertoken_neighbour_id", "hypertoken_subscription", "hypertoken_topic",
         ];
-        var used = Regex.Matches(File.ReadAllText(Repository.PathOf(path)), @"(?<!\$labels\.)hypertoken_[a-z_]+").Select(match => match.Value).Distinct().ToArray();
+        var used = Regex.Matches(File.ReadAllText(Repository.PathOf(path)), @"(?<!\$labels\.)hypertoken_[a-z_]+")
+            .Select(match => match.Value)
+            .Distinct()
+            .ToArray();
 
         Assert.NotEmpty(used);
         Assert.Empty(used.Except(served));

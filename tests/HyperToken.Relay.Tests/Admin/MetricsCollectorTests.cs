@@ -45,7 +45,8 @@ public sealed class MetricsCollectorTests : IDisposable
     public void What_is_no_longer_observed_is_no_longer_told()
     {
         string[] rooms = ["a", "b"];
-        _meter.CreateObservableGauge("rooms", () => rooms.Select(room => new Measurement<int>(1, new KeyValuePair<string, object?>("room", room))));
+        _meter.CreateObservableGauge(
+            "rooms", () => rooms.Select(room => new Measurement<int>(1, new KeyValuePair<string, object?>("room", room))));
         Assert.Equal(["{room=\"a\"}", "{room=\"b\"}"], Collect()[0].Values.Keys.Order());
 
         rooms = ["b"];

@@ -24,7 +24,10 @@ public sealed class PrometheusTextTests
     public void A_metric_is_its_help_its_type_and_its_values()
     {
         var metric = new PrometheusMetric(
-            "things", PrometheusType.Gauge, "One\\two\nlines.", new Dictionary<string, double> { [""] = 1.5, ["{kind=\"b\"}"] = 12_000_000_000_000_000_000 });
+            "things",
+            PrometheusType.Gauge,
+            "One\\two\nlines.",
+            new Dictionary<string, double> { [""] = 1.5, ["{kind=\"b\"}"] = 12_000_000_000_000_000_000 });
 
         Assert.Equal(
             "# HELP things One\\\\two\\nlines.\n# TYPE things gauge\nthings 1.5\nthings{kind=\"b\"} 1.2E+19\n", Written(metric));
@@ -38,7 +41,9 @@ public sealed class PrometheusTextTests
     [InlineData(double.PositiveInfinity, "+Inf")]
     [InlineData(double.NegativeInfinity, "-Inf")]
     public void A_value_is_written_as_prometheus_reads_it(double value, string written) =>
-        Assert.Contains($"\nthings {written}\n", Written(new PrometheusMetric("things", PrometheusType.Gauge, "Help.", new Dictionary<string, double> { [""] = value })));
+        Assert.Contains(
+            $"\nthings {written}\n",
+            Written(new PrometheusMetric("things", PrometheusType.Gauge, "Help.", new Dictionary<string, double> { [""] = value })));
 
     [Fact]
     public void Labels_are_escaped_and_each_is_written_once()
@@ -51,7 +56,8 @@ public sealed class PrometheusTextTests
     }
 
     [Property]
-    public void Whatever_instruments_and_attributes_are_called_every_line_is_one(string? name, string? unit, string? help, string? attribute, string? value, double number)
+    public void Whatever_instruments_and_attributes_are_called_every_line_is_one(
+        string? name, string? unit, string? help, string? attribute, string? value, double number)
     {
         var metric = new PrometheusMetric(
             PrometheusName.OfMetric(name ?? "", unit, PrometheusType.Counter),

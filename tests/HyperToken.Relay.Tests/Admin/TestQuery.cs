@@ -16,7 +16,8 @@ internal sealed class TestQuery(string name, Func<string, Task<object>> answer) 
     public Task<object> AnswerAsync(string argument, CancellationToken stop) => answer(argument);
 
     /// <summary>Answered with the argument.</summary>
-    public static TestQuery Echo(string name = "echo") => new(name, argument => Task.FromResult<object>(new Echoed(argument))) { Argument = "[TEXT]" };
+    public static TestQuery Echo(string name = "echo") =>
+        new(name, argument => Task.FromResult<object>(new Echoed(argument))) { Argument = "[TEXT]" };
 
     internal sealed record Echoed(string SaidBefore);
 }

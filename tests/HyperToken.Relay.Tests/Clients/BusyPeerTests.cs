@@ -67,7 +67,9 @@ public sealed class BusyPeerTests
         return connection;
     }
 
-    /// <summary>Runs a function in the relay's actor, after the messages that wait now. The actor calls it to abort a lost connection.</summary>
+    /// <summary>
+    /// Runs a function in the relay's actor, after the messages that wait now. The actor calls it to abort a lost connection.
+    /// </summary>
     private static Task<T> RunInActorAsync<T>(ClientRelay relay, Func<T> function)
     {
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -10,7 +10,8 @@ public sealed class ClientLimitTests
     [Fact]
     public async Task A_client_that_sends_too_often_should_be_closed_with_1008_after_what_it_may_send()
     {
-        await using var relay = await TestRelay.StartAsync(new ClientSettings { MessageLimit = new MessageLimit { Window = TimeSpan.FromHours(1) } });
+        await using var relay = await TestRelay.StartAsync(
+            new ClientSettings { MessageLimit = new MessageLimit { Window = TimeSpan.FromHours(1) } });
         using var eager = await relay.ConnectAsync();
         using var other = await relay.ConnectAsync();
         using var frozen = new FrozenClock(relay.Relay);
@@ -106,7 +107,8 @@ public sealed class ClientLimitTests
     [InlineData("127.0.0.1", "2001:db8::1", "2001:db8::2", "429")]
     [InlineData("127.0.0.1", "2001:db8::1", "2001:db8:0:1::1", "101")]
     [InlineData("198.51.100.1", "192.0.2.1", "192.0.2.2", "429")]
-    public async Task Clients_behind_a_trusted_proxy_should_count_by_the_address_that_it_names(string trusted, string first, string second, string status)
+    public async Task Clients_behind_a_trusted_proxy_should_count_by_the_address_that_it_names(
+        string trusted, string first, string second, string status)
     {
         await using var relay = await TestRelay.StartAsync(
             new ClientSettings { MaxClientsPerAddress = 1 }, config: $"hypertoken.listener.trusted-proxies = \"{trusted}\"");

@@ -80,14 +80,29 @@ public sealed class ClientSettingsTests
     [InlineData("codec = xml", "hypertoken.relay.codec is 'xml'; allowed: json, binary.")]
     [InlineData("rate-limit.on-exceeded = warn", "hypertoken.relay.rate-limit.on-exceeded is 'warn'; allowed: close, drop, off.")]
     [InlineData("max-clients = 0", "hypertoken.relay.max-clients is '0'; allowed: a whole number from 1 to 1000000.")]
-    [InlineData("allowed-origins = app.example", "hypertoken.relay.allowed-origins is 'app.example'; allowed: the origins of web pages, such as https://app.example.")]
-    [InlineData("allowed-origins = \"https://app.example/page\"", "hypertoken.relay.allowed-origins is 'https://app.example/page'; allowed: the origins of web pages, such as https://app.example.")]
-    [InlineData("client-token = short", "hypertoken.relay.client-token is not a good secret; allowed: at least 16 printable ASCII characters without spaces.")]
-    [InlineData("ice.servers = turn.example", "hypertoken.relay.ice.servers is 'turn.example'; allowed: STUN and TURN servers, such as stun:stun.example:3478 or turn:turn.example:3478?transport=tcp.")]
-    [InlineData("ice.servers = \"turn:turn.example\"", "hypertoken.relay.ice.turn-secret is empty; allowed: the secret of turn:turn.example (static-auth-secret of coturn).")]
-    [InlineData("ice.turn-secret = short", "hypertoken.relay.ice.turn-secret is not a good secret; allowed: at least 16 printable ASCII characters without spaces.")]
+    [InlineData(
+        "allowed-origins = app.example",
+        "hypertoken.relay.allowed-origins is 'app.example'; allowed: the origins of web pages, such as https://app.example.")]
+    [InlineData(
+        "allowed-origins = \"https://app.example/page\"",
+        "hypertoken.relay.allowed-origins is 'https://app.example/page'; allowed: the origins of web pages, such as https://app.example.")]
+    [InlineData(
+        "client-token = short",
+        "hypertoken.relay.client-token is not a good secret; allowed: at least 16 printable ASCII characters without spaces.")]
+    [InlineData(
+        "ice.servers = turn.example",
+        "hypertoken.relay.ice.servers is 'turn.example'; allowed: "
+        + "STUN and TURN servers, such as stun:stun.example:3478 or turn:turn.example:3478?transport=tcp.")]
+    [InlineData(
+        "ice.servers = \"turn:turn.example\"",
+        "hypertoken.relay.ice.turn-secret is empty; allowed: the secret of turn:turn.example (static-auth-secret of coturn).")]
+    [InlineData(
+        "ice.turn-secret = short",
+        "hypertoken.relay.ice.turn-secret is not a good secret; allowed: at least 16 printable ASCII characters without spaces.")]
     [InlineData("ice.turn-lifetime = 0 s", "hypertoken.relay.ice.turn-lifetime is '0 s'; allowed: a duration from 1 m to 7 d.")]
     [InlineData("rate-limit.max = 5", "hypertoken.relay.rate-limit.max is no setting; allowed: max-messages, on-exceeded, window.")]
     public void A_wrong_value_should_be_named_with_what_is_allowed(string setting, string message) =>
-        Assert.Equal(message, Assert.Throws<HyperTokenConfigurationException>(() => ClientSettings.Create($"hypertoken.relay {{ {setting} }}")).Message);
+        Assert.Equal(
+            message,
+            Assert.Throws<HyperTokenConfigurationException>(() => ClientSettings.Create($"hypertoken.relay {{ {setting} }}")).Message);
 }

@@ -24,7 +24,9 @@ internal sealed class RawClient : IDisposable
     public static async Task<RawClient> ConnectAsync(IPEndPoint endpoint, string headers = "")
     {
         var client = new RawClient(await OpenAsync(endpoint));
-        await client.WriteAsync($"GET /any HTTP/1.1\r\nHost: {endpoint}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n{headers}\r\n");
+        await client.WriteAsync(
+            $"GET /any HTTP/1.1\r\nHost: {endpoint}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: "
+            + $"13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n{headers}\r\n");
         client.Status = await client.ReadLineAsync();
         while (await client.ReadLineAsync() != "")
         {
@@ -38,8 +40,8 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>
-    /// A connection on which nothing has been said. It does not take much where it is not read from, but several segments: with room for less than one, the
-    /// system sends again what was not taken, and waits longer each time, up to minutes.
+    /// A connection on which nothing has been said. It does not take much where it is not read from, but several segments: with room for
+    /// less than one, the system sends again what was not taken, and waits longer each time, up to minutes.
     /// </summary>
     public static async Task<TcpClient> OpenAsync(IPEndPoint endpoint)
     {

@@ -24,7 +24,8 @@ public sealed class RelayServerTests
     [Fact]
     public async Task A_hundred_clients_should_hear_each_other_in_both_formats()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { Relay = new RelaySettings { Codec = MessageFormat.Binary } });
+        await using var relay = await TestRelay.StartAsync(
+            TestRelay.Lenient with { Relay = new RelaySettings { Codec = MessageFormat.Binary } });
         var clients = new List<RawClient>();
         for (var i = 0; i < 100; i++)
             clients.Add(await relay.ConnectAsync());
@@ -56,7 +57,9 @@ public sealed class RelayServerTests
         await using var relay = await TestRelay.StartAsync();
         using var client = await relay.ConnectAsync();
         await client.SendAsync(Opcode.Ping, "are you there"u8.ToArray());
-        Assert.Equal((Opcode.Pong, "are you there"), await client.ReadAsync() is var (opcode, content) ? (opcode, Encoding.UTF8.GetString(content)) : default);
+        Assert.Equal(
+            (Opcode.Pong, "are you there"),
+            await client.ReadAsync() is var (opcode, content) ? (opcode, Encoding.UTF8.GetString(content)) : default);
 
         using var frozen = new FrozenClock(relay.Relay);
         await client.SendAsync(Opcode.Close, [0x0f, 0xa0, .. "done"u8]);
@@ -278,7 +281,8 @@ public sealed class RelayServerTests
         await using var relay = await TestRelay.StartAsync();
         await using var peer = await NetworkPeer.StartAsync();
         var heard = new System.Collections.Concurrent.ConcurrentQueue<MessageReceived>();
-        await peer.Peer.SubscribeAsync(peerEvent => (peerEvent as MessageReceived is { } message ? heard : []).Enqueue((peerEvent as MessageReceived)!));
+        await peer.Peer.SubscribeAsync(peerEvent =>
+            (peerEvent as MessageReceived is { } message ? heard : []).Enqueue((peerEvent as MessageReceived)!));
         await peer.Peer.JoinAsync(await peer.Peer.IntroduceAsync(relay.Peer.Contact.Address));
         using var client = await relay.ConnectAsync();
         await client.SendAsync("{\"type\":\"chat\",\"payload\":1}");
@@ -299,7 +303,8 @@ public sealed class RelayServerTests
 
         var view = (RelayView)await new RelayQuery(relay.Relay).AnswerAsync("", default);
         Assert.Equal((relay.Peer.Id.ToString(), 1, 0, 0), (view.Id, view.Clients, view.Relays, view.RemoteClients));
-        Assert.Equal((1, 1, 0), (view.Counters["clientConnected"], view.Counters["messageBroadcasts"], view.Counters["clientClosedTooSlow"]));
+        Assert.Equal(
+            (1, 1, 0), (view.Counters["clientConnected"], view.Counters["messageBroadcasts"], view.Counters["clientClosedTooSlow"]));
     }
 
     [Fact]
@@ -317,12 +322,14 @@ public sealed class RelayServerTests
             await File.WriteAllTextAsync(files.KeyPath!, key.ExportPkcs8PrivateKeyPem());
 
             await using var relay = await TestRelay.StartAsync(certificate: files);
-            using var client = await ConnectAsync(new Uri($"wss://{relay.Endpoint}"), certificate => certificate?.GetCertHashString() == made.GetCertHashString());
+            using var client = await ConnectAsync(
+                new Uri($"wss://{relay.Endpoint}"), certificate => certificate?.GetCertHashString() == made.GetCertHashString());
             Assert.StartsWith("{\"type\":\"welcome\"", await ReadAsync(client));
 
             // A certificate without its end is not served, and neither does it do harm.
             await File.WriteAllTextAsync(files.Path, renewed.ExportCertificatePem()[..100]);
-            (await ConnectAsync(new Uri($"wss://{relay.Endpoint}"), certificate => certificate?.GetCertHashString() == made.GetCertHashString())).Dispose();
+            (await ConnectAsync(
+                new Uri($"wss://{relay.Endpoint}"), certificate => certificate?.GetCertHashString() == made.GetCertHashString())).Dispose();
             await File.WriteAllTextAsync(files.Path, renewed.ExportCertificatePem());
             await Poll.UntilAsync(async () => await ServedAsync(relay) == renewed.GetCertHashString(), "the renewed certificate is served");
             await client.SendAsync("{}"u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, default);
@@ -366,7 +373,8 @@ public sealed class RelayServerTests
     private static async Task<string> ServedAsync(TestRelay relay)
     {
         var served = "";
-        (await ConnectAsync(new Uri($"wss://{relay.Endpoint}"), certificate => (served = certificate!.GetCertHashString()).Length > 0)).Dispose();
+        (await ConnectAsync(
+            new Uri($"wss://{relay.Endpoint}"), certificate => (served = certificate!.GetCertHashString()).Length > 0)).Dispose();
         return served;
     }
 
@@ -380,7 +388,9 @@ public sealed class RelayServerTests
         if (protocol == HttpProtocols.Http2)
             (client.Options.HttpVersion, client.Options.HttpVersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
 
-        using var invoker = protocol == HttpProtocols.Http2 ? new HttpMessageInvoker(new SocketsHttpHandler(), disposeHandler: false) : null;
+        using var invoker = protocol == HttpProtocols.Http2
+            ? new HttpMessageInvoker(new SocketsHttpHandler(), disposeHandler: false)
+            : null;
         await client.ConnectAsync(address, invoker, default).WaitAsync(Poll.Timeout);
         return client;
     }

@@ -67,7 +67,9 @@ public sealed class SlowClientTests
         // The network is busy with a single message, and the application's own could not wait at all.
         await using var other = await TestRelay.StartAsync();
         await using var relay = await TestRelay.StartAsync(
-            new ClientSettings { MessageLimit = null }, seed: other, config: "hypertoken.publish { max-waiting = 0, max-unacknowledged = 1 }");
+            new ClientSettings { MessageLimit = null },
+            seed: other,
+            config: "hypertoken.publish { max-waiting = 0, max-unacknowledged = 1 }");
         using var reader = await other.ConnectAsync();
         using var sender = await relay.ConnectAsync();
         for (var i = 0; i < 100; i++)
@@ -98,7 +100,8 @@ public sealed class SlowClientTests
     [Fact]
     public async Task A_reader_that_stays_stuck_should_be_let_go()
     {
-        await using var relay = await TestRelay.StartAsync(new ClientSettings { MessageLimit = null, StallLimit = TimeSpan.FromMilliseconds(100) });
+        await using var relay = await TestRelay.StartAsync(
+            new ClientSettings { MessageLimit = null, StallLimit = TimeSpan.FromMilliseconds(100) });
         using var stuck = await relay.ConnectAsync();
         using var sender = await relay.ConnectAsync();
         for (var sent = 0; sent < 1000 && relay.Relay.Clients == 2; sent++)

@@ -41,7 +41,8 @@ internal sealed class TestRelay : IAsyncDisposable
     public IPEndPoint Endpoint => Server.Endpoint;
 
     /// <summary>Starts one, alone or in the network of another.</summary>
-    public static async Task<TestRelay> StartAsync(ClientSettings? settings = null, ServerCertificate? certificate = null, TestRelay? seed = null, string config = "")
+    public static async Task<TestRelay> StartAsync(
+        ClientSettings? settings = null, ServerCertificate? certificate = null, TestRelay? seed = null, string config = "")
     {
         var keys = KeyPair.Generate();
         var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, Ports.Free()), certificate);

@@ -33,6 +33,8 @@ public sealed class ManagerAndClientTests
         Assert.Equal(("order", client.Id, order), (received.Type, received.ClientId, Encoding.UTF8.GetString(received.Payload.Span)));
 
         Assert.Equal(SendOutcome.Delivered, await manager.SendToClientAsync(received.ClientId!, "receipt", "thank you"u8.ToArray()));
-        Assert.Equal($$"""{"type":"receipt","payload":"thank you","targetPeerId":"{{client.Id}}","fromPeerId":"{{manager.LocalId}}"}""", await client.NextAsync());
+        Assert.Equal(
+            $$"""{"type":"receipt","payload":"thank you","targetPeerId":"{{client.Id}}","fromPeerId":"{{manager.LocalId}}"}""",
+            await client.NextAsync());
     }
 }

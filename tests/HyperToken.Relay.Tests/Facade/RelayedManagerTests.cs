@@ -58,7 +58,8 @@ public sealed class RelayedManagerTests : IAsyncLifetime
         Assert.Equal(SendOutcome.Delivered, await a.SendToPeerAsync(b.LocalId, "for b", Payload));
         Assert.Equal(SendOutcome.Delivered, await relay.Peer.SendAsync(a.LocalId, "for a", Payload));
         await Poll.UntilAsync(() => heard.Count >= 6, "everybody has everything");
-        Assert.Equal(["for a at a", "for b at b", "from a at b", "from b at a", "text at a", "text at b"], heard.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["for a at a", "for b at b", "from a at b", "from b at a", "text at a", "text at b"], heard.Order(StringComparer.Ordinal));
         await Poll.UntilAsync(() => relay.Received.Count == 2, "the relay has both broadcasts");
     }
 

@@ -13,7 +13,8 @@ internal sealed class Attacker : IAsyncDisposable
 
     private Attacker(SocketChannel channel) => _channel = channel;
 
-    public static async Task<Attacker> ConnectAsync(NetworkPeer victim, KeyPair keys) => new(await Neighbour.DialAsync(victim.Peer, victim.Address, keys));
+    public static async Task<Attacker> ConnectAsync(NetworkPeer victim, KeyPair keys) =>
+        new(await Neighbour.DialAsync(victim.Peer, victim.Address, keys));
 
     public async Task SendAsync(Frame frame)
     {

@@ -54,13 +54,20 @@ public sealed class DialFailureTests
     public async Task Silent_name_servers_should_not_be_taken_for_a_silent_peer()
     {
         await using var peer = await NetworkPeer.StartAsync();
-        var dialler = DiallerOf(peer, new TcpDialler(Poll.Timeout) { Resolve = (_, _) => new TaskCompletionSource<IPAddress[]>().Task, ResolveTimeout = TimeSpan.Zero });
+        var dialler = DiallerOf(
+            peer,
+            new TcpDialler(Poll.Timeout)
+            {
+                Resolve = (_, _) => new TaskCompletionSource<IPAddress[]>().Task,
+                ResolveTimeout = TimeSpan.Zero,
+            });
 
         var failure = await Assert.ThrowsAsync<DialException>(() => dialler.DialAsync("ws://slow.test/overlay", expected: null, default));
         Assert.Contains("no name server has answered for slow.test", failure.Message);
     }
 
-    private static UrlDialler DiallerOf(NetworkPeer peer, TcpDialler tcp) => new(peer.Peer.Authentication, peer.Peer.Settings.Link) { Tcp = tcp };
+    private static UrlDialler DiallerOf(NetworkPeer peer, TcpDialler tcp) =>
+        new(peer.Peer.Authentication, peer.Peer.Settings.Link) { Tcp = tcp };
 
     private static async Task<string> FailureAsync(NetworkPeer from, string address) =>
         (await Assert.ThrowsAsync<DialException>(() => from.Peer.IntroduceAsync(address))).Message;

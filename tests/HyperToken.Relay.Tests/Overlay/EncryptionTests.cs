@@ -16,7 +16,8 @@ public sealed class EncryptionTests
     private const string Off = "hypertoken.link.encryption = off";
     private const string Required = "hypertoken.link.encryption = required";
 
-    public static TheoryData<SslProtocols, bool> Ways => new() { { SslProtocols.None, false }, { SslProtocols.Tls12, false }, { SslProtocols.None, true } };
+    public static TheoryData<SslProtocols, bool> Ways =>
+        new() { { SslProtocols.None, false }, { SslProtocols.Tls12, false }, { SslProtocols.None, true } };
 
     [Theory]
     [MemberData(nameof(Ways))]
@@ -27,7 +28,9 @@ public sealed class EncryptionTests
         await using var wire = new Wire(a.Listener.Endpoint) { RefusesTls = isProxy };
 
         Assert.Empty(await OverheardAsync(a, b, wire));
-        Assert.Matches($"^{(isProxy ? "webSocket" : "tcp")} {(tls == SslProtocols.Tls12 ? "tls1.2" : "tls1.[23]")}$", Assert.Single(await b.CarriersAsync()));
+        Assert.Matches(
+            $"^{(isProxy ? "webSocket" : "tcp")} {(tls == SslProtocols.Tls12 ? "tls1.2" : "tls1.[23]")}$",
+            Assert.Single(await b.CarriersAsync()));
         Assert.Equal(await a.CarriersAsync(), await b.CarriersAsync());
     }
 
@@ -51,7 +54,8 @@ public sealed class EncryptionTests
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public Task Repeated_bytes_should_end_the_link_and_nothing_else(SslProtocols tls, bool isProxy) => TamperAsync(tls, isProxy, bytes => [.. bytes, .. bytes]);
+    public Task Repeated_bytes_should_end_the_link_and_nothing_else(SslProtocols tls, bool isProxy) =>
+        TamperAsync(tls, isProxy, bytes => [.. bytes, .. bytes]);
 
     [Theory]
     [MemberData(nameof(Ways))]
@@ -134,7 +138,8 @@ public sealed class EncryptionTests
         await using var usual = await NetworkPeer.StartAsync();
         await using var proxy = new Wire(strict.Listener.Endpoint) { RefusesTls = true };
 
-        Assert.Contains("hypertoken.link.encryption = required", (await Assert.ThrowsAsync<DialException>(() => strict.JoinAsync(plain))).Message);
+        Assert.Contains(
+            "hypertoken.link.encryption = required", (await Assert.ThrowsAsync<DialException>(() => strict.JoinAsync(plain))).Message);
         Assert.Contains("require encryption", (await Assert.ThrowsAsync<DialException>(() => plain.JoinAsync(strict))).Message);
         Assert.Equal(strict.Peer.Id, (await usual.Peer.IntroduceAsync(proxy.Address)).Id);
     }
@@ -178,7 +183,8 @@ public sealed class EncryptionTests
         await using var wire = new Wire(a.Listener.Endpoint) { RefusesTls = isProxy };
         await b.Peer.JoinAsync(await b.Peer.IntroduceAsync(wire.Address));
         var closed = new TaskCompletionSource<PeerId>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await a.Peer.SubscribeAsync(peerEvent => _ = peerEvent is MembershipChanged { Change: MembershipChange.LinkClosed } link && closed.TrySetResult(link.Contact.Id));
+        await a.Peer.SubscribeAsync(peerEvent =>
+            _ = peerEvent is MembershipChanged { Change: MembershipChange.LinkClosed } link && closed.TrySetResult(link.Contact.Id));
 
         wire.ChangeOnce(change);
         await b.BroadcastAsync("intact");

@@ -76,7 +76,9 @@ public sealed class ForgedContactTests : IAsyncLifetime
 
     private async Task RefusedAsync()
     {
-        await Poll.UntilAsync(async () => (await _target.Peer.InspectAsync()).FrameErrors.GetValueOrDefault(FrameError.Forged) == 1, "the frame is refused");
-        await Poll.UntilAsync(async () => (await _target.Peer.InspectAsync()).Links.All(link => link.Id == _third.Peer.Id), "the link is closed");
+        await Poll.UntilAsync(
+            async () => (await _target.Peer.InspectAsync()).FrameErrors.GetValueOrDefault(FrameError.Forged) == 1, "the frame is refused");
+        await Poll.UntilAsync(
+            async () => (await _target.Peer.InspectAsync()).Links.All(link => link.Id == _third.Peer.Id), "the link is closed");
     }
 }

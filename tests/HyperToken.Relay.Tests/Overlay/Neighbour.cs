@@ -29,7 +29,8 @@ internal sealed class Neighbour : IAsyncDisposable
 
     /// <summary>Connects at an address, and only proves a key.</summary>
     public static async Task<SocketChannel> DialAsync(HyperTokenPeer peer, string address, KeyPair keys) =>
-        (SocketChannel)(await new UrlDialler(new PeerAuthentication(keys, peer.Settings), peer.Settings.Link).DialAsync(address, peer.Id, default)).Channel;
+        (SocketChannel)(await new UrlDialler(new PeerAuthentication(keys, peer.Settings), peer.Settings.Link)
+            .DialAsync(address, peer.Id, default)).Channel;
 
     /// <summary>Sends a probe, and waits for its answer.</summary>
     public async Task ProbeAsync()

@@ -33,9 +33,11 @@ public sealed class NetworkBoundsTests
     [InlineData(1, 64, 128, "503")]
     [InlineData(64, 1, 128, "429")]
     [InlineData(64, 64, 1, "503")]
-    public async Task Connections_beyond_a_limit_should_be_refused_until_one_ends(int all, int fromOneAddress, int handshakes, string status)
+    public async Task Connections_beyond_a_limit_should_be_refused_until_one_ends(
+        int all, int fromOneAddress, int handshakes, string status)
     {
-        var settings = new OverlayListenerSettings { MaxConnections = all, MaxConnectionsPerAddress = fromOneAddress, MaxHandshakes = handshakes };
+        var settings =
+            new OverlayListenerSettings { MaxConnections = all, MaxConnectionsPerAddress = fromOneAddress, MaxHandshakes = handshakes };
         await using var peer = await NetworkPeer.StartAsync("hypertoken.link.handshake-timeout = 1 m", settings: settings);
         using (var first = await ConnectAsync(peer))
         {

@@ -82,7 +82,8 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await peer.Peer.JoinAsync(await peer.Peer.IntroduceAsync($"ws://{relay.Endpoint}{path}"));
 
         await client.SendAsync("{\"type\":\"hello\"}");
-        await Poll.UntilAsync(() => peer.Received.Any(text => text.Contains("hello", StringComparison.Ordinal)), "the peer has the client's message");
+        await Poll.UntilAsync(
+            () => peer.Received.Any(text => text.Contains("hello", StringComparison.Ordinal)), "the peer has the client's message");
         Assert.Equal(1, relay.Relay.Clients);
     }
 
@@ -97,8 +98,11 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await a.BroadcastAsync("hello");
         await Poll.UntilAsync(() => b.Received.Contains("hello"), "b has the message");
 
-        Assert.Contains("it belongs to a network with a secret, and this peer has none", (await Assert.ThrowsAsync<DialException>(() => stranger.JoinAsync(a))).Message);
-        Assert.Contains("it and this peer do not have the same secret", (await Assert.ThrowsAsync<DialException>(() => a.JoinAsync(stranger))).Message);
+        Assert.Contains(
+            "it belongs to a network with a secret, and this peer has none",
+            (await Assert.ThrowsAsync<DialException>(() => stranger.JoinAsync(a))).Message);
+        Assert.Contains(
+            "it and this peer do not have the same secret", (await Assert.ThrowsAsync<DialException>(() => a.JoinAsync(stranger))).Message);
         Assert.Single((await a.Peer.InspectAsync()).Links);
     }
 
@@ -128,7 +132,8 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await guest.JoinAsync(a);
         Assert.Contains("it may have refused this peer", (await Assert.ThrowsAsync<DialException>(() => stranger.JoinAsync(a))).Message);
         Assert.Equal(guest.Peer.Id, Assert.Single((await a.Peer.InspectAsync()).Links).Id);
-        Assert.Contains("which hypertoken.allowed-peers does not name", (await Assert.ThrowsAsync<DialException>(() => a.JoinAsync(stranger))).Message);
+        Assert.Contains(
+            "which hypertoken.allowed-peers does not name", (await Assert.ThrowsAsync<DialException>(() => a.JoinAsync(stranger))).Message);
     }
 
     [Fact]
@@ -239,7 +244,11 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         var a = await StartAsync();
         using var socket = new ClientWebSocket();
         await socket.ConnectAsync(new Uri(a.Address), default);
-        await socket.SendAsync(Encoding.UTF8.GetBytes("{\"type\":\"hello\"}"), isText ? WebSocketMessageType.Text : WebSocketMessageType.Binary, true, default);
+        await socket.SendAsync(
+            Encoding.UTF8.GetBytes("{\"type\":\"hello\"}"),
+            isText ? WebSocketMessageType.Text : WebSocketMessageType.Binary,
+            true,
+            default);
         using var limit = new CancellationTokenSource(Poll.Timeout);
         var buffer = new byte[4096];
         await Poll.UntilAsync(

@@ -31,17 +31,28 @@ internal sealed class NetworkPeer : IAsyncDisposable
     public ConcurrentQueue<string> Received { get; } = new();
 
     public static async Task<NetworkPeer> StartAsync(
-        string config = "", KeyPair? keys = null, int port = 0, OverlayListenerSettings? settings = null, IPAddress? address = null, SslProtocols tls = SslProtocols.None)
+        string config = "",
+        KeyPair? keys = null,
+        int port = 0,
+        OverlayListenerSettings? settings = null,
+        IPAddress? address = null,
+        SslProtocols tls = SslProtocols.None)
     {
         keys ??= KeyPair.Generate();
 
         // Some come back later, and nobody else may have taken their port by then.
         var endpoint = new IPEndPoint(address ?? IPAddress.Loopback, port == 0 ? Ports.Free() : port);
         var listener = await OverlayListener.StartAsync(endpoint, settings);
-        var system = ActorSystem.Create("test", $"akka {{ loglevel = WARNING, stdout-loglevel = OFF }}\n{LongTimeouts.Handshake}\n{config}");
+        var system = ActorSystem.Create(
+            "test", $"akka {{ loglevel = WARNING, stdout-loglevel = OFF }}\n{LongTimeouts.Handshake}\n{config}");
         var usual = system.HyperToken().Settings;
         var peer = await system.HyperToken().StartPeerAsync(
-            new PeerOptions { Keys = keys, Address = $"ws://{listener.Endpoint}", Settings = usual with { Link = usual.Link with { TlsVersions = tls } } });
+            new PeerOptions
+            {
+                Keys = keys,
+                Address = $"ws://{listener.Endpoint}",
+                Settings = usual with { Link = usual.Link with { TlsVersions = tls } },
+            });
         listener.Serve(peer);
         var started = new NetworkPeer(system, keys, listener, peer);
         await peer.SubscribeAsync(started.Hear);
@@ -51,7 +62,8 @@ internal sealed class NetworkPeer : IAsyncDisposable
     public async Task JoinAsync(NetworkPeer seed) => await Peer.JoinAsync(await Peer.IntroduceAsync(seed.Address));
 
     /// <summary>Returns the transport and the encryption of each link.</summary>
-    public async Task<string[]> CarriersAsync() => [.. (await new PeerInspector(Peer).LinksAsync()).Links.Select(link => $"{link.Transport} {link.Encryption}")];
+    public async Task<string[]> CarriersAsync() =>
+        [.. (await new PeerInspector(Peer).LinksAsync()).Links.Select(link => $"{link.Transport} {link.Encryption}")];
 
     public Task BroadcastAsync(string text) => Peer.BroadcastAsync("text", Encoding.UTF8.GetBytes(text));
 

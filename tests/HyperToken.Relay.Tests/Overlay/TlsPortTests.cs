@@ -123,7 +123,9 @@ public sealed class TlsPortTests
         using var keys = KeyPair.Generate();
         using var connection = new TcpClient("127.0.0.1", a.Listener.Endpoint.Port) { NoDelay = true };
 
-        var channel = await new TlsHandshake(keys, a.Peer.Settings.Link).OpenAsync(new Trickle(connection.Client), "a", isDialler: true, default).WaitAsync(Poll.Timeout);
+        var channel = await new TlsHandshake(keys, a.Peer.Settings.Link)
+            .OpenAsync(new Trickle(connection.Client), "a", isDialler: true, default)
+            .WaitAsync(Poll.Timeout);
         channel.Close(LinkCloseReason.Gone);
         Assert.Equal(a.Peer.Id, channel.Remote);
     }
@@ -142,8 +144,13 @@ public sealed class TlsPortTests
         request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(ocspUris: [url], caIssuersUris: [url]));
         request.CertificateExtensions.Add(CertificateRevocationListBuilder.BuildCrlDistributionPointExtension([url]));
         using var signed = request.Create(
-            new X500DistinguishedName("CN=issuer"), X509SignatureGenerator.CreateForECDsa(issuersKey), DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1), [1]);
-        return SslStreamCertificateContext.Create(PeerCertificate.Loadable(signed.CopyWithPrivateKey(key)), additionalCertificates: null, offline: true);
+            new X500DistinguishedName("CN=issuer"),
+            X509SignatureGenerator.CreateForECDsa(issuersKey),
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1),
+            [1]);
+        return SslStreamCertificateContext.Create(
+            PeerCertificate.Loadable(signed.CopyWithPrivateKey(key)), additionalCertificates: null, offline: true);
     }
 
     private sealed class Trickle(Socket socket) : NetworkStream(socket)

@@ -6,8 +6,8 @@ using System.Text;
 namespace HyperToken.Relay.Tests.Overlay;
 
 /// <summary>
-/// A way to a listener that records what passes, can change it, and can be cut as a cable is: whoever is connected then hears nothing more, not even
-/// that. New connections work.
+/// A way to a listener that records what passes, can change it, and can be cut as a cable is: whoever is connected then hears nothing more,
+/// not even that. New connections work.
 /// </summary>
 internal sealed class Wire : IAsyncDisposable
 {
@@ -54,7 +54,8 @@ internal sealed class Wire : IAsyncDisposable
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private static async Task CopyAsync(Stream from, Stream to, ConcurrentQueue<byte[]> record, Func<byte[], byte[]> change, CancellationToken stop)
+    private static async Task CopyAsync(
+        Stream from, Stream to, ConcurrentQueue<byte[]> record, Func<byte[], byte[]> change, CancellationToken stop)
     {
         var buffer = new byte[64 << 10];
         while (await from.ReadAsync(buffer, stop) is > 0 and var count)
@@ -82,7 +83,12 @@ internal sealed class Wire : IAsyncDisposable
 
             await far.ConnectAsync(_to, _end.Token);
             await Task.WhenAny(
-                CopyAsync(near.GetStream(), far.GetStream(), ToListener, bytes => Interlocked.Exchange(ref _changeOnce, null)?.Invoke(bytes) ?? Change(bytes), stop.Token),
+                CopyAsync(
+                    near.GetStream(),
+                    far.GetStream(),
+                    ToListener,
+                    bytes => Interlocked.Exchange(ref _changeOnce, null)?.Invoke(bytes) ?? Change(bytes),
+                    stop.Token),
                 CopyAsync(far.GetStream(), near.GetStream(), FromListener, Change, stop.Token));
             if (cut.IsCancellationRequested)
                 await Task.Delay(Timeout.Infinite, _end.Token);

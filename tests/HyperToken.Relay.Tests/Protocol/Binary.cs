@@ -17,7 +17,9 @@ internal static class Binary
 
     /// <summary>A text of fewer than 32 bytes, as a value, or of fewer than 256.</summary>
     public static byte[] Text(string text) =>
-        text.Length < 32 ? [(byte)(0xa0 | text.Length), .. Encoding.ASCII.GetBytes(text)] : [0xd9, (byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
+        text.Length < 32
+            ? [(byte)(0xa0 | text.Length), .. Encoding.ASCII.GetBytes(text)]
+            : [0xd9, (byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
 
     public static byte[] WithFlags(byte[] message, byte flags) => [flags, .. message.AsSpan(1)];
 

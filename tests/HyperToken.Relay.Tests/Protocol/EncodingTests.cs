@@ -32,7 +32,8 @@ public class EncodingTests : ProtocolTests
 
         await clients[0].SendAsync(Binary.To(clients[1]));
 
-        Assert.Equal($$"""{"type":"p2p","targetPeerId":"{{clients[1].Id}}","fromPeerId":"{{clients[0].Id}}"}""", await clients[1].NextAsync());
+        Assert.Equal(
+            $$"""{"type":"p2p","targetPeerId":"{{clients[1].Id}}","fromPeerId":"{{clients[0].Id}}"}""", await clients[1].NextAsync());
         await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 

@@ -22,7 +22,9 @@ public sealed class HttpTests : ProtocolTests
         Assert.True(health.GetProperty("uptime").GetInt64() >= 0);
         Assert.Equal(2, health.GetProperty("connections").GetInt32());
         Assert.Equal("json", health.GetProperty("protocol").GetString());
-        Assert.Equal("""{"maxMessages":100,"windowMs":1000,"onExceeded":"close"}""", health.GetProperty("rateLimit").GetProperty("config").GetRawText());
+        Assert.Equal(
+            """{"maxMessages":100,"windowMs":1000,"onExceeded":"close"}""",
+            health.GetProperty("rateLimit").GetProperty("config").GetRawText());
     }
 
     [Fact]

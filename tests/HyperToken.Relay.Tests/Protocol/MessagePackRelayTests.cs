@@ -14,7 +14,9 @@ public sealed class MessagePackRelayTests : ProtocolTests
 
         await clients[1].SendAsync("""{"k":1}""");
 
-        Assert.Equal(Convert.FromHexString("0082a16b01aa66726f6d506565724964").Concat(Binary.Text(clients[1].Id)), await clients[0].NextBytesAsync());
+        Assert.Equal(
+            Convert.FromHexString("0082a16b01aa66726f6d506565724964").Concat(Binary.Text(clients[1].Id)),
+            await clients[0].NextBytesAsync());
         Assert.Equal(Binary.ChatFrom(clients[0]), await clients[2].NextAsync());
         Assert.Equal($$"""{"k":1,"fromPeerId":"{{clients[1].Id}}"}""", await clients[2].NextAsync());
     }
@@ -29,7 +31,8 @@ public sealed class MessagePackRelayTests : ProtocolTests
         var newcomer = await Relay.ConnectAsync();
 
         Assert.Equal(
-            Convert.FromHexString("0082a474797065ab706565723a6a6f696e6564a6706565724964").Concat(Binary.Text(newcomer.Id)), await client.NextBytesAsync());
+            Convert.FromHexString("0082a474797065ab706565723a6a6f696e6564a6706565724964").Concat(Binary.Text(newcomer.Id)),
+            await client.NextBytesAsync());
         Assert.Equal($$"""{"type":"peer:joined","peerId":"{{client.Id}}"}""", await newcomer.NextAsync());
     }
 

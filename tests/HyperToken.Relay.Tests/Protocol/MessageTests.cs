@@ -25,7 +25,8 @@ public class MessageTests : ProtocolTests
         await clients[0].SendAsync($$"""{"type":"{{type}}","targetPeerId":"{{clients[1].Id}}","payload":[1]}""");
 
         Assert.Equal(
-            $$"""{"type":"{{type}}","targetPeerId":"{{clients[1].Id}}","payload":[1],"fromPeerId":"{{clients[0].Id}}"}""", await clients[1].NextAsync());
+            $$"""{"type":"{{type}}","targetPeerId":"{{clients[1].Id}}","payload":[1],"fromPeerId":"{{clients[0].Id}}"}""",
+            await clients[1].NextAsync());
         await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 
@@ -36,7 +37,8 @@ public class MessageTests : ProtocolTests
 
         await client.SendAsync($$"""{"type":"p2p","targetPeerId":"{{client.Id}}","payload":1}""");
 
-        Assert.Equal($$"""{"type":"p2p","targetPeerId":"{{client.Id}}","payload":1,"fromPeerId":"{{client.Id}}"}""", await client.NextAsync());
+        Assert.Equal(
+            $$"""{"type":"p2p","targetPeerId":"{{client.Id}}","payload":1,"fromPeerId":"{{client.Id}}"}""", await client.NextAsync());
     }
 
     [Fact]

@@ -24,7 +24,8 @@ public sealed class ModuleTests : IAsyncLifetime
         using var client = await ConnectAsync("?hypertoken-client=1");
 
         Assert.Equal(["type", "peerId", "clientCount"], plain.Welcome.EnumerateObject().Select(field => field.Name));
-        Assert.Equal(["type", "peerId", "clientCount", "iceServers", "rateLimit"], client.Welcome.EnumerateObject().Select(field => field.Name));
+        Assert.Equal(
+            ["type", "peerId", "clientCount", "iceServers", "rateLimit"], client.Welcome.EnumerateObject().Select(field => field.Name));
         Assert.Equal("""{"maxMessages":100,"windowMs":1000}""", client.Welcome.GetProperty("rateLimit").GetRawText());
         Assert.Equal($$"""{"type":"peer:joined","peerId":"{{client.Id}}","client":1}""", await plain.NextAsync());
     }

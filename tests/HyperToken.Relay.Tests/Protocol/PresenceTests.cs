@@ -71,7 +71,8 @@ public class PresenceTests : ProtocolTests
 
     [Fact]
     public async Task Clients_may_come_from_any_web_page() =>
-        Assert.NotEmpty((await Relay.ConnectAsync(configure: options => options.SetRequestHeader("Origin", "https://elsewhere.example"))).Id);
+        Assert.NotEmpty(
+            (await Relay.ConnectAsync(configure: options => options.SetRequestHeader("Origin", "https://elsewhere.example"))).Id);
 
     private static string Joined(ProtocolClient client) => $$"""{"type":"peer:joined","peerId":"{{client.Id}}"}""";
 

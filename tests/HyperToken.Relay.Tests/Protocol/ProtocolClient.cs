@@ -52,7 +52,8 @@ internal sealed class ProtocolClient : IDisposable
     public async Task<string> NextAsync()
     {
         var (type, bytes) = await ReceiveAsync();
-        Assert.True(type == WebSocketMessageType.Text, $"not text, but {type} {Convert.ToHexStringLower(bytes)} {CloseStatus} {CloseReason}");
+        Assert.True(
+            type == WebSocketMessageType.Text, $"not text, but {type} {Convert.ToHexStringLower(bytes)} {CloseStatus} {CloseReason}");
         return Encoding.UTF8.GetString(bytes);
     }
 
@@ -60,7 +61,8 @@ internal sealed class ProtocolClient : IDisposable
     public async Task<byte[]> NextBytesAsync()
     {
         var (type, bytes) = await ReceiveAsync();
-        Assert.True(type == WebSocketMessageType.Binary, $"not binary, but {type} {Encoding.UTF8.GetString(bytes)} {CloseStatus} {CloseReason}");
+        Assert.True(
+            type == WebSocketMessageType.Binary, $"not binary, but {type} {Encoding.UTF8.GetString(bytes)} {CloseStatus} {CloseReason}");
         return bytes;
     }
 
@@ -83,8 +85,8 @@ internal sealed class ProtocolClient : IDisposable
     }
 
     /// <summary>
-    /// The other has heard nothing more from this one, nor from anybody the relay has served before it: what this one sends to the other now is the next
-    /// that arrives.
+    /// The other has heard nothing more from this one, nor from anybody the relay has served before it: what this one sends to the other
+    /// now is the next that arrives.
     /// </summary>
     public async Task AssertNothingMoreSentToAsync(params ProtocolClient[] others)
     {
@@ -92,7 +94,8 @@ internal sealed class ProtocolClient : IDisposable
         {
             var fence = ++_fences;
             await SendAsync($$"""{"type":"p2p","targetPeerId":"{{other.Id}}","payload":{{fence}}}""");
-            Assert.Equal($$"""{"type":"p2p","targetPeerId":"{{other.Id}}","payload":{{fence}},"fromPeerId":"{{Id}}"}""", await other.NextAsync());
+            Assert.Equal(
+                $$"""{"type":"p2p","targetPeerId":"{{other.Id}}","payload":{{fence}},"fromPeerId":"{{Id}}"}""", await other.NextAsync());
         }
     }
 

@@ -8,9 +8,9 @@ using HyperToken.Relay.Tests.Clients;
 namespace HyperToken.Relay.Tests.Protocol;
 
 /// <summary>
-/// The relay that these tests speak to as a client. It is one of ours, started for the test, unless a variable of the environment names another:
-/// <c>HYPERTOKEN_RELAY_URL</c> one with the usual settings, <c>HYPERTOKEN_MSGPACK_RELAY_URL</c> one that answers in MessagePack and has no rate
-/// limit. Tests must then run one after the other: <c>dotnet test … -- xUnit.ParallelizeTestCollections=false</c>.
+/// The relay that these tests speak to as a client. It is one of ours, started for the test, unless a variable of the environment names
+/// another: <c>HYPERTOKEN_RELAY_URL</c> one with the usual settings, <c>HYPERTOKEN_MSGPACK_RELAY_URL</c> one that answers in MessagePack
+/// and has no rate limit. Tests must then run one after the other: <c>dotnet test … -- xUnit.ParallelizeTestCollections=false</c>.
 /// </summary>
 internal sealed class RelayUnderTest : IAsyncDisposable
 {
@@ -22,10 +22,12 @@ internal sealed class RelayUnderTest : IAsyncDisposable
     private RelayUnderTest(Uri[] urls, TestRelay[] own) => (_urls, _own) = (urls, own);
 
     /// <summary>One with the usual settings, or with these where it is one of ours.</summary>
-    public static Task<RelayUnderTest> StartAsync(ClientSettings? settings = null) => StartAsync("HYPERTOKEN_RELAY_URL", settings ?? new ClientSettings());
+    public static Task<RelayUnderTest> StartAsync(ClientSettings? settings = null) =>
+        StartAsync("HYPERTOKEN_RELAY_URL", settings ?? new ClientSettings());
 
     public static Task<RelayUnderTest> StartMessagePackAsync() => StartAsync(
-        "HYPERTOKEN_MSGPACK_RELAY_URL", new ClientSettings { MessageLimit = null, Relay = new RelaySettings { Codec = MessageFormat.Binary } });
+        "HYPERTOKEN_MSGPACK_RELAY_URL",
+        new ClientSettings { MessageLimit = null, Relay = new RelaySettings { Codec = MessageFormat.Binary } });
 
     /// <summary>One of ours, whatever the environment says: for what other relays do not do.</summary>
     public static async Task<RelayUnderTest> StartOwnAsync(ClientSettings settings)
@@ -37,14 +39,18 @@ internal sealed class RelayUnderTest : IAsyncDisposable
     /// <summary>Two of ours that act as one, however slow the machine is; clients connect to them in turns.</summary>
     public static async Task<RelayUnderTest> StartNetworkAsync()
     {
-        var longTimeouts = new ClientSettings { Relay = new RelaySettings { RoomPatience = TimeSpan.FromSeconds(10), SilenceLimit = TimeSpan.FromMinutes(1) } };
+        var longTimeouts = new ClientSettings
+        {
+            Relay = new RelaySettings { RoomPatience = TimeSpan.FromSeconds(10), SilenceLimit = TimeSpan.FromMinutes(1) },
+        };
         var first = await TestRelay.StartAsync(longTimeouts);
         var second = await TestRelay.StartAsync(longTimeouts, seed: first);
         return new RelayUnderTest([UrlOf(first), UrlOf(second)], [first, second]);
     }
 
     /// <summary>Connects a client, and takes its welcome.</summary>
-    public async Task<ProtocolClient> ConnectAsync(string path = "/", Action<System.Net.WebSockets.ClientWebSocketOptions>? configure = null)
+    public async Task<ProtocolClient> ConnectAsync(
+        string path = "/", Action<System.Net.WebSockets.ClientWebSocketOptions>? configure = null)
     {
         var client = await ProtocolClient.ConnectAsync(new Uri(_urls[_clients.Count % _urls.Length], path), configure);
         _clients.Add(client);

@@ -25,7 +25,8 @@ public class RoomTests : ProtocolTests
         await GatherAsync();
         var code = await CreateAsync(_host);
 
-        await _guest.SendAsync(join.Replace("CODE", code, StringComparison.Ordinal).Replace("code", code.ToLowerInvariant(), StringComparison.Ordinal));
+        await _guest.SendAsync(
+            join.Replace("CODE", code, StringComparison.Ordinal).Replace("code", code.ToLowerInvariant(), StringComparison.Ordinal));
 
         Assert.Equal(Joined(_host), await _guest.NextAsync());
         Assert.Equal($$"""{"type":"room:joined","roomCode":"{{code}}"}""", await _guest.NextAsync());

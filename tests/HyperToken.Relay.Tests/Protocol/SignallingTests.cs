@@ -16,7 +16,8 @@ public class SignallingTests : ProtocolTests
         await clients[0].SendAsync($$"""{"type":"p2p","targetPeerId":"{{clients[1].Id}}","payload":{{signal}}}""");
 
         Assert.Equal(
-            $$"""{"type":"p2p","targetPeerId":"{{clients[1].Id}}","payload":{{signal}},"fromPeerId":"{{clients[0].Id}}"}""", await clients[1].NextAsync());
+            $$"""{"type":"p2p","targetPeerId":"{{clients[1].Id}}","payload":{{signal}},"fromPeerId":"{{clients[0].Id}}"}""",
+            await clients[1].NextAsync());
         await clients[0].AssertNothingMoreSentToAsync(clients);
     }
 

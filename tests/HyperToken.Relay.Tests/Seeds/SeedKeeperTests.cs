@@ -33,7 +33,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         var (gone, seed, peer) = (await StartAsync(), await StartAsync(), await StartAsync());
         await gone.CrashAsync();
         var events = new ConcurrentQueue<ISeedEvent>();
-        var keeper = await KeepAsync(peer, new SeedOptions { Sources = [SeedSource.Parse(gone.Address), SeedSource.Parse(seed.Address)], Report = events.Enqueue });
+        var keeper = await KeepAsync(
+            peer, new SeedOptions { Sources = [SeedSource.Parse(gone.Address), SeedSource.Parse(seed.Address)], Report = events.Enqueue });
 
         Assert.Equal(1, (await keeper.Tried).Contacts);
         await Poll.UntilAsync(() => events.Count >= 2, "both were tried");
@@ -66,7 +67,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         var events = new ConcurrentQueue<ISeedEvent>();
         // The same peer by another address than it tells others.
         var itself = peer.Address.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
-        var keeper = await KeepAsync(peer, new SeedOptions { Sources = [SeedSource.Parse(itself), SeedSource.Parse(peer.Address)], Report = events.Enqueue });
+        var keeper = await KeepAsync(
+            peer, new SeedOptions { Sources = [SeedSource.Parse(itself), SeedSource.Parse(peer.Address)], Report = events.Enqueue });
         Assert.Equal(0, (await keeper.Tried).Contacts);
 
         var second = await StartAsync();
@@ -172,7 +174,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
             if (peerEvent is MessageReceived message)
                 heard.Enqueue(message.Body.Type);
         });
-        await using var keeper = await SeedKeeper.StartAsync(leaf, new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = _path });
+        await using var keeper = await SeedKeeper.StartAsync(
+            leaf, new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = _path });
         await keeper.Tried;
         await Poll.UntilAsync(async () => (await leaf.InspectAsync()).Links.Count == 3, "the leaf has met the others");
         await Poll.UntilAsync(
@@ -204,7 +207,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         File.WriteAllText(_path, other.Address);
         await seed.CrashAsync();
         await Assert.ThrowsAsync<PeerUnavailableException>(() => joining);
-        await Poll.UntilAsync(async () => (await leaf.InspectAsync()).Links.Any(link => link.Id == other.Peer.Id), "the other is joined through");
+        await Poll.UntilAsync(
+            async () => (await leaf.InspectAsync()).Links.Any(link => link.Id == other.Peer.Id), "the other is joined through");
     }
 
     [Fact]
@@ -215,7 +219,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         await other.JoinAsync(seed);
         var options = new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = _path };
         await using (await SeedKeeper.StartAsync(peer.Peer, options))
-            await Poll.UntilAsync(() => File.ReadAllText(_path).Contains(other.Address, StringComparison.Ordinal), "the contacts are saved");
+            await Poll.UntilAsync(
+                () => File.ReadAllText(_path).Contains(other.Address, StringComparison.Ordinal), "the contacts are saved");
 
         await seed.CrashAsync();
         await peer.CrashAsync();
@@ -233,7 +238,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         try
         {
             var (seed, peer) = (await StartAsync(), await StartAsync());
-            await using (await SeedKeeper.StartAsync(peer.Peer, new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = path }))
+            await using (await SeedKeeper.StartAsync(
+                peer.Peer, new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = path }))
                 await Poll.UntilAsync(() => File.ReadLines(path).LastOrDefault() == seed.Address, "the contacts are saved");
         }
         finally
@@ -290,7 +296,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
     public async Task A_file_of_contacts_that_cannot_be_used_should_be_told_at_once()
     {
         var peer = await StartAsync();
-        var wrong = await Assert.ThrowsAsync<SeedException>(() => SeedKeeper.StartAsync(peer.Peer, new SeedOptions { ContactsPath = Path.Combine(_path, "none", "x") }));
+        var wrong = await Assert.ThrowsAsync<SeedException>(() =>
+            SeedKeeper.StartAsync(peer.Peer, new SeedOptions { ContactsPath = Path.Combine(_path, "none", "x") }));
         Assert.Equal($"The file of contacts {_path}/none/x cannot be used: its folder is not there.", wrong.Message.Replace('\\', '/'));
     }
 
@@ -300,7 +307,8 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         const string Notes = "my notes";
         File.WriteAllText(_path, Notes);
         var peer = await StartAsync();
-        var wrong = await Assert.ThrowsAsync<SeedException>(() => SeedKeeper.StartAsync(peer.Peer, new SeedOptions { ContactsPath = _path }));
+        var wrong = await Assert.ThrowsAsync<SeedException>(() =>
+            SeedKeeper.StartAsync(peer.Peer, new SeedOptions { ContactsPath = _path }));
         Assert.Contains("holds something other than contacts", wrong.Message, StringComparison.Ordinal);
         Assert.Equal(Notes, File.ReadAllText(_path));
     }

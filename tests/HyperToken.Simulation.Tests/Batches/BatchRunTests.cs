@@ -29,7 +29,8 @@ public sealed class BatchRunTests
     [Fact]
     public void Runs_that_differ_in_the_joining_should_each_build_their_network()
     {
-        var batch = new BatchRun([Small, Small with { Loss = 0.1 }, Small with { Seed = 9 }, Small with { Size = 9 }], long.MaxValue, progress: null);
+        var batch = new BatchRun(
+            [Small, Small with { Loss = 0.1 }, Small with { Seed = 9 }, Small with { Size = 9 }], long.MaxValue, progress: null);
 
         batch.Run(CancellationToken.None);
 
@@ -50,5 +51,6 @@ public sealed class BatchRunTests
 
     private static string FiguresOf(IEnumerable<SimulationResult> results) => string.Join(
         '\n',
-        results.Select(result => $"{result.TraceHash} {result.Events} {result.DeliveryRate} {result.BytesPerPeer} {result.LatencyMs} {result.Lookups}"));
+        results.Select(result =>
+            $"{result.TraceHash} {result.Events} {result.DeliveryRate} {result.BytesPerPeer} {result.LatencyMs} {result.Lookups}"));
 }

@@ -6,7 +6,8 @@ namespace HyperToken.Simulation.Tests.Claims;
 
 public sealed class ClaimSimulationTests
 {
-    private static readonly SimulationOptions Quiet = new() { Peers = 200, Build = NetworkBuild.Warm, Broadcasts = 0, Claims = 20, Threads = 1 };
+    private static readonly SimulationOptions Quiet =
+        new() { Peers = 200, Build = NetworkBuild.Warm, Broadcasts = 0, Claims = 20, Threads = 1 };
 
     [Fact]
     public void Claims_are_found_and_everybody_is_told_of_second_ones()
@@ -29,7 +30,8 @@ public sealed class ClaimSimulationTests
     [Fact]
     public void Contradictions_across_a_partition_are_told_when_it_has_healed()
     {
-        var claims = Run(Quiet with { SecondClaims = 20, Partition = new PartitionOptions(0.5, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(2)) });
+        var claims = Run(
+            Quiet with { SecondClaims = 20, Partition = new PartitionOptions(0.5, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(2)) });
         Assert.Equal(1, claims.ToldRate);
         Assert.InRange(claims.ToldMs!.Max, 0, 60_000);
     }
@@ -37,21 +39,32 @@ public sealed class ClaimSimulationTests
     [Fact]
     public void The_partition_of_later_broadcasts_does_not_change_when_contradictions_were_told()
     {
-        var options = Quiet with { SecondClaims = 20, Partition = new PartitionOptions(0.5, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(2)) };
+        var options =
+            Quiet with { SecondClaims = 20, Partition = new PartitionOptions(0.5, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(2)) };
         Assert.Equal(Run(options).ToldMs, Run(options with { Broadcasts = 1 }).ToldMs);
     }
 
     [Fact]
     public void A_run_ends_although_nobody_is_on_the_other_side_of_the_partition()
     {
-        var claims = Run(Quiet with { Peers = 5, SecondClaims = 1, Partition = new PartitionOptions(0.001, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1)) });
+        var claims = Run(
+            Quiet with
+            {
+                Peers = 5,
+                SecondClaims = 1,
+                Partition = new PartitionOptions(0.001, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1)),
+            });
         Assert.Equal((20, 0), (claims.Made, claims.Lost));
     }
 
     [Fact]
     public void Claims_outlive_the_departure_of_all_their_first_keepers()
     {
-        var claims = Run(Quiet with { ClaimTime = TimeSpan.FromMinutes(30), Churn = new ChurnOptions(TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(1)) });
+        var claims = Run(Quiet with
+        {
+            ClaimTime = TimeSpan.FromMinutes(30),
+            Churn = new ChurnOptions(TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(1)),
+        });
         Assert.Equal(0, claims.Lost);
         Assert.InRange(claims.Made, 15, 20);
     }
@@ -60,7 +73,8 @@ public sealed class ClaimSimulationTests
     public void Peers_do_less_while_time_passes_if_their_maintenance_pauses_are_longer()
     {
         var usual = Quiet with { Claims = 1, ClaimTime = TimeSpan.FromMinutes(10) };
-        Assert.InRange(new GossipSimulator(usual with { MaintenancePause = 10 }).Run().Events, 1, new GossipSimulator(usual).Run().Events / 2);
+        Assert.InRange(
+            new GossipSimulator(usual with { MaintenancePause = 10 }).Run().Events, 1, new GossipSimulator(usual).Run().Events / 2);
     }
 
     [Fact]

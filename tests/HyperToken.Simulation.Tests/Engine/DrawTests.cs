@@ -24,7 +24,11 @@ public sealed class DrawTests
     [Fact]
     public void Every_argument_counts_and_so_does_their_order()
     {
-        ulong[] drawn = [Draw.Bits(1, 2, 3), Draw.Bits(2, 1, 3), Draw.Bits(1, 3, 2), Draw.Bits(3, 2, 1), Draw.Bits(0, 2, 3), Draw.Bits(1, 0, 3), Draw.Bits(1, 2, 0)];
+        ulong[] drawn =
+        [
+            Draw.Bits(1, 2, 3), Draw.Bits(2, 1, 3), Draw.Bits(1, 3, 2), Draw.Bits(3, 2, 1), Draw.Bits(0, 2, 3), Draw.Bits(1, 0, 3),
+            Draw.Bits(1, 2, 0),
+        ];
         Assert.Distinct(drawn);
     }
 

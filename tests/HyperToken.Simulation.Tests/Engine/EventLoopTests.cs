@@ -30,7 +30,8 @@ public sealed class EventLoopTests
     public void What_is_thrown_where_the_run_looks_at_the_workers_ends_the_loop_and_reaches_the_caller(int workers)
     {
         var loop = Loop(workers);
-        Assert.Throws<IOException>(() => loop.RunUntil(() => loop.Now.Micros >= 3 * Window ? throw new IOException("No terminal.") : false));
+        Assert.Throws<IOException>(() =>
+            loop.RunUntil(() => loop.Now.Micros >= 3 * Window ? throw new IOException("No terminal.") : false));
         Assert.Equal(3 * Window, loop.Now.Micros);
         loop.RunUntil(() => loop.Now.Micros >= 4 * Window);
         Assert.Equal(4 * Window, loop.Now.Micros);

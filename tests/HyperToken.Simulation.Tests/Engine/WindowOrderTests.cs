@@ -38,7 +38,8 @@ public sealed class WindowOrderTests
         var events = Enumerable.Range(0, (2 * EventChunk.MaxCapacity) + 77)
             .Select(i => Event(random.Next(5), random.Next(20), random.Next(3), (uint)i))
             .ToArray();
-        var expected = events.OrderBy(item => item.Receiver).ThenBy(item => item.Time).ThenBy(item => item.Sender).ThenBy(item => item.Sequence);
+        var expected = events.OrderBy(item => item.Receiver).ThenBy(item => item.Time).ThenBy(item => item.Sender).ThenBy(item =>
+            item.Sequence);
         random.Shuffle<SimulatedEvent>(events);
         Assert.Equal(expected, Sorted(events));
     }

@@ -50,7 +50,11 @@ public sealed class TrafficTests
     [Fact]
     public void Joining_lookups_and_signs_of_life_are_left_out()
     {
-        foreach (var frame in new Frame[] { new PingFrame(1), new PongFrame(1), new FindNodeFrame(1, default, 20), GoodbyeFrame.Instance, new HelloFrame(new Contact(default)) })
+        foreach (var frame in new Frame[]
+        {
+            new PingFrame(1), new PongFrame(1), new FindNodeFrame(1, default, 20), GoodbyeFrame.Instance,
+            new HelloFrame(new Contact(default)),
+        })
         {
             _traffic.Sent(frame);
             Assert.False(FrameUses.BelongsToBroadcast(frame.Kind));

@@ -87,7 +87,9 @@ public sealed class LinkModelTests
     public void Whether_a_frame_gets_lost_does_not_depend_on_how_long_others_travel()
     {
         var model = new LinkModel(Options with { Loss = 0.5, LatencyScope = LatencyScope.Frame });
-        var arrived = Enumerable.Range(0, 20_000).Where(i => model.TryTravel(1, 2, (uint)i, Instant.Zero, out _)).Average(i => Micros(model, 1, 2, (uint)i));
+        var arrived = Enumerable.Range(0, 20_000)
+            .Where(i => model.TryTravel(1, 2, (uint)i, Instant.Zero, out _))
+            .Average(i => Micros(model, 1, 2, (uint)i));
         Assert.InRange(arrived, 54_000, 56_000);
     }
 
@@ -106,7 +108,9 @@ public sealed class LinkModelTests
     {
         var slow = new LinkModel(Options with { SlowPeers = new SlowPeerOptions(0.2, 7.5) });
         var usual = new LinkModel(Options);
-        var slowPeers = Enumerable.Range(0, 2_000).Where(peer => Enumerable.Range(5_000, 12).All(other => Ratio(peer, other) > 2)).ToArray();
+        var slowPeers = Enumerable.Range(0, 2_000)
+            .Where(peer => Enumerable.Range(5_000, 12).All(other => Ratio(peer, other) > 2))
+            .ToArray();
         Assert.InRange(slowPeers.Length, 310, 490);
         var isSlow = slowPeers.ToHashSet();
         for (var peer = 0; peer < 1_999; peer++)
@@ -133,7 +137,10 @@ public sealed class LinkModelTests
     public void Regions_are_as_far_apart_as_the_matrix_says_in_both_directions()
     {
         var model = new LinkModel(Options with { Latency = RegionLatency.World, LatencyScope = LatencyScope.Frame });
-        var middles = RegionLatency.World.Milliseconds.SelectMany(row => row).Distinct().Select(milliseconds => milliseconds * 1000).ToArray();
+        var middles = RegionLatency.World.Milliseconds.SelectMany(row => row)
+            .Distinct()
+            .Select(milliseconds => milliseconds * 1000)
+            .ToArray();
         for (var pair = 0; pair < 200; pair++)
         {
             var there = Enumerable.Range(0, 300).Select(i => Micros(model, pair, pair + 500, (uint)i)).ToArray();
@@ -143,7 +150,9 @@ public sealed class LinkModelTests
         }
 
         // Every pair of regions occurs.
-        var found = Enumerable.Range(0, 2_000).Select(pair => Enumerable.Range(0, 50).Average(i => Micros(model, pair, pair + 5_000, (uint)i))).ToArray();
+        var found = Enumerable.Range(0, 2_000)
+            .Select(pair => Enumerable.Range(0, 50).Average(i => Micros(model, pair, pair + 5_000, (uint)i)))
+            .ToArray();
         Assert.All(middles, middle => Assert.Contains(found, average => average > middle * 0.95 && average < middle * 1.05));
     }
 
@@ -163,7 +172,8 @@ public sealed class LinkModelTests
             {
                 var model = new LinkModel(Options with { Latency = latency, LatencyScope = scope });
                 Assert.True(model.MinMicros >= 1_000);
-                Assert.All(Enumerable.Range(0, 20_000), i => Assert.True(Micros(model, i % 100, 100 + (i % 99), (uint)i) >= model.MinMicros));
+                Assert.All(
+                    Enumerable.Range(0, 20_000), i => Assert.True(Micros(model, i % 100, 100 + (i % 99), (uint)i) >= model.MinMicros));
             }
         }
     }

@@ -15,7 +15,8 @@ public sealed class QuantilesTests
     [Fact]
     public void The_values_are_the_same_on_every_machine()
     {
-        ulong[] shares = [0, 1UL << 50, 1UL << 60, 1UL << 62, Middle, 0xC000000000000000, 0xFFF0000000000000, ulong.MaxValue, 0x123456789ABCDEF0];
+        ulong[] shares =
+            [0, 1UL << 50, 1UL << 60, 1UL << 62, Middle, 0xC000000000000000, 0xFFF0000000000000, ulong.MaxValue, 0x123456789ABCDEF0];
         var logNormal = Quantiles.LogNormal(50_000, 0.7, 1_000, 60_000_000);
         var exponential = Quantiles.Weibull(30_000_000, 1, 1_000, 1L << 50);
         var weibull = Quantiles.Weibull(30_000_000, 0.5, 1_000, 1L << 50);

@@ -133,7 +133,8 @@ public sealed class CsvFileTests : IDisposable
     [InlineData("churnTrace", "peer,leaves,returns\n1,5,2", "in line 2")]
     [InlineData("churnTrace", "peer,leaves,returns\n1,1,5\n1,2,7", "line 3 while it is away")]
     public void A_wrong_table_should_be_refused_with_its_place(string setting, string table, string problem) =>
-        Assert.Contains(problem, Assert.Throws<SimulationOptionsException>(() => With(setting, table, setting == "latency" ? "file:" : "")).Message);
+        Assert.Contains(
+            problem, Assert.Throws<SimulationOptionsException>(() => With(setting, table, setting == "latency" ? "file:" : "")).Message);
 
     public void Dispose() => File.Delete(_path);
 

@@ -66,7 +66,15 @@ public sealed class SimulationOptionsValidatorTests
         { "crashWindow", Defaults with { CrashBefore = true, CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(1)) } },
         { "holes", Defaults with { Holes = 1, Build = NetworkBuild.Warm } },
         { "broadcasts", Defaults with { Peers = 1_000_000, Broadcasts = 2_148 } },
-        { "duration", Defaults with { Crash = 0.1, CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(5)), Duration = TimeSpan.FromSeconds(4) } },
+        {
+            "duration",
+            Defaults with
+            {
+                Crash = 0.1,
+                CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(5)),
+                Duration = TimeSpan.FromSeconds(4),
+            }
+        },
         { "partition", Defaults with { Partition = Partition(0, 0, 1) } },
         { "partition", Defaults with { Partition = Partition(1, 0, 1) } },
         { "partition", Defaults with { Partition = Partition(0.5, -1, 1) } },
@@ -112,7 +120,12 @@ public sealed class SimulationOptionsValidatorTests
         Defaults with { Holes = 0.1, Build = NetworkBuild.Protocol },
         Defaults with { Plan = BroadcastPlan.Tree },
         Defaults with { Peers = 1_000_000, Broadcasts = 2_147 },
-        Defaults with { Crash = 0.1, CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(5)), Duration = TimeSpan.FromSeconds(5) },
+        Defaults with
+        {
+            Crash = 0.1,
+            CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(5)),
+            Duration = TimeSpan.FromSeconds(5),
+        },
         Defaults with { Holes = 0.1, Peers = SimulationOptions.MaxPeersByProtocol + 1 },
         Defaults with { Topology = Topology.Supernode, CrashSupernodes = 0.99 },
         Defaults with { Crash = 0.99, CrashBefore = true, Settle = 3 },

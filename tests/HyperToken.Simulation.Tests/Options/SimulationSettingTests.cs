@@ -39,8 +39,14 @@ public sealed class SimulationSettingTests
         { "crashWindow", "100..2500", new() { CrashWindow = new TimeWindow(TimeSpan.FromSeconds(0.1), TimeSpan.FromSeconds(2.5)) } },
         { "crashBefore", "true", new() { CrashBefore = true } },
         { "holes", "0.3", new() { Holes = 0.3 } },
-        { "partition", "0.5@1000+60000", new() { Partition = new PartitionOptions(0.5, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1)) } },
-        { "partition", "0.25@0+1,oneway", new() { Partition = new PartitionOptions(0.25, TimeSpan.Zero, TimeSpan.FromMilliseconds(1)) { IsOneWay = true } } },
+        {
+            "partition",
+            "0.5@1000+60000", new() { Partition = new PartitionOptions(0.5, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1)) }
+        },
+        { "partition", "0.25@0+1,oneway", new()
+        {
+            Partition = new PartitionOptions(0.25, TimeSpan.Zero, TimeSpan.FromMilliseconds(1)) { IsOneWay = true },
+        } },
         { "churn", "600,30,0.6", new() { Churn = new ChurnOptions(TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(30)) { Shape = 0.6 } } },
         { "slowLines", "0.2@50000", new() { SlowLines = new SlowLineOptions(0.2, 50_000) } },
         { "regions", "3", new() { Regions = 3 } },
@@ -148,7 +154,13 @@ public sealed class SimulationSettingTests
     [Fact]
     public void Arguments_name_what_differs_from_the_defaults_only()
     {
-        var options = new SimulationOptions { Peers = 50, DialCost = true, CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(1)), Threads = 3 };
+        var options = new SimulationOptions
+        {
+            Peers = 50,
+            DialCost = true,
+            CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(1)),
+            Threads = 3,
+        };
 
         Assert.Equal(["--peers", "50", "--dial-cost", "--crash-window", "0..1000"], SimulationSettings.ToArguments(options));
     }

@@ -19,7 +19,13 @@ public sealed class BrokenLinkTests
     [Fact]
     public void The_news_of_a_link_does_not_pass_a_partition_and_whoever_opened_it_gives_up()
     {
-        var options = new SimulationOptions { Peers = 2, Threads = 1, Seed = 3, Partition = new PartitionOptions(0.5, TimeSpan.Zero, TimeSpan.FromHours(1)) };
+        var options = new SimulationOptions
+        {
+            Peers = 2,
+            Threads = 1,
+            Seed = 3,
+            Partition = new PartitionOptions(0.5, TimeSpan.Zero, TimeSpan.FromHours(1)),
+        };
         var world = new SimulationWorld(options);
         world.Links.Partition!.BeginAt(Instant.Zero);
         Assert.False(world.Links.Partition.Passes(0, 1, Instant.Zero));
@@ -28,7 +34,9 @@ public sealed class BrokenLinkTests
         world.Loop.RunUntil(() => world.Loop.Now > Instant.Zero + TimeSpan.FromMilliseconds(400));
         Assert.True(world.Peers[1].Local!.Peer.Neighbours.HasLink(world.Contacts[0].Id));
         Assert.False(world.Peers[0].Local!.Peer.Neighbours.HasLink(world.Contacts[1].Id));
-        Assert.Contains(world.Workers[0].Pending(), item => item.Content is LinkBreak { Other: 0, IsLost: false } && item.Time == Instant.Zero + LinkBreak.Delay);
+        Assert.Contains(
+            world.Workers[0].Pending(),
+            item => item.Content is LinkBreak { Other: 0, IsLost: false } && item.Time == Instant.Zero + LinkBreak.Delay);
 
         // The peer retries from time to time, so the link appears and disappears again.
         var gone = false;

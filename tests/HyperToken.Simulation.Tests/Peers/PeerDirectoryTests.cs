@@ -29,7 +29,8 @@ public sealed class PeerDirectoryTests
 
     [Fact]
     public void Ids_that_cannot_be_told_apart_are_refused() =>
-        Assert.Contains("0 and 1", Assert.Throws<InvalidOperationException>(() => new PeerDirectory([new(At(1, 2)), new(At(1, 2, last: 1))])).Message);
+        Assert.Contains(
+            "0 and 1", Assert.Throws<InvalidOperationException>(() => new PeerDirectory([new(At(1, 2)), new(At(1, 2, last: 1))])).Message);
 
     /// <summary>
     /// Creates an id that differs in its first byte, which does not affect its slot, in the eighth, which does, or in the last.

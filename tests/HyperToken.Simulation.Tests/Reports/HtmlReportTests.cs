@@ -12,7 +12,8 @@ public sealed class HtmlReportTests
     [Fact]
     public void A_report_should_ask_its_question_and_need_no_other_file()
     {
-        var page = new HtmlReport(Title: null, "hypertoken simulate --crash 0.1,0.5", "1.2.3").Format(Runs, [Sample.Result(100), Sample.Result(100)], []);
+        var page = new HtmlReport(Title: null, "hypertoken simulate --crash 0.1,0.5", "1.2.3")
+            .Format(Runs, [Sample.Result(100), Sample.Result(100)], []);
 
         Assert.Contains("<h1>How do broadcasts fare among 100 peers (kademlia) when crash is 0.1 or 0.5?</h1>", page);
         Assert.Contains("With HyperToken 1.2.3", page);

@@ -39,7 +39,9 @@ public sealed class PlotTests
     {
         var texts = Texts(Draw(Batch)["latency.svg"]);
 
-        Assert.All((string[])["naive, 100 peers", "kademlia, 100 peers", "kademlia, 1,000 peers", "kademlia, 10,000 peers", "milliseconds"], label => Assert.Contains(label, texts));
+        Assert.All(
+            (string[])["naive, 100 peers", "kademlia, 100 peers", "kademlia, 1,000 peers", "kademlia, 10,000 peers", "milliseconds"],
+            label => Assert.Contains(label, texts));
     }
 
     [Fact]
@@ -58,20 +60,29 @@ public sealed class PlotTests
 
     [Fact]
     public void Random_seeds_are_averaged_and_the_plot_says_so() =>
-        Assert.All(Draw([Sample.Result(), Sample.Result()]).Values, svg => Assert.Contains(Texts(svg), text => text.EndsWith("; random seeds averaged", StringComparison.Ordinal)));
+        Assert.All(
+            Draw([Sample.Result(), Sample.Result()]).Values,
+            svg => Assert.Contains(Texts(svg), text => text.EndsWith("; random seeds averaged", StringComparison.Ordinal)));
 
     [Fact]
     public void A_setting_with_several_values_is_on_the_axis_and_cases_keep_their_names()
     {
         string[] shares = ["0", "0.1", "0.3"];
-        var results = shares.SelectMany(share => (SimulationResult[])[Crashed("calm", share), Crashed("busy", share), Crashed("busy", share)]).ToArray();
+        var results =
+            shares.SelectMany(share => (SimulationResult[])[Crashed("calm", share), Crashed("busy", share), Crashed("busy", share)])
+                .ToArray();
 
         var plots = Draw(results);
 
-        Assert.All((string[])["calm", "busy", "share of the peers that crash without notice", "0.1", "0.3"], text => Assert.Contains(text, Texts(plots["delivery.svg"])));
-        Assert.Equal(["busy, crash 0", "busy, crash 0.1", "busy, crash 0.3"], Texts(plots["latency.svg"]).Where(text => text.StartsWith("busy", StringComparison.Ordinal)));
+        Assert.All(
+            (string[])["calm", "busy", "share of the peers that crash without notice", "0.1", "0.3"],
+            text => Assert.Contains(text, Texts(plots["delivery.svg"])));
+        Assert.Equal(
+            ["busy, crash 0", "busy, crash 0.1", "busy, crash 0.3"],
+            Texts(plots["latency.svg"]).Where(text => text.StartsWith("busy", StringComparison.Ordinal)));
 
-        static SimulationResult Crashed(string name, string share) => Sample.Result() with { Case = name, Swept = new Dictionary<string, string> { ["crash"] = share } };
+        static SimulationResult Crashed(string name, string share) =>
+            Sample.Result() with { Case = name, Swept = new Dictionary<string, string> { ["crash"] = share } };
     }
 
     [Fact]
@@ -84,7 +95,8 @@ public sealed class PlotTests
     }
 
     [Fact]
-    public void Every_plot_is_also_a_pdf() => Assert.All(ResultPlots.DrawPdf(Batch), plot => Assert.Equal("%PDF-"u8, plot.Value.AsSpan(0, 5)));
+    public void Every_plot_is_also_a_pdf() =>
+        Assert.All(ResultPlots.DrawPdf(Batch), plot => Assert.Equal("%PDF-"u8, plot.Value.AsSpan(0, 5)));
 
     [Fact]
     public void No_text_runs_out_of_the_picture()

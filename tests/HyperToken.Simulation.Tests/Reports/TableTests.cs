@@ -26,7 +26,8 @@ public sealed class TableTests
 
     [Fact]
     public void A_plan_that_is_not_the_usual_one_is_named() =>
-        Assert.Contains("kademlia (epidemic)", SimulationBatch.FormatResultsTable([Sample.Result() with { Plan = BroadcastPlan.Epidemic }]));
+        Assert.Contains(
+            "kademlia (epidemic)", SimulationBatch.FormatResultsTable([Sample.Result() with { Plan = BroadcastPlan.Epidemic }]));
 
     [Fact]
     public void The_cases_of_a_scenario_are_named()
@@ -82,14 +83,17 @@ public sealed class TableTests
     public void What_was_not_run_has_no_line() => Assert.DoesNotContain("supernode", Report(Sample.Result()));
 
     [Fact]
-    public void Sizes_the_seed_does_not_speak_of_are_not_compared() => Assert.DoesNotContain("Beside the original design", Report(Sample.Result(1_234)));
+    public void Sizes_the_seed_does_not_speak_of_are_not_compared() =>
+        Assert.DoesNotContain("Beside the original design", Report(Sample.Result(1_234)));
 
     [Fact]
     public void Networks_the_seed_does_not_speak_of_are_not_compared() =>
-        Assert.DoesNotContain("Beside the original design", SimulationReport.Format([new SimulationOptions { Crash = 0.5 }], [Sample.Result()]));
+        Assert.DoesNotContain(
+            "Beside the original design", SimulationReport.Format([new SimulationOptions { Crash = 0.5 }], [Sample.Result()]));
 
     [Fact]
-    public void A_stopped_run_is_not_compared() => Assert.DoesNotContain("Beside the original design", Report(Sample.Result() with { IsPartial = true }));
+    public void A_stopped_run_is_not_compared() =>
+        Assert.DoesNotContain("Beside the original design", Report(Sample.Result() with { IsPartial = true }));
 
     [Fact]
     public void Lookups_have_a_table_where_there_were_any()

@@ -84,7 +84,12 @@ public sealed class ArrivalsTests
     [Fact]
     public void A_run_waits_for_the_last_crash()
     {
-        var options = Fault.Quiet with { Crash = 0.3, CrashWindow = new TimeWindow(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(40)), Broadcasts = 1 };
+        var options = Fault.Quiet with
+        {
+            Crash = 0.3,
+            CrashWindow = new TimeWindow(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(40)),
+            Broadcasts = 1,
+        };
         var run = new SimulationRun(options, null, default);
         run.Run();
         Assert.Equal(18, run.World.Peers.Count(peer => !peer.IsUp));

@@ -22,7 +22,8 @@ public sealed class BroadcastCostTests
     [InlineData(BroadcastPlan.Tree, 640)]
     public void An_event_of_a_broadcast_allocates_little(BroadcastPlan plan, int mostBytes)
     {
-        var run = new SimulationRun(new SimulationOptions { Peers = 2_000, Plan = plan, Broadcasts = 50, Build = NetworkBuild.Protocol }, null, default);
+        var run = new SimulationRun(
+            new SimulationOptions { Peers = 2_000, Plan = plan, Broadcasts = 50, Build = NetworkBuild.Protocol }, null, default);
         run.Run();
 
         var (events, allocated) = run.BroadcastCost;

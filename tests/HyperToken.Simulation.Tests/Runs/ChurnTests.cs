@@ -80,13 +80,17 @@ public sealed class ChurnTests
     public void A_schedule_follows_from_the_seed_and_the_peer_alone()
     {
         var (one, other) = (new ChurnSchedule(Options, 3), new ChurnSchedule(Options, 3));
-        var backwards = Enumerable.Range(0, 20).Reverse().ToDictionary(peer => peer, peer => other.AbsencesOf(peer, Start, Until).ToArray());
+        var backwards = Enumerable.Range(0, 20)
+            .Reverse()
+            .ToDictionary(peer => peer, peer => other.AbsencesOf(peer, Start, Until).ToArray());
         Assert.All(Enumerable.Range(0, 20), peer => Assert.Equal(one.AbsencesOf(peer, Start, Until), backwards[peer]));
         Assert.NotEqual(one.AbsencesOf(1, Start, Until), one.AbsencesOf(2, Start, Until));
         Assert.NotEqual(one.AbsencesOf(1, Start, Until), new ChurnSchedule(Options, 4).AbsencesOf(1, Start, Until));
 
         // A later end does not change anything before it.
-        Assert.Equal(one.AbsencesOf(5, Start, Until), one.AbsencesOf(5, Start, Until + TimeSpan.FromHours(1)).TakeWhile(absence => absence.Leaves < Until));
+        Assert.Equal(
+            one.AbsencesOf(5, Start, Until),
+            one.AbsencesOf(5, Start, Until + TimeSpan.FromHours(1)).TakeWhile(absence => absence.Leaves < Until));
     }
 
     [Fact]
@@ -112,7 +116,8 @@ public sealed class ChurnTests
     [Fact]
     public void Peers_that_come_back_join_again_and_get_what_is_sent_later()
     {
-        var options = Fault.Quiet with { Churn = new ChurnOptions(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(1)), Broadcasts = 30, Rate = 1 };
+        var options =
+            Fault.Quiet with { Churn = new ChurnOptions(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(1)), Broadcasts = 30, Rate = 1 };
         var run = new SimulationRun(options, null, default);
         var result = run.Run();
         Assert.Equal(30, result.Broadcasts);
@@ -133,7 +138,13 @@ public sealed class ChurnTests
     [Fact]
     public void A_broadcast_comes_from_somebody_who_is_up_and_is_not_made_while_all_are_down()
     {
-        var options = Fault.Quiet with { Peers = 8, Broadcasts = 60, Rate = 1, Churn = new ChurnOptions(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30)) };
+        var options = Fault.Quiet with
+        {
+            Peers = 8,
+            Broadcasts = 60,
+            Rate = 1,
+            Churn = new ChurnOptions(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30)),
+        };
         var run = new SimulationRun(options, null, default);
         var result = run.Run();
         Assert.InRange(result.Broadcasts, 1, 59);

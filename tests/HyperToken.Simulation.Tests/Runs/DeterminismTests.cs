@@ -34,6 +34,7 @@ public sealed class DeterminismTests
     /// <summary>Formats everything except the time and the memory that the simulation needed.</summary>
     private static string Measured(SimulationResult result) => string.Join(
         ' ',
-        result.Events, result.Broadcasts, result.DeliveryRate, result.CopiesPerPeer, result.PayloadsSentPerPeer, result.BytesPerPeer, result.ForwardLoad,
+        result.Events, result.Broadcasts, result.DeliveryRate, result.CopiesPerPeer, result.PayloadsSentPerPeer, result.BytesPerPeer,
+        result.ForwardLoad,
         result.Connections, result.Contacts, result.Hops, result.LatencyMs, result.Lookups, result.UnexplainedMisses);
 }

@@ -58,7 +58,13 @@ public sealed class FaultTests
     [Fact]
     public void Crashes_fall_into_their_window()
     {
-        var options = Fault.Quiet with { Crash = 0.3, CrashWindow = new TimeWindow(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(6)), Broadcasts = 8, Rate = 1 };
+        var options = Fault.Quiet with
+        {
+            Crash = 0.3,
+            CrashWindow = new TimeWindow(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(6)),
+            Broadcasts = 8,
+            Rate = 1,
+        };
         var run = new SimulationRun(options, null, default);
         run.Run();
         var log = run.World.Deliveries!;
@@ -74,7 +80,9 @@ public sealed class FaultTests
     [Fact]
     public void Lookups_find_the_nearest_peers_within_one_and_a_half_seconds_though_frames_get_lost()
     {
-        var result = new GossipSimulator(new SimulationOptions { Peers = 300, Broadcasts = 0, Lookups = 300, Loss = 0.05, Seed = 9, Threads = 1 }).Run();
+        var result =
+            new GossipSimulator(new SimulationOptions { Peers = 300, Broadcasts = 0, Lookups = 300, Loss = 0.05, Seed = 9, Threads = 1 })
+                .Run();
         Assert.InRange(result.Lookups!.ClosestFoundRate, 0.97, 1);
         Assert.InRange(result.Lookups.Recall, 0.97, 1);
         Assert.InRange(result.LookupLatencyMs!.P99, 200, 1_500);
@@ -84,7 +92,9 @@ public sealed class FaultTests
     public void Lookups_take_as_long_as_their_frames_travel()
     {
         var always = new UniformLatency(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(50));
-        var result = new GossipSimulator(new SimulationOptions { Peers = 10, Broadcasts = 0, Lookups = 50, Latency = always, Seed = 9, Threads = 1 }).Run();
+        var result =
+            new GossipSimulator(new SimulationOptions { Peers = 10, Broadcasts = 0, Lookups = 50, Latency = always, Seed = 9, Threads = 1 })
+                .Run();
 
         // Every peer knows all others and asks them at once, up to 5 % of jitter apart.
         Assert.InRange(result.LookupLatencyMs!.P50, 95, 105);
@@ -94,14 +104,18 @@ public sealed class FaultTests
     [Fact]
     public void Lookups_find_the_nearest_live_peer_though_others_in_the_tables_are_dead()
     {
-        var result = new GossipSimulator(new SimulationOptions { Peers = 300, Broadcasts = 0, Lookups = 100, Stale = 0.5, Seed = 9, Threads = 1 }).Run();
+        var result =
+            new GossipSimulator(new SimulationOptions { Peers = 300, Broadcasts = 0, Lookups = 100, Stale = 0.5, Seed = 9, Threads = 1 })
+                .Run();
         var lookups = result.Lookups!;
         Assert.Equal(100, lookups.Count);
         Assert.Equal(1, lookups.ClosestFoundRate);
         Assert.InRange(lookups.Recall, 0.9, 1);
         Assert.Null(result.DeliveryRate);
 
-        var quiet = new GossipSimulator(new SimulationOptions { Peers = 300, Broadcasts = 0, Lookups = 100, Seed = 9, Threads = 1 }).Run().Lookups!;
+        var quiet = new GossipSimulator(new SimulationOptions { Peers = 300, Broadcasts = 0, Lookups = 100, Seed = 9, Threads = 1 })
+            .Run()
+            .Lookups!;
         Assert.Equal((1.0, 1.0), (quiet.ClosestFoundRate, quiet.Recall));
         Assert.True(quiet.QueriesAvg < lookups.QueriesAvg);
     }
@@ -142,11 +156,13 @@ public sealed class FaultTests
     {
         using var stop = new CancellationTokenSource();
         stop.Cancel();
-        Assert.All(Fault.All.Values.Append(Fault.Quiet with { Build = NetworkBuild.Warm, Crash = 0.5, CrashBefore = true, Stale = 0.5 }), options =>
-        {
-            var result = new GossipSimulator(options).Run(stop: stop.Token);
-            Assert.True(result.IsPartial);
-            Assert.Equal(0, result.Broadcasts);
-        });
+        Assert.All(
+            Fault.All.Values.Append(Fault.Quiet with { Build = NetworkBuild.Warm, Crash = 0.5, CrashBefore = true, Stale = 0.5 }),
+            options =>
+            {
+                var result = new GossipSimulator(options).Run(stop: stop.Token);
+                Assert.True(result.IsPartial);
+                Assert.Equal(0, result.Broadcasts);
+            });
     }
 }

@@ -19,14 +19,23 @@ public sealed class HostilePeersTests
         Assert.InRange(defended.DeliveryRate!.Value, 0.999, 1);
         Assert.Equal(0, defended.DeliveredTwice);
         Assert.InRange(undefended.DeliveredWithin!["1s"], 0, 0.95);
-        Assert.True(defended.DeliveredWithin!["1s"] > undefended.DeliveredWithin["1s"], $"{defended.DeliveredWithin["1s"]}, without checks {undefended.DeliveredWithin["1s"]}");
+        Assert.True(
+            defended.DeliveredWithin!["1s"] > undefended.DeliveredWithin["1s"],
+            $"{defended.DeliveredWithin["1s"]}, without checks {undefended.DeliveredWithin["1s"]}");
     }
 
     [Fact]
     public void Several_paths_should_find_those_whom_liars_hide()
     {
         var (defended, undefended) = Run(
-            Quiet with { Peers = 600, Build = NetworkBuild.Protocol, Broadcasts = 0, Lookups = 1_000, Hostile = new HostileOptions(0.2, HostileConduct.Lie) });
+            Quiet with
+            {
+                Peers = 600,
+                Build = NetworkBuild.Protocol,
+                Broadcasts = 0,
+                Lookups = 1_000,
+                Hostile = new HostileOptions(0.2, HostileConduct.Lie),
+            });
 
         Assert.InRange(undefended.Lookups!.Recall, 0.5, 0.97);
         Assert.InRange(defended.Lookups!.Recall, 0.98, 1);

@@ -5,7 +5,8 @@ namespace HyperToken.Simulation.Tests.Runs;
 
 public sealed class LargePayloadTests
 {
-    private static readonly SimulationOptions Options = new() { Peers = 8, Broadcasts = 1, Size = SimulationOptions.MaxSize, Build = NetworkBuild.Warm };
+    private static readonly SimulationOptions Options =
+        new() { Peers = 8, Broadcasts = 1, Size = SimulationOptions.MaxSize, Build = NetworkBuild.Warm };
 
     [Fact]
     public void Payloads_of_any_allowed_size_should_reach_everybody()

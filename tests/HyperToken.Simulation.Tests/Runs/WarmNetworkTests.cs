@@ -22,9 +22,14 @@ public sealed class WarmNetworkTests
         var (protocol, protocolTables) = Run(Options with { Build = NetworkBuild.Protocol, Settle = 2 });
         var (warm, warmTables) = Run(Options with { Build = NetworkBuild.Warm });
 
-        var depths = Enumerable.Range(0, protocolTables.ContactsPerBucket.Count).Where(depth => protocolTables.ContactsPerBucket[depth] >= LeastContacts).ToArray();
+        var depths = Enumerable.Range(0, protocolTables.ContactsPerBucket.Count)
+            .Where(depth => protocolTables.ContactsPerBucket[depth] >= LeastContacts)
+            .ToArray();
         Assert.InRange(depths.Length, 10, 16);
-        Assert.All(depths, depth => AssertClose($"contacts in bucket {depth}", protocolTables.ContactsPerBucket[depth], warmTables.ContactsPerBucket[depth]));
+        Assert.All(
+            depths,
+            depth =>
+                AssertClose($"contacts in bucket {depth}", protocolTables.ContactsPerBucket[depth], warmTables.ContactsPerBucket[depth]));
         AssertClose("in-degree Gini", protocolTables.InDegreeGini, warmTables.InDegreeGini);
         AssertClose("copies", protocol.CopiesPerPeer!.Value, warm.CopiesPerPeer!.Value);
         AssertClose("hops", protocol.Hops!.Avg, warm.Hops!.Avg);
@@ -39,5 +44,6 @@ public sealed class WarmNetworkTests
 
     private static void AssertClose(string figure, double protocol, double warm) => Assert.True(
         Math.Abs(warm - protocol) <= Tolerance * protocol,
-        FormattableString.Invariant($"{figure}: {protocol:0.####} by protocol, {warm:0.####} warm, {(warm / protocol) - 1:+0.0 %;-0.0 %} apart"));
+        FormattableString.Invariant(
+            $"{figure}: {protocol:0.####} by protocol, {warm:0.####} warm, {(warm / protocol) - 1:+0.0 %;-0.0 %} apart"));
 }

@@ -9,7 +9,8 @@ public sealed class ScenarioTests
     [Fact]
     public void An_object_is_one_run()
     {
-        var options = Assert.Single(Scenario.Parse("""{ "peers": 50, "partition": "0.5@1000+60000", "dialCost": true }""", "one.json").ToOptions());
+        var options = Assert.Single(
+            Scenario.Parse("""{ "peers": 50, "partition": "0.5@1000+60000", "dialCost": true }""", "one.json").ToOptions());
 
         Assert.Equal(50, options.Peers);
         Assert.Equal(TimeSpan.FromSeconds(1), options.Partition!.Start);
@@ -19,7 +20,8 @@ public sealed class ScenarioTests
     [Fact]
     public void A_whole_number_may_be_written_as_other_programs_do()
     {
-        var options = Assert.Single(Scenario.Parse("""{ "peers": 60.0, "broadcasts": 5e0, "loss": 0.10, "seed": 18446744073709551615 }""", "one.json").ToOptions());
+        var options = Assert.Single(
+            Scenario.Parse("""{ "peers": 60.0, "broadcasts": 5e0, "loss": 0.10, "seed": 18446744073709551615 }""", "one.json").ToOptions());
 
         Assert.Equal((60, 5, 0.1, ulong.MaxValue), (options.Peers, options.Broadcasts, options.Loss, options.Seed));
     }
@@ -84,7 +86,8 @@ public sealed class ScenarioTests
     [InlineData("[]", "s.json: runs is an empty list")]
     [InlineData("""{ "runs": [] }""", "s.json: runs is an empty list")]
     [InlineData("""{ "runs": {} }""", "s.json: runs is an object")]
-    [InlineData("""{ "runs": [ {} ], "extra": 1 }""", "s.json: extra is not known next to runs; known are name, description, defaults, runs")]
+    [InlineData(
+        """{ "runs": [ {} ], "extra": 1 }""", "s.json: extra is not known next to runs; known are name, description, defaults, runs")]
     [InlineData("""{ "runs": [ {} ], "runs": [ {} ] }""", "s.json: runs is given twice")]
     [InlineData("""{ "runs": [ {} ], "name": 3 }""", "s.json: name is 3; allowed: a text")]
     [InlineData("""{ "runs": [ {}, 3 ] }""", "s.json, run 2: it is 3; allowed: an object with settings")]
@@ -103,14 +106,20 @@ public sealed class ScenarioTests
     [InlineData("""{ "topology": "ring" }""", "s.json, run 1: topology is 'ring'; allowed: naive, kademlia, supernode, hybrid")]
     [InlineData("""[ {}, { "plan": "naive" } ]""", "s.json, run 2: plan naive needs the links of a full mesh")]
     [InlineData("""{ "atMost": 3 }""", "s.json, run 1: atMost is 3; allowed: an object with a number for each of some figures")]
-    [InlineData("""{ "atMost": { "copies": 3 } }""", "s.json, run 1: atMost: copies is not a figure; the figures are broadcasts, deliveryRate, deliveredWithin1s, ")]
+    [InlineData(
+        """{ "atMost": { "copies": 3 } }""",
+        "s.json, run 1: atMost: copies is not a figure; the figures are broadcasts, deliveryRate, deliveredWithin1s, ")]
     [InlineData("""{ "atLeast": { "deliveryRate": "1" } }""", "s.json, run 1: deliveryRate is the text '1'; allowed: a number")]
     [InlineData("""{ "atLeast": { "deliveryRate": 1, "deliveryRate": 1 } }""", "s.json, run 1: deliveryRate is given twice")]
     [InlineData("""{ "case": 1 }""", "s.json, run 1: case is 1; allowed: a text")]
-    [InlineData("""{ "noWorseThan": "quiet" }""", "s.json, run 1: noWorseThan is the text 'quiet'; allowed: an object with case, the name of another run, and share, 0 or more")]
+    [InlineData(
+        """{ "noWorseThan": "quiet" }""",
+        "s.json, run 1: noWorseThan is the text 'quiet'; allowed: an object with case, the name of another run, and share, 0 or more")]
     [InlineData("""{ "noWorseThan": { "case": "quiet", "share": -0.1 } }""", "s.json, run 1: noWorseThan is an object; allowed: ")]
-    [InlineData("""{ "noWorseThan": { "case": "quiet", "by": 0.1 } }""", "s.json, run 1: noWorseThan: by is not known; known are case, share")]
-    [InlineData("""[ {}, { "noWorseThan": { "case": "quiet", "share": 0.1 } } ]""", "s.json, run 2: noWorseThan: no run has the case 'quiet'")]
+    [InlineData(
+        """{ "noWorseThan": { "case": "quiet", "by": 0.1 } }""", "s.json, run 1: noWorseThan: by is not known; known are case, share")]
+    [InlineData(
+        """[ {}, { "noWorseThan": { "case": "quiet", "share": 0.1 } } ]""", "s.json, run 2: noWorseThan: no run has the case 'quiet'")]
     [InlineData("""{ "plan": "\ud800" }""", "s.json: it contains text that is not valid Unicode")]
     public void A_wrong_scenario_is_refused_in_one_line_that_says_where(string json, string said)
     {

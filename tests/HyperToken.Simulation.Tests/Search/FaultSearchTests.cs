@@ -16,7 +16,9 @@ public sealed class FaultSearchTests
         Assert.Equal(Enumerable.Range(1, 20), done.Select(progress => progress.Done));
     }
 
-    /// <summary>Here the simulator itself was wrong: links to dead peers stayed open, and all peers in a full mesh went on naming them.</summary>
+    /// <summary>
+    /// Here the simulator itself was wrong: links to dead peers stayed open, and all peers in a full mesh went on naming them.
+    /// </summary>
     [Fact]
     public void What_was_once_found_is_not_found_again() => Assert.Empty(new InvariantRun(RandomScenario.PlainOf(20113), default).Run());
 

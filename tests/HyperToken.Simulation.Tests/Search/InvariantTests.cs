@@ -65,7 +65,8 @@ public sealed class InvariantTests
         foreach (var chunk in new[] { chunks[0], chunks[0], chunks[1] })
         {
             Assert.Equal(0, _ledger.Undelivered);
-            ((IPayloadObserver)_ledger).Arrived(7, new(frame.Header with { Id = chunk.Id }, Overlay.Broadcast.Envelope.Seal(chunk)), isUp: true, World.Loop.Now);
+            ((IPayloadObserver)_ledger).Arrived(
+                7, new(frame.Header with { Id = chunk.Id }, Overlay.Broadcast.Envelope.Seal(chunk)), isUp: true, World.Loop.Now);
         }
 
         Assert.Equal(1, _ledger.Undelivered);
@@ -91,7 +92,9 @@ public sealed class InvariantTests
         World.Claims.Make(0, isSecond: true, World.Loop.Now);
         ClaimInvariants.Check(World, _findings);
 
-        Assert.Equal(["every claim is found in the end", "everybody is told of every contradiction"], _findings.All.Select(finding => finding.Invariant));
+        Assert.Equal(
+            ["every claim is found in the end", "everybody is told of every contradiction"],
+            _findings.All.Select(finding => finding.Invariant));
     }
 
     [Theory]
@@ -232,7 +235,8 @@ public sealed class InvariantTests
     {
         var origin = World.Deliveries!.OriginOf(0);
         var body = new Overlay.Broadcast.EnvelopeBody(World.Contacts[origin].Id, 1, 99, 0, DeliveryLog.TypeOf(0), default);
-        return new BroadcastFrame(new HopHeader(body.Id, Overlay.Strategy.BroadcastPlan.Naive, 1, 1), Overlay.Broadcast.Envelope.Seal(body));
+        return new BroadcastFrame(
+            new HopHeader(body.Id, Overlay.Strategy.BroadcastPlan.Naive, 1, 1), Overlay.Broadcast.Envelope.Seal(body));
     }
 
     private IEnumerable<string> Found()

@@ -6,7 +6,8 @@ namespace HyperToken.Simulation.Tests.Supernode;
 
 public sealed class HybridTopologyTests
 {
-    private static readonly SimulationOptions Options = new() { Peers = 200, Topology = Topology.Hybrid, Broadcasts = 5, Lookups = 100, Threads = 1, Seed = 6 };
+    private static readonly SimulationOptions Options =
+        new() { Peers = 200, Topology = Topology.Hybrid, Broadcasts = 5, Lookups = 100, Threads = 1, Seed = 6 };
 
     [Fact]
     public void Leaves_should_be_found_and_everybody_get_everything()

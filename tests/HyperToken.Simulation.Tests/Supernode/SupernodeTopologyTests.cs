@@ -6,7 +6,8 @@ namespace HyperToken.Simulation.Tests.Supernode;
 
 public sealed class SupernodeTopologyTests
 {
-    private static readonly SimulationOptions Options = new() { Peers = 300, Topology = Topology.Supernode, Broadcasts = 10, Threads = 1, Seed = 4 };
+    private static readonly SimulationOptions Options =
+        new() { Peers = 300, Topology = Topology.Supernode, Broadcasts = 10, Threads = 1, Seed = 4 };
 
     [Fact]
     public void Roles_should_settle_near_their_target_and_leaves_should_spread()
@@ -40,7 +41,8 @@ public sealed class SupernodeTopologyTests
     [Fact]
     public void After_a_crash_of_three_in_ten_all_survivors_should_get_the_message()
     {
-        var result = new SimulationRun(Options with { Crash = 0.3, Broadcasts = 1, Duration = TimeSpan.FromSeconds(40) }, null, default).Run();
+        var result = new SimulationRun(Options with { Crash = 0.3, Broadcasts = 1, Duration = TimeSpan.FromSeconds(40) }, null, default)
+            .Run();
         Assert.Equal((1.0, 0L), (result.DeliveryRate, result.UnexplainedMisses));
     }
 
@@ -60,13 +62,15 @@ public sealed class SupernodeTopologyTests
     [Fact]
     public void Leaves_of_supernodes_that_have_just_crashed_should_count_as_not_attached()
     {
-        var run = new SimulationRun(Options with { CrashSupernodes = 0.5, Broadcasts = 1, Duration = TimeSpan.FromMilliseconds(100) }, null, default);
+        var run = new SimulationRun(
+            Options with { CrashSupernodes = 0.5, Broadcasts = 1, Duration = TimeSpan.FromMilliseconds(100) }, null, default);
         Assert.InRange(run.Run().Roles!.AttachedRate!.Value, 0, 0.5);
     }
 
     [Fact]
     public void A_topology_without_roles_should_have_no_figures_of_them() =>
-        Assert.Null(new SimulationRun(Options with { Peers = 30, Topology = Topology.Kademlia, Broadcasts = 1 }, null, default).Run().Roles);
+        Assert.Null(
+            new SimulationRun(Options with { Peers = 30, Topology = Topology.Kademlia, Broadcasts = 1 }, null, default).Run().Roles);
 
     [Fact]
     public void Any_number_of_threads_should_make_the_same_run() =>

@@ -5,7 +5,8 @@ namespace HyperToken.Simulation.Tests.Support;
 /// <summary>Small simulations, each with one fault or limit.</summary>
 internal static class Fault
 {
-    public static readonly SimulationOptions Quiet = new() { Peers = 60, Broadcasts = 6, Seed = 5, Threads = 1, Build = NetworkBuild.Protocol };
+    public static readonly SimulationOptions Quiet =
+        new() { Peers = 60, Broadcasts = 6, Seed = 5, Threads = 1, Build = NetworkBuild.Protocol };
 
     public static readonly IReadOnlyDictionary<string, SimulationOptions> All = new Dictionary<string, SimulationOptions>
     {
@@ -17,7 +18,8 @@ internal static class Fault
         ["bandwidth"] = Quiet with { Bandwidth = 20_000 },
         ["processing"] = Quiet with { Processing = 300, Rate = 200, Broadcasts = 60 },
         ["partition"] = Quiet with { Partition = new PartitionOptions(0.4, TimeSpan.Zero, TimeSpan.FromSeconds(2)), Rate = 2 },
-        ["one-way partition"] = Quiet with { Partition = new PartitionOptions(0.4, TimeSpan.Zero, TimeSpan.FromSeconds(2)) { IsOneWay = true }, Rate = 2 },
+        ["one-way partition"] =
+            Quiet with { Partition = new PartitionOptions(0.4, TimeSpan.Zero, TimeSpan.FromSeconds(2)) { IsOneWay = true }, Rate = 2 },
         ["crash"] = Quiet with { Crash = 0.3, CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(2)), Rate = 3 },
         ["crash before"] = Quiet with { Crash = 0.3, CrashBefore = true, Settle = 1 },
         ["slow peers"] = Quiet with { SlowPeers = new SlowPeerOptions(0.2, 4) },

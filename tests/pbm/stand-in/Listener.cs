@@ -4,7 +4,9 @@ using Akka.Actor;
 
 namespace Petabridge.Cmd.Host;
 
-/// <summary>Answers the script <c>pbm</c> in this folder, which sends one line of words with tabs between them. The real pbm has another protocol.</summary>
+/// <summary>
+/// Answers the script <c>pbm</c> in this folder, which sends one line of words with tabs between them. The real pbm has another protocol.
+/// </summary>
 [Obsolete("This warning shows that a warning from the types of Petabridge.Cmd fails neither the package's build nor the program's.")]
 public sealed partial class PetabridgeCmd
 {
@@ -33,11 +35,13 @@ public sealed partial class PetabridgeCmd
     private async Task<string> AnswerAsync(string[] words)
     {
         if (words is not [var palette, var name, .. var arguments]
-            || Palettes.Find(known => known.Palette.Name == palette && known.Palette.Commands.Any(command => command.Name == name)) is not { } handler)
+            || Palettes.Find(known => known.Palette.Name == palette && known.Palette.Commands.Any(command => command.Name == name))
+                is not { } handler)
             return "There is no such command.";
 
         var actor = Sys.ActorOf(handler.HandlerProps);
-        var answer = await actor.Ask<CommandResponse>(new Command(name, [.. arguments.Chunk(2).Select(pair => Tuple.Create(pair[0], pair[1]))]));
+        var answer = await actor.Ask<CommandResponse>(
+            new Command(name, [.. arguments.Chunk(2).Select(pair => Tuple.Create(pair[0], pair[1]))]));
         actor.Tell(PoisonPill.Instance);
         return answer.Message;
     }

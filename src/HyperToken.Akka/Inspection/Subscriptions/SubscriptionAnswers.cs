@@ -58,7 +58,10 @@ internal sealed record FailedMessageView(
         var view = new FailedMessageView(
             subscription, line.Id, line.State, line.Attempts, line.Cause, line.PublishedAt, failed.Topic, line.Type, Bytes: null);
         if (failed.PublishedAt is null)
-            return view with { Note = "The content is available only while the subscription runs. 'hypertoken log' finds the id in a file." };
+            return view with
+            {
+                Note = "The content is available only while the subscription runs. 'hypertoken log' finds the id in a file.",
+            };
 
         var isCut = failed.Content.Length < failed.ContentLength;
         var text = TextOf(failed.Content.Span, isCut);

@@ -33,7 +33,8 @@ internal static class SubscriptionChoice
     ];
 
     /// <exception cref="InspectionException">No subscription matches, or several do.</exception>
-    public static SubscriptionId Choose(IReadOnlyList<SubscriptionStatus> all, IReadOnlyList<string> silentNodes, SubscriptionCommand command)
+    public static SubscriptionId Choose(
+        IReadOnlyList<SubscriptionStatus> all, IReadOnlyList<string> silentNodes, SubscriptionCommand command)
     {
         SubscriptionStatus[] named = [.. all.Where(each => each.Id.Name == command.Name || KeyOf(each.Id) == command.Name)];
         var silence = silentNodes.Count == 0 ? "" : $" These nodes have not answered: {FormatList(silentNodes)}.";

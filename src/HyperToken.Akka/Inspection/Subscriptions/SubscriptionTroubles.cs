@@ -33,7 +33,8 @@ internal static partial class SubscriptionTroubles
     }
 
     /// <summary>Returns a name for a command that an operator may paste into a shell, or a placeholder if that would not be safe.</summary>
-    public static string ShellSafeName(string name) => ShellSafePattern().Match(name) is { Success: true } match ? match.Groups[1].Value : "NAME";
+    public static string ShellSafeName(string name) =>
+        ShellSafePattern().Match(name) is { Success: true } match ? match.Groups[1].Value : "NAME";
 
     private static bool IsUnattended(SubscriptionReport report) => report is { State: SubscriptionState.NoSubscriber, Behind: > 0 };
 

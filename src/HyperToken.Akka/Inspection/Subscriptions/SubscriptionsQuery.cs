@@ -41,7 +41,10 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
 
             var listed = SubscriptionChoice.Filter(all, command);
             return new SubscriptionsView(
-                peer.Id.ToString(), [.. listed.Take(MaxRows).Select(SubscriptionLine.Of)], Math.Max(0, listed.Length - MaxRows), silentNodes);
+                peer.Id.ToString(),
+                [.. listed.Take(MaxRows).Select(SubscriptionLine.Of)],
+                Math.Max(0, listed.Length - MaxRows),
+                silentNodes);
         }
         catch (InvalidOperationException refused) when (refused.GetType() == typeof(InvalidOperationException))
         {
@@ -77,7 +80,8 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         return new ChangeView(name) { Deleted = true };
     }
 
-    private async Task<(int Count, string? Id)> RetryOrSkipAsync(SubscriptionId subscription, SubscriptionCommand command, CancellationToken stop)
+    private async Task<(int Count, string? Id)> RetryOrSkipAsync(
+        SubscriptionId subscription, SubscriptionCommand command, CancellationToken stop)
     {
         var isRetry = command.Verb == SubscriptionVerb.Retry;
         if (command.IsForAll)

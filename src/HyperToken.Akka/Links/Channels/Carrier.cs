@@ -2,7 +2,9 @@ namespace HyperToken.Links.Channels;
 
 /// <summary>The transport and encryption of a network connection, as shown to operators.</summary>
 /// <param name="Transport"><c>tcp</c>, <c>webSocket</c> or <c>akkaRemote</c>.</param>
-/// <param name="Encryption"><c>tls1.3</c> or <c>tls1.2</c> with the peers' keys; <c>wss</c> or <c>akkaRemote</c> with other certificates; or <c>none</c>.</param>
+/// <param name="Encryption">
+/// <c>tls1.3</c> or <c>tls1.2</c> with the peers' keys; <c>wss</c> or <c>akkaRemote</c> with other certificates; or <c>none</c>.
+/// </param>
 internal sealed record Carrier(string Transport, string Encryption)
 {
     public const string NoEncryption = "none";

@@ -7,9 +7,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links.Channels;
 
 /// <summary>
-/// Reads the frames that a <see cref="FrameWriter"/> has written to the other end of a byte stream. It reads a frame only when asked, so the rest
-/// stays in the stream and slows the writer down. One caller reads at a time and calls <see cref="Complete"/> at the end; any thread may call
-/// <see cref="Abort"/>.
+/// Reads the frames that a <see cref="FrameWriter"/> has written to the other end of a byte stream. It reads a frame only when asked, so
+/// the rest stays in the stream and slows the writer down. One caller reads at a time and calls <see cref="Complete"/> at the end; any
+/// thread may call <see cref="Abort"/>.
 /// </summary>
 internal sealed class FrameReader
 {

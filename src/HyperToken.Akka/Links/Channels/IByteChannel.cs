@@ -4,8 +4,8 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Links.Channels;
 
 /// <summary>
-/// One side of a connection that carries bytes in both directions, in order. It is bounded: a writer waits when the other side reads too slowly.
-/// Its user reads and writes one operation at a time, and completes both pipes at the end.
+/// One side of a connection that carries bytes in both directions, in order. It is bounded: a writer waits when the other side reads too
+/// slowly. Its user reads and writes one operation at a time, and completes both pipes at the end.
 /// </summary>
 internal interface IByteChannel : IPeerConnection
 {

@@ -12,7 +12,9 @@ internal static class LinkLoad
     /// <summary>Shorter broadcast frames may overtake frames above this size, such as the chunks of large messages.</summary>
     private const int LargeBytes = 8 << 10;
 
-    /// <summary>Whether a frame carries a broadcast, which may be dropped: repair fetches it again. All others are control frames.</summary>
+    /// <summary>
+    /// Whether a frame carries a broadcast, which may be dropped: repair fetches it again. All others are control frames.
+    /// </summary>
     public static bool IsPayload(in EncodedFrame frame) =>
         frame.Head.Length > KindOffset && frame.Head.Span[KindOffset] == (byte)FrameKind.Broadcast;
 
@@ -22,7 +24,9 @@ internal static class LinkLoad
     /// <summary>Notifies an observer that a payload frame, already reported as sent, was dropped.</summary>
     public static void ReportLost(this IPeerObserver? observer, in EncodedFrame payload)
     {
-        if (observer is not null && FrameCodec.TryDecode(payload, int.MaxValue, out var frame) == FrameError.None && frame is BroadcastFrame lost)
+        if (observer is not null
+            && FrameCodec.TryDecode(payload, int.MaxValue, out var frame) == FrameError.None
+            && frame is BroadcastFrame lost)
             observer.ReportLost(lost);
     }
 

@@ -87,7 +87,8 @@ internal sealed class InProcessLink : ILink
             }
         }
         else if (LinkLoad.Exceeds(
-            QueuedFrames, QueuedBytes, frame.Length, _limits.QueueFrames + _limits.ControlFrames, (long)_limits.QueueBytes + _limits.ControlBytes))
+            QueuedFrames, QueuedBytes, frame.Length, _limits.QueueFrames + _limits.ControlFrames, (long)_limits.QueueBytes
+                + _limits.ControlBytes))
         {
             Close(LinkCloseReason.Overflow);
             _near.Peer.Tell(new PeerActor.LinkDown(this, LinkCloseReason.Overflow), ActorRefs.NoSender);
@@ -134,7 +135,11 @@ internal sealed class InProcessLink : ILink
     public LinkReport Report() => new(
         Remote,
         new LinkTraffic(
-            Volatile.Read(ref _framesIn), Volatile.Read(ref _framesOut), Volatile.Read(ref _bytesIn), Volatile.Read(ref _bytesOut), Volatile.Read(ref _dropped)),
+            Volatile.Read(ref _framesIn),
+            Volatile.Read(ref _framesOut),
+            Volatile.Read(ref _bytesIn),
+            Volatile.Read(ref _bytesOut),
+            Volatile.Read(ref _dropped)),
         (int)Math.Max(0, QueuedFrames),
         Math.Max(0, QueuedBytes));
 
@@ -157,7 +162,8 @@ internal sealed class InProcessLink : ILink
 
     private void SignalCapacity()
     {
-        if (Volatile.Read(ref _onCapacity) is not null && (_connection.IsClosed || LinkLoad.IsAtLowWatermark(QueuedFrames, QueuedBytes, _limits)))
+        if (Volatile.Read(ref _onCapacity) is not null
+            && (_connection.IsClosed || LinkLoad.IsAtLowWatermark(QueuedFrames, QueuedBytes, _limits)))
             Interlocked.Exchange(ref _onCapacity, null)?.Invoke();
     }
 

@@ -3,8 +3,9 @@ using System.Net;
 namespace HyperToken.Links.Sockets;
 
 /// <summary>
-/// Finds the proxy for links to <c>wss://</c> in the variables <c>HTTPS_PROXY</c> or <c>ALL_PROXY</c>, and the hosts that are reached without one in
-/// <c>NO_PROXY</c>. Links to <c>ws://</c> are never sent through a proxy: few proxies allow such connections, and most of these links stay within one network.
+/// Finds the proxy for links to <c>wss://</c> in the variables <c>HTTPS_PROXY</c> or <c>ALL_PROXY</c>, and the hosts that are reached
+/// without one in <c>NO_PROXY</c>. Links to <c>ws://</c> are never sent through a proxy: few proxies allow such connections, and most of
+/// these links stay within one network.
 /// </summary>
 /// <remarks>
 /// .NET reads the same variables, but it proxies loopback connections, and supports neither <c>*</c> nor ranges such as 10.0.0.0/8.
@@ -22,7 +23,8 @@ internal sealed class EnvironmentProxy : IWebProxy
             && _proxy.UserInfo.Split(':', 2) is [{ Length: > 0 } user, .. var password])
             Credentials = new NetworkCredential(Uri.UnescapeDataString(user), Uri.UnescapeDataString(string.Concat(password)));
 
-        _bypassList = (First("no_proxy", "NO_PROXY") ?? "").Split([',', ' '], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        _bypassList = (First("no_proxy", "NO_PROXY") ?? "").Split(
+            [',', ' '], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
         string? First(params string[] names) => names.Select(read).FirstOrDefault(value => !string.IsNullOrWhiteSpace(value));
     }
@@ -47,12 +49,16 @@ internal sealed class EnvironmentProxy : IWebProxy
         if (entry == "*")
             return true;
         if (IPAddress.TryParse(host.IdnHost, out var address))
-            return (IPNetwork.TryParse(entry, out var range) && range.Contains(address)) || (IPEndPoint.TryParse(entry, out var endpoint) && endpoint.Address.Equals(address) && IsPort(endpoint.Port));
+            return (IPNetwork.TryParse(entry, out var range) && range.Contains(address))
+                || (IPEndPoint.TryParse(entry, out var endpoint) && endpoint.Address.Equals(address) && IsPort(endpoint.Port));
 
-        var (name, port) = entry.LastIndexOf(':') is var colon and > 0 && int.TryParse(entry.AsSpan(colon + 1), out var number) ? (entry[..colon], number) : (entry, 0);
+        var (name, port) = entry.LastIndexOf(':') is var colon and > 0 && int.TryParse(entry.AsSpan(colon + 1), out var number)
+            ? (entry[..colon], number)
+            : (entry, 0);
         name = name.TrimStart('*').TrimStart('.');
         return IsPort(port)
-            && (host.IdnHost.Equals(name, StringComparison.OrdinalIgnoreCase) || host.IdnHost.EndsWith($".{name}", StringComparison.OrdinalIgnoreCase));
+            && (host.IdnHost.Equals(name, StringComparison.OrdinalIgnoreCase)
+                || host.IdnHost.EndsWith($".{name}", StringComparison.OrdinalIgnoreCase));
 
         bool IsPort(int wanted) => wanted == 0 || wanted == host.Port;
     }

@@ -47,7 +47,10 @@ internal static class HappyEyeballs
 
     /// <summary>Starts staggered connection attempts, returns the first that succeeds, and closes the rest.</summary>
     internal static async Task<Stream> RaceAsync(
-        IReadOnlyList<IPAddress> addresses, TimeSpan headStart, Func<IPAddress, CancellationToken, Task<Stream>> open, CancellationToken stop)
+        IReadOnlyList<IPAddress> addresses,
+        TimeSpan headStart,
+        Func<IPAddress, CancellationToken, Task<Stream>> open,
+        CancellationToken stop)
     {
         using var raceOver = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var running = new List<Task<Stream>>();

@@ -4,8 +4,8 @@ using HyperToken.Links.Channels;
 namespace HyperToken.Links.Sockets;
 
 /// <summary>
-/// Moves bytes between a connection and a link. A bounded pipe for each direction makes a fast writer wait for a slow reader. The channel ends when
-/// both directions have ended. After <see cref="Finish"/> it sends what was written, for a few seconds at most, and then ends.
+/// Moves bytes between a connection and a link. A bounded pipe for each direction makes a fast writer wait for a slow reader. The channel
+/// ends when both directions have ended. After <see cref="Finish"/> it sends what was written, for a few seconds at most, and then ends.
 /// </summary>
 internal abstract class SocketChannel : IByteChannel
 {
@@ -28,7 +28,8 @@ internal abstract class SocketChannel : IByteChannel
 
         // Either reader only hands bytes on, which takes less time than waking another thread.
         var options = new PipeOptions(
-            readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, minimumSegmentSize: pieceBytes,
+            readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2,
+            minimumSegmentSize: pieceBytes,
             useSynchronizationContext: false);
         (_in, _out) = (new Pipe(options), new Pipe(options));
     }
@@ -79,7 +80,8 @@ internal abstract class SocketChannel : IByteChannel
     protected abstract void Release();
 
     /// <summary>Whether an exception only means that the connection has ended.</summary>
-    protected virtual bool IsConnectionLost(Exception failure) => failure is OperationCanceledException or IOException or InvalidOperationException;
+    protected virtual bool IsConnectionLost(Exception failure) =>
+        failure is OperationCanceledException or IOException or InvalidOperationException;
 
     private async Task RunAsync()
     {

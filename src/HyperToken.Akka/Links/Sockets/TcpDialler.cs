@@ -31,7 +31,8 @@ internal sealed class TcpDialler(TimeSpan timeout)
         }
         catch (SocketException unknown)
         {
-            throw new HttpRequestException(HttpRequestError.NameResolutionError, $"the name {host.Host} cannot be resolved: {unknown.Message}");
+            throw new HttpRequestException(
+                HttpRequestError.NameResolutionError, $"the name {host.Host} cannot be resolved: {unknown.Message}");
         }
         finally
         {

@@ -36,11 +36,14 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
         deadline.CancelAfter(settings.HandshakeTimeout);
         try
         {
-            return await authentication.RunAsync(await OpenAsync(uri, deadline).ConfigureAwait(false), isDialler: true, expected, deadline.Token).ConfigureAwait(false);
+            return await authentication.RunAsync(
+                await OpenAsync(uri, deadline).ConfigureAwait(false), isDialler: true, expected, deadline.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not DialException)
         {
-            var cause = deadline.IsCancellationRequested ? $"it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s" : failure.GetBaseException().Message.TrimEnd('.');
+            var cause = deadline.IsCancellationRequested
+                ? $"it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s"
+                : failure.GetBaseException().Message.TrimEnd('.');
             throw new DialException($"{address} cannot be reached: {cause}.", failure);
         }
     }
@@ -73,7 +76,8 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
         {
             return await authentication.Tls.OpenAsync(connection, uri.Authority, isDialler: true, tlsDeadline.Token).ConfigureAwait(false);
         }
-        catch (Exception refused) when (refused is AuthenticationException or OperationCanceledException && !deadline.IsCancellationRequested)
+        catch (Exception refused)
+            when (refused is AuthenticationException or OperationCanceledException && !deadline.IsCancellationRequested)
         {
             return null;
         }

@@ -26,12 +26,15 @@ internal sealed class WebSocketChannel : SocketChannel, IByteChannel
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<int?> ReceiveAsync(Memory<byte> buffer, CancellationToken stop) =>
-        await _socket.ReceiveAsync(buffer, stop).ConfigureAwait(false) is { MessageType: WebSocketMessageType.Binary } received ? received.Count : null;
+        await _socket.ReceiveAsync(buffer, stop).ConfigureAwait(false) is { MessageType: WebSocketMessageType.Binary } received
+            ? received.Count
+            : null;
 
     protected override ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop) =>
         _socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, stop);
 
-    protected override Task EndSendingAsync(CancellationToken stop) => _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop);
+    protected override Task EndSendingAsync(CancellationToken stop) =>
+        _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop);
 
     protected override void Release() => _socket.Dispose();
 

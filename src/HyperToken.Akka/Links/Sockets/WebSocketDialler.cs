@@ -18,7 +18,8 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
     {
         try
         {
-            return new WebSocketChannel(await ConnectAsync(uri, deadline).ConfigureAwait(false), uri.Authority, settings.PipeBytes, uri.Scheme == Uri.UriSchemeWss);
+            return new WebSocketChannel(
+                await ConnectAsync(uri, deadline).ConfigureAwait(false), uri.Authority, settings.PipeBytes, uri.Scheme == Uri.UriSchemeWss);
         }
         catch (WebSocketException failure) when (!deadline.IsCancellationRequested && Explain(failure, uri) is { } reason)
         {
@@ -90,14 +91,18 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
         var cause = $"{failure.GetBaseException().Message.TrimEnd('.')}.";
         return failure.InnerException switch
         {
-            _ when IsTlsFailure(failure) => cause.Contains("certificate", StringComparison.Ordinal) ? cause : $"TLS has failed: {cause} If it has no certificate, write ws:// instead.",
-            HttpRequestException { InnerException: IOException } or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }
+            _ when IsTlsFailure(failure) => cause.Contains("certificate", StringComparison.Ordinal)
+                ? cause
+                : $"TLS has failed: {cause} If it has no certificate, write ws:// instead.",
+            HttpRequestException { InnerException: IOException }
+                or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }
                 when uri.Scheme == Uri.UriSchemeWs => $"it has closed the connection without an answer. {TlsAdvice(uri)}",
             _ => null,
         };
     }
 
-    private static bool IsTlsFailure(Exception failure) => failure.InnerException is HttpRequestException { InnerException: AuthenticationException };
+    private static bool IsTlsFailure(Exception failure) =>
+        failure.InnerException is HttpRequestException { InnerException: AuthenticationException };
 
     private static string TlsAdvice(Uri uri) => $"If it expects HTTPS, write wss://NAME:{uri.Port} with the name in its certificate.";
 }

@@ -19,16 +19,20 @@ internal static class PeerCertificate
         var secret = keys.ExportPrivateKey();
         KeyImport.ImportPrivate(key, secret);
         CryptographicOperations.ZeroMemory(secret);
-        var certificate = Loadable(new CertificateRequest("CN=HyperToken peer", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, Never));
+        var certificate = Loadable(
+            new CertificateRequest("CN=HyperToken peer", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, Never));
 
         // An explicit trust list keeps .NET from loading the system's certificates.
-        return SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true, SslCertificateTrust.CreateForX509Collection([certificate]));
+        return SslStreamCertificateContext.Create(
+            certificate, additionalCertificates: null, offline: true, SslCertificateTrust.CreateForX509Collection([certificate]));
     }
 
     /// <summary>Returns the id of a certificate's key.</summary>
     public static PeerId IdOf(X509Certificate2 certificate) => PeerId.FromPublicKey(certificate.PublicKey.ExportSubjectPublicKeyInfo());
 
-    /// <summary>Returns a certificate with which TLS can encrypt. Windows refuses keys that come neither from its own store nor from a PFX.</summary>
+    /// <summary>
+    /// Returns a certificate with which TLS can encrypt. Windows refuses keys that come neither from its own store nor from a PFX.
+    /// </summary>
     /// <param name="certificate">A certificate with its private key, which this call may dispose.</param>
     public static X509Certificate2 Loadable(X509Certificate2 certificate)
     {

@@ -8,7 +8,10 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links.Tls;
 
-/// <summary>Opens mutual TLS with the peers' own keys. It accepts any key: the <see cref="PeerAuthentication"/> that follows decides whether to admit the peer.</summary>
+/// <summary>
+/// Opens mutual TLS with the peers' own keys. It accepts any key: the <see cref="PeerAuthentication"/> that follows decides whether to
+/// admit the peer.
+/// </summary>
 internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
 {
     /// <summary>The ALPN name by which a listener distinguishes peers from browsers.</summary>
@@ -25,13 +28,24 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
 
     /// <summary>Opens TLS inside another channel.</summary>
     public Task<TlsChannel> OpenAsync(IByteChannel inner, bool isDialler, CancellationToken cancellation) =>
-        OpenAsync(new PipeStream(inner.Input, inner.Output, () => inner.Close(LinkCloseReason.Gone)), inner, inner.RemoteName, isDialler, cancellation);
+        OpenAsync(
+            new PipeStream(inner.Input, inner.Output, () => inner.Close(LinkCloseReason.Gone)),
+            inner,
+            inner.RemoteName,
+            isDialler,
+            cancellation);
 
     /// <summary>Keeps an untrusted certificate from causing downloads of its issuers or of revocation lists.</summary>
     private static X509ChainPolicy Offline() =>
-        new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck, TrustMode = X509ChainTrustMode.CustomRootTrust };
+        new()
+        {
+            DisableCertificateDownloads = true,
+            RevocationMode = X509RevocationMode.NoCheck,
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+        };
 
-    private static bool HasCertificate(object stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) => certificate is not null;
+    private static bool HasCertificate(object stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        certificate is not null;
 
     /// <summary>Checks the cipher suite after the handshake, because Windows does not let a program choose its cipher suites.</summary>
     private static bool IsStrong(SslStream stream) => stream.SslProtocol >= SslProtocols.Tls13 || stream.NegotiatedCipherSuite
@@ -39,12 +53,15 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
         or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
         or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256;
 
-    private async Task<TlsChannel> OpenAsync(Stream connection, IByteChannel? inner, string remoteName, bool isDialler, CancellationToken cancellation)
+    private async Task<TlsChannel> OpenAsync(
+        Stream connection, IByteChannel? inner, string remoteName, bool isDialler, CancellationToken cancellation)
     {
         var stream = new SslStream(connection);
         try
         {
-            await (isDialler ? stream.AuthenticateAsClientAsync(ClientOptions(), cancellation) : stream.AuthenticateAsServerAsync(ServerOptions(), cancellation)).ConfigureAwait(false);
+            await (isDialler
+                ? stream.AuthenticateAsClientAsync(ClientOptions(), cancellation)
+                : stream.AuthenticateAsServerAsync(ServerOptions(), cancellation)).ConfigureAwait(false);
             if (stream.NegotiatedApplicationProtocol != Protocol || stream.RemoteCertificate is not X509Certificate2 certificate)
                 throw new AuthenticationException("The other side is not a peer.");
             if (!IsStrong(stream))

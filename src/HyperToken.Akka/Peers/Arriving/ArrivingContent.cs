@@ -5,7 +5,9 @@ internal sealed class ArrivingContent
 {
     private readonly Lock _lock = new();
 
-    /// <summary>The parts by their positions. They follow each other without a gap, so the end of one is the position of the next.</summary>
+    /// <summary>
+    /// The parts by their positions. They follow each other without a gap, so the end of one is the position of the next.
+    /// </summary>
     private readonly Dictionary<int, ReadOnlyMemory<byte>> _parts = [];
     private ReadOnlyMemory<byte>? _whole;
     private string? _failure;

@@ -4,7 +4,9 @@ using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Peers.Arriving;
 
-/// <summary>Lets subscribers read large messages while these arrive. It copies nothing: the parts are those that the peer keeps anyway.</summary>
+/// <summary>
+/// Lets subscribers read large messages while these arrive. It copies nothing: the parts are those that the peer keeps anyway.
+/// </summary>
 internal sealed class ArrivingMessages
 {
     private readonly Dictionary<MessageId, ArrivingContent> _contents = [];

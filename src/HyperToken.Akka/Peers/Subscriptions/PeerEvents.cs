@@ -25,8 +25,8 @@ public sealed record MessageReceived(MessageId Id, EnvelopeBody Body, int Hops) 
 /// <param name="Type">The application's name for the kind of message.</param>
 /// <param name="Length">How many bytes it has.</param>
 /// <param name="Content">
-/// The content, to be read in order while it arrives. Reading fails with <see cref="IOException"/> if the message can never be complete, or if the peer stops
-/// or crashes. If the rest arrives after a crash, the message is announced again.
+/// The content, to be read in order while it arrives. Reading fails with <see cref="IOException"/> if the message can never be complete, or
+/// if the peer stops or crashes. If the rest arrives after a crash, the message is announced again.
 /// </param>
 public sealed record MessageArriving(MessageId Id, PeerId Origin, string Type, int Length, Stream Content) : IPeerEvent;
 

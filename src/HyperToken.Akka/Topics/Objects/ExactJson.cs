@@ -19,7 +19,8 @@ internal static class ExactJson
     public static byte[] Write(JsonSerializerSettings settings, object message)
     {
         var serializer = JsonSerializer.CreateDefault(settings);
-        (serializer.Formatting, serializer.ContractResolver, serializer.SerializationBinder) = (Formatting.None, Contracts, new Binder(serializer.SerializationBinder));
+        (serializer.Formatting, serializer.ContractResolver, serializer.SerializationBinder) =
+            (Formatting.None, Contracts, new Binder(serializer.SerializationBinder));
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         using (var writer = new JsonTextWriter(text))
             UntypedValue.Instance.WriteJson(writer, message, serializer);
@@ -52,7 +53,8 @@ internal static class ExactJson
         protected override JsonContract CreateContract(Type objectType)
         {
             var contract = base.CreateContract(objectType);
-            if ((contract as JsonArrayContract)?.CollectionItemType == typeof(object) || (contract as JsonDictionaryContract)?.DictionaryValueType == typeof(object))
+            if ((contract as JsonArrayContract)?.CollectionItemType == typeof(object)
+                || (contract as JsonDictionaryContract)?.DictionaryValueType == typeof(object))
                 ((JsonContainerContract)contract).ItemConverter ??= UntypedValue.Instance;
 
             JsonCollections.Adjust(contract);
@@ -69,11 +71,14 @@ internal static class ExactJson
 
         public override bool CanConvert(Type objectType) => true;
 
-        public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer) => throw new NotSupportedException();
+        public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer) =>
+            throw new NotSupportedException();
 
         public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer)
         {
-            if (value is not null && LosesType(value) && serializer is { TypeNameHandling: not TypeNameHandling.None, SerializationBinder: Binder { MayRefuseTypes: false } })
+            if (value is not null
+                && LosesType(value)
+                && serializer is { TypeNameHandling: not TypeNameHandling.None, SerializationBinder: Binder { MayRefuseTypes: false } })
                 WriteWithType(writer, value);
             else if (value is not null && ConverterOf(value.GetType(), serializer) is { CanWrite: true } converter)
                 converter.WriteJson(writer, value, serializer);
@@ -83,7 +88,9 @@ internal static class ExactJson
 
         /// <summary>Finds the converter explicitly: Json.NET would report a second converter for one value as a reference loop.</summary>
         private static JsonConverter? ConverterOf(Type type, JsonSerializer serializer) =>
-            Contracts.ResolveContract(type).Converter ?? serializer.Converters.FirstOrDefault(each => each.CanConvert(type)) ?? Contracts.ResolveContract(type).InternalConverter;
+            Contracts.ResolveContract(type).Converter
+            ?? serializer.Converters.FirstOrDefault(each => each.CanConvert(type))
+            ?? Contracts.ResolveContract(type).InternalConverter;
 
         /// <summary>
         /// Json.NET writes byte arrays in this form, and reads it for all simple types. Dates avoid the ISO format, which it converts to
@@ -95,7 +102,8 @@ internal static class ExactJson
             writer.WritePropertyName("$type");
             writer.WriteValue($"{value.GetType().FullName}, {value.GetType().Assembly.GetName().Name}");
             writer.WritePropertyName("$value");
-            writer.WriteValue(value is DateTimeOffset time ? time.ToString("yyyy-MM-dd HH:mm:ss.fffffffzzz", CultureInfo.InvariantCulture) : value);
+            writer.WriteValue(
+                value is DateTimeOffset time ? time.ToString("yyyy-MM-dd HH:mm:ss.fffffffzzz", CultureInfo.InvariantCulture) : value);
             writer.WriteEndObject();
         }
 

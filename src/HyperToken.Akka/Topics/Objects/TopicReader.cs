@@ -52,7 +52,9 @@ internal sealed class TopicReader(ExtendedActorSystem system)
 
     /// <summary>Avoids a copy if the content fills its array, as content from the network does.</summary>
     private static byte[] ArrayOf(ReadOnlyMemory<byte> content) =>
-        MemoryMarshal.TryGetArray(content, out var array) && array is { Offset: 0, Array: { } whole } && whole.Length == array.Count ? whole : content.ToArray();
+        MemoryMarshal.TryGetArray(content, out var array) && array is { Offset: 0, Array: { } whole } && whole.Length == array.Count
+            ? whole
+            : content.ToArray();
 
     private static string Shorten(string text) => text.Length <= MaxLogged ? text : $"{text[..MaxLogged]}…";
 
@@ -89,7 +91,8 @@ internal sealed class TopicReader(ExtendedActorSystem system)
         var count = _unreadable.AddOrUpdate(type, 1, static (_, before) => before + 1);
         HyperTokenExtension.For(system).Limits.WarnOf(
             $"unreadable {type}",
-            $"Objects of type {type} cannot be read ({count} so far), and the subscribers of topic '{Shorten(message.Topic)}' here do not get them: {Shorten(cause.Message)}");
+            $"Objects of type {type} cannot be read ({count} so far), and the subscribers of topic '{Shorten(message.Topic)}' here do not "
+            + $"get them: {Shorten(cause.Message)}");
         _log.Debug("An object of topic {Topic} cannot be read: {Cause}", Shorten(message.Topic), cause);
     }
 }

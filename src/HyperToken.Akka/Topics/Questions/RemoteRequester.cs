@@ -7,7 +7,8 @@ namespace HyperToken.Topics;
 /// The sender of a request from another node, as subscribers see it. It serializes a response like a topic message, and sends it in parts,
 /// because Akka.Remote drops a message that exceeds its frame size.
 /// </summary>
-internal sealed class RemoteRequester(ExtendedActorSystem system, TopicWriter writer, IInternalActorRef requester, string topic) : MinimalActorRef
+internal sealed class RemoteRequester(ExtendedActorSystem system, TopicWriter writer, IInternalActorRef requester, string topic)
+    : MinimalActorRef
 {
     public override ActorPath Path => requester.Path;
 

@@ -32,7 +32,8 @@ internal sealed class ResponseInbox(ExtendedActorSystem system, TopicReader read
         return unique.Parent / (NamePrefix + unique.Name.TrimStart('$'));
     }
 
-    public static bool IsRequesterPath(ActorPath path) => path.Name.StartsWith(NamePrefix, StringComparison.Ordinal) && path.Elements is ["temp", _];
+    public static bool IsRequesterPath(ActorPath path) =>
+        path.Name.StartsWith(NamePrefix, StringComparison.Ordinal) && path.Elements is ["temp", _];
 
     public static ActorPath InboxPathOf(ActorPath requester) => requester.Parent / $"parts-of-{requester.Name}";
 

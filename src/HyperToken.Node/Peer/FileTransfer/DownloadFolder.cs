@@ -65,7 +65,8 @@ internal sealed class DownloadFolder(string path, FolderQuota quota)
     {
         for (var number = 1; ; number++)
         {
-            var file = Path.Combine(path, number == 1 ? name : $"{Path.GetFileNameWithoutExtension(name)} ({number}){Path.GetExtension(name)}");
+            var file = Path.Combine(
+                path, number == 1 ? name : $"{Path.GetFileNameWithoutExtension(name)} ({number}){Path.GetExtension(name)}");
             try
             {
                 using (new FileStream(file, FileMode.CreateNew))

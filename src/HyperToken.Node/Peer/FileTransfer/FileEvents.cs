@@ -3,7 +3,9 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 
-/// <summary>Reports how many bytes of an outgoing file other peers have accepted. They forward the file to the rest of the network.</summary>
+/// <summary>
+/// Reports how many bytes of an outgoing file other peers have accepted. They forward the file to the rest of the network.
+/// </summary>
 internal sealed record FileProgressEvent(string Name, int Sent, int Bytes) : ProgramEvent("fileProgress")
 {
     public override IEnumerable<string> ToLines() =>
@@ -17,5 +19,6 @@ internal sealed record FileReceivedEvent(string From, string Name, int Bytes) : 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Path { get; init; }
 
-    public override IEnumerable<string> ToLines() => [$"{From[..8]} sent {Name}, {Figure.Bytes(Bytes)}{(Path is null ? "" : $", saved as {Path}")}"];
+    public override IEnumerable<string> ToLines() =>
+        [$"{From[..8]} sent {Name}, {Figure.Bytes(Bytes)}{(Path is null ? "" : $", saved as {Path}")}"];
 }

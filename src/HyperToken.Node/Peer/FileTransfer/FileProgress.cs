@@ -4,7 +4,9 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 
-/// <summary>Reports the progress of an outgoing file: about every 10 % as JSON, every five seconds as text, and always at the end.</summary>
+/// <summary>
+/// Reports the progress of an outgoing file: about every 10 % as JSON, every five seconds as text, and always at the end.
+/// </summary>
 internal sealed class FileProgress(string name, EventWriter output) : IProgress<BroadcastProgress>
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);

@@ -21,13 +21,15 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
             {
                 await joined.WaitAsync(stop);
                 await WaitForPeersAsync(peer, file, stop);
-                await peer.BroadcastAsync(file.Type, await File.ReadAllBytesAsync(file.Path, stop), new FileProgress(file.Name, output), stop);
+                await peer.BroadcastAsync(
+                    file.Type, await File.ReadAllBytesAsync(file.Path, stop), new FileProgress(file.Name, output), stop);
             }
             catch (LogFileException unsaved)
             {
                 output.Report(new ErrorEvent($"{file.Name}: {unsaved.Message}"));
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or PeerBusyException or AskTimeoutException)
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or PeerBusyException
+                or AskTimeoutException)
             {
                 output.Report(new ErrorEvent($"{file.Name} was not sent: {failure.Message}"));
             }

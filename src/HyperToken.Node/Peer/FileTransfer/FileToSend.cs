@@ -2,7 +2,10 @@ using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 
-/// <summary>A file to broadcast. The message type is <c>file:</c> followed by the file name. The payload is the raw content, so other programs can read it too.</summary>
+/// <summary>
+/// A file to broadcast. The message type is <c>file:</c> followed by the file name. The payload is the raw content, so other programs can
+/// read it too.
+/// </summary>
 internal sealed record FileToSend(string Path)
 {
     public const string TypePrefix = "file:";
@@ -28,9 +31,12 @@ internal sealed record FileToSend(string Path)
             if (file.Length == 0)
                 throw new UsageException($"--send-file {path} is empty. Name a file with content.");
             if (file.Length > maxBytes)
-                throw new UsageException($"--send-file {path} has {file.Length} bytes; allowed: at most {maxBytes}, unless hypertoken.broadcast.max-payload allows more on all peers.");
+                throw new UsageException(
+                    $"--send-file {path} has {file.Length} bytes; allowed: "
+                    + $"at most {maxBytes}, unless hypertoken.broadcast.max-payload allows more on all peers.");
             if (file.Name.Length > MaxNameLength)
-                throw new UsageException($"--send-file {path} has a name of {file.Name.Length} characters; allowed: at most {MaxNameLength}.");
+                throw new UsageException(
+                    $"--send-file {path} has a name of {file.Name.Length} characters; allowed: at most {MaxNameLength}.");
 
             using (file.OpenRead())
                 return new FileToSend(path);

@@ -15,13 +15,15 @@ internal sealed class FileTransferOptions
 
     private readonly Option<string?> _save = new("--save-files")
     {
-        Description = "Folder in which to save files received from other peers; created if it does not exist. Without this option, received files are only reported",
+        Description = "Folder in which to save files received from other peers; created if it does not exist. "
+            + "Without this option, received files are only reported",
         HelpName = "DIR",
     };
 
     private readonly Option<string?> _limit = new("--save-limit")
     {
-        Description = "Maximum total size of the files in --save-files, such as 10GB. The peer always leaves 5 % of the disk or 1 GB free, whichever is less",
+        Description = "Maximum total size of the files in --save-files, such as 10GB. "
+            + "The peer always leaves 5 % of the disk or 1 GB free, whichever is less",
         HelpName = "SIZE",
     };
 

@@ -8,7 +8,9 @@ internal static partial class SafeFileName
     /// <summary>File systems allow 255 bytes, and the name may get a numeric suffix.</summary>
     private const int MaxBytes = 240;
 
-    /// <summary>Returns a name that has no path, has no leading dot (which would hide the file), and is not a Windows device name.</summary>
+    /// <summary>
+    /// Returns a name that has no path, has no leading dot (which would hide the file), and is not a Windows device name.
+    /// </summary>
     public static string Of(string untrustedName)
     {
         var last = untrustedName[(untrustedName.LastIndexOfAny(['/', '\\']) + 1)..];
@@ -30,6 +32,7 @@ internal static partial class SafeFileName
     [GeneratedRegex(@"[\p{Cc}\p{Cf}<>:""|?*]")]
     private static partial Regex Forbidden();
 
-    [GeneratedRegex(@"^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9¹²³]) *(\.|$)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9¹²³]) *(\.|$)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Device();
 }

@@ -10,7 +10,8 @@ internal sealed record SearchProgress(int Done, int Count, int Findings, TimeSpa
     public override string ToString()
     {
         var seconds = Elapsed.TotalSeconds;
-        var text = FormattableString.Invariant($"fault search: {Done} of {Count} seeds, findings: {Findings}, {Done / seconds:0.0} seeds/s");
+        var text = FormattableString.Invariant(
+            $"fault search: {Done} of {Count} seeds, findings: {Findings}, {Done / seconds:0.0} seeds/s");
         return Done == Count ? text : FormattableString.Invariant($"{text}, {seconds / Done * (Count - Done):0} s left");
     }
 }

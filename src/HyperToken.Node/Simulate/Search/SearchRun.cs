@@ -17,7 +17,8 @@ internal sealed class SearchRun(SearchSettings settings, FaultSearcher search, I
     public int Run(CancellationToken stop)
     {
         var findings = Search(stop);
-        output.Write(settings.Json ? SearchJson.Format(_done, settings.FirstSeed, findings) : SearchText.Format(_done, ScenarioShown, findings));
+        output.Write(
+            settings.Json ? SearchJson.Format(_done, settings.FirstSeed, findings) : SearchText.Format(_done, ScenarioShown, findings));
         output.Flush();
         if (_done < settings.Seeds)
         {

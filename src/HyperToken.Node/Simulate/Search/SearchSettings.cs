@@ -33,7 +33,8 @@ internal sealed record SearchSettings
     {
         var wrong = given.Select(one => one.Key).Where(setting => !Allowed.Contains(setting.Name)).Select(setting => setting.OptionName);
         if (wrong.Concat(others).FirstOrDefault() is { } name)
-            throw new UsageException($"--search generates its own scenarios, so it does not take {name}; it takes --seed, --threads and --json.");
+            throw new UsageException(
+                $"--search generates its own scenarios, so it does not take {name}; it takes --seed, --threads and --json.");
 
         var runs = SimulateSettings.Compose(null, given, OutputFormat.Tables, null).Runs;
         if (runs.Count > 1)

@@ -115,7 +115,9 @@ internal sealed class BroadcastWindow : IDisposable
     {
         await CompletesWithinAsync(broadcast.AllDelivered, DeliveryTimeout - Stopwatch.GetElapsedTime(startedAt));
         var before = long.MinValue;
-        while (broadcast.AllDelivered.IsCompleted && before != broadcast.PayloadsReceived && Stopwatch.GetElapsedTime(startedAt) < DeliveryTimeout)
+        while (broadcast.AllDelivered.IsCompleted
+            && before != broadcast.PayloadsReceived
+            && Stopwatch.GetElapsedTime(startedAt) < DeliveryTimeout)
         {
             before = broadcast.PayloadsReceived;
             if (await CompletesWithinAsync(broadcast.Quiet, QuietPeriod))

@@ -31,7 +31,9 @@ internal sealed class TrackedBroadcast
 
     public int Delivered => Volatile.Read(ref _delivered);
 
-    /// <summary>How many peers should receive it: those that were live when it was published, except those killed before they received it.</summary>
+    /// <summary>
+    /// How many peers should receive it: those that were live when it was published, except those killed before they received it.
+    /// </summary>
     public int Expected => Volatile.Read(ref _expected) - Volatile.Read(ref _killed);
 
     public long PayloadsReceived => Volatile.Read(ref _received);
@@ -57,7 +59,10 @@ internal sealed class TrackedBroadcast
         DecrementInFlight();
     }
 
-    /// <summary>Excludes the publisher and all peers that were started later from the expected receivers. Call this before <see cref="OnPublished"/>.</summary>
+    /// <summary>
+    /// Excludes the publisher and all peers that were started later from the expected receivers. Call this before
+    /// <see cref="OnPublished"/>.
+    /// </summary>
     /// <param name="publisher">The publisher's index.</param>
     /// <param name="peers">The index of the first peer that was started later.</param>
     public void Exclude(int publisher, int peers)
@@ -111,7 +116,9 @@ internal sealed class TrackedBroadcast
     /// <summary>Milliseconds from the publisher's call to each delivery, ascending.</summary>
     public double[] LatenciesMs()
     {
-        var latencies = _deliveredAt.Where(at => at > 0).Select(at => Stopwatch.GetElapsedTime(_publishedAt, at).TotalMilliseconds).ToArray();
+        var latencies = _deliveredAt.Where(at => at > 0)
+            .Select(at => Stopwatch.GetElapsedTime(_publishedAt, at).TotalMilliseconds)
+            .ToArray();
         Array.Sort(latencies);
         return latencies;
     }

@@ -25,7 +25,8 @@ internal sealed class ClaimCommand : ISlashCommand
         var key = argument[..end];
         var value = Encoding.UTF8.GetBytes(argument[end..].TrimStart());
         var peer = context.Network.RandomPeer().Peer;
-        var result = await new EnteredKey(key, Console.Error).ClaimAsync(spelling => peer.ClaimAsync(spelling, value, DateTimeOffset.UtcNow + Lifetime, Author.Value));
+        var result = await new EnteredKey(key, Console.Error).ClaimAsync(spelling =>
+            peer.ClaimAsync(spelling, value, DateTimeOffset.UtcNow + Lifetime, Author.Value));
         return ClaimsEvent.Of("claim", key, result);
     }
 }

@@ -9,7 +9,8 @@ internal sealed class HelpCommand : ISlashCommand
     public string Description => "lists the commands";
 
     public Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
-        Task.FromResult<ProgramEvent>(new HelpEvent([.. SlashCommands.Usages().Select(command => new HelpLine(command.Usage, command.Does))]));
+        Task.FromResult<ProgramEvent>(
+            new HelpEvent([.. SlashCommands.Usages().Select(command => new HelpLine(command.Usage, command.Does))]));
 }
 
 internal sealed record HelpEvent(IReadOnlyList<HelpLine> Commands) : ProgramEvent("help")

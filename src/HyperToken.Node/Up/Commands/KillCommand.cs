@@ -9,7 +9,8 @@ internal sealed class KillCommand : ISlashCommand
 
     public string Usage => "/kill [supernodes|leaves] N% [now]";
 
-    public string Description => "crashes N% of the live peers without notifying the others; with 'now', does not wait for broadcasts in flight";
+    public string Description =>
+        "crashes N% of the live peers without notifying the others; with 'now', does not wait for broadcasts in flight";
 
     public CommandTiming TimingOf(string argument) => Words(argument) is [.., Now] ? CommandTiming.Immediate : CommandTiming.InOrder;
 
@@ -39,7 +40,8 @@ internal sealed class KillCommand : ISlashCommand
     private static async Task<UpPeer[]> OfRoleAsync(UpNetwork network, bool isLeaf, CancellationToken stop)
     {
         if (!network.HasRoles)
-            throw new SlashCommandException("this network has no supernodes and leaves; start it with --strategy supernode, hybrid or auto");
+            throw new SlashCommandException(
+                "this network has no supernodes and leaves; start it with --strategy supernode, hybrid or auto");
 
         var reports = await network.InspectAsync(stop);
         return [.. network.Live.Zip(reports).Where(pair => pair.Second.Role?.Snapshot.IsLeaf == isLeaf).Select(pair => pair.First)];
@@ -51,7 +53,8 @@ internal sealed class KillCommand : ISlashCommand
         && percent is > 0 and <= 100
             ? percent / 100
             : throw new SlashCommandException(
-                $"N% is '{text}'; allowed: a percentage above 0 and below 100, as in /kill 30%, /kill supernodes 50% or /kill leaves 10% now");
+                $"N% is '{text}'; allowed: "
+                + $"a percentage above 0 and below 100, as in /kill 30%, /kill supernodes 50% or /kill leaves 10% now");
 }
 
 /// <param name="Killed">How many peers were killed.</param>

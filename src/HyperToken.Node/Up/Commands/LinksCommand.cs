@@ -22,7 +22,8 @@ internal sealed class LinksCommand : ISlashCommand
 /// <param name="WaitingBroadcasts">The peer's own broadcasts that are waiting for link capacity.</param>
 /// <param name="Dropped">Payload frames dropped so far, including those of closed links.</param>
 /// <param name="Links">The open links, by id.</param>
-internal sealed record LinksEvent(int Index, string Id, int WaitingBroadcasts, long Dropped, IReadOnlyList<LinkView> Links) : ProgramEvent("links")
+internal sealed record LinksEvent(int Index, string Id, int WaitingBroadcasts, long Dropped, IReadOnlyList<LinkView> Links)
+    : ProgramEvent("links")
 {
     public override IEnumerable<string> ToLines() =>
     [

@@ -13,7 +13,8 @@ internal sealed class LookupCommand : ISlashCommand
 
     public string Usage => "/lookup ID|random N";
 
-    public string Description => "looks up an id, or the ids of N random peers, each from a random peer; leaves can be found only with the hybrid strategy";
+    public string Description =>
+        "looks up an id, or the ids of N random peers, each from a random peer; leaves can be found only with the hybrid strategy";
 
     public Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
         argument.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch

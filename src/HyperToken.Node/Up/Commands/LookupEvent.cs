@@ -58,13 +58,15 @@ internal sealed record LookupEvent(
     {
         if (Closest is null)
         {
-            yield return $"lookup: found {Found} of {Lookups} ({Figure.Percent(FoundRate)}), recall {Figure.Percent(Recall ?? 1)}, {Queries:0.0} queries, {Rounds:0.0} rounds and "
+            yield return $"lookup: found {Found} of {Lookups} ({Figure.Percent(FoundRate)}), recall {Figure.Percent(Recall ?? 1)}, "
+                + $"{Queries:0.0} queries, {Rounds:0.0} rounds and "
                 + $"{Failures:0.0} failures each, {LatencyMs}, {Seconds:0.0} s in all";
             yield break;
         }
 
         yield return $"lookup of {Target![..16]}… from {From![..8]}: {Outcome}, "
-            + $"{Queries:0} queries, {Rounds:0} rounds, {Failures:0} failures, {Seconds * 1000:0.0} ms{(Closest.Count == 0 ? "" : "; the closest:")}";
+            + $"{Queries:0} queries, {Rounds:0} rounds, {Failures:0} failures, {Seconds * 1000:0.0} "
+            + $"ms{(Closest.Count == 0 ? "" : "; the closest:")}";
         foreach (var id in Closest)
             yield return $"  {id}";
     }

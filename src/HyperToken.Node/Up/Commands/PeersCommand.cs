@@ -31,7 +31,8 @@ internal sealed record PeersEvent(int Live, int Killed, IReadOnlyList<PeerLine> 
     public override IEnumerable<string> ToLines() =>
     [
         $"peers: {Live} live, {Killed} killed",
-        .. Peers.Select(peer => $"  {peer.Index,5}  {peer.Id[..16]}…  {peer.Connections,4} connections  {peer.Contacts,4} contacts  {peer.Role}".TrimEnd()),
+        .. Peers.Select(peer =>
+            $"  {peer.Index,5}  {peer.Id[..16]}…  {peer.Connections,4} connections  {peer.Contacts,4} contacts  {peer.Role}".TrimEnd()),
     ];
 }
 

@@ -27,6 +27,7 @@ internal sealed class SendCommand : ISlashCommand
         var start = Stopwatch.GetTimestamp();
         var outcome = await from.Peer.SendAsync(to.Id, MessageType, payload);
         return new SendEvent(
-            from.Id.ToString(), to.Id.ToString(), payload.Length, outcome, Math.Round(Stopwatch.GetElapsedTime(start).TotalMilliseconds, 3));
+            from.Id.ToString(), to.Id.ToString(), payload.Length, outcome, Math.Round(
+                Stopwatch.GetElapsedTime(start).TotalMilliseconds, 3));
     }
 }

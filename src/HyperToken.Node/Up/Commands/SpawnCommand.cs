@@ -11,7 +11,8 @@ internal sealed class SpawnCommand : ISlashCommand
 
     public string Description => "starts N more peers, each joining through a random live peer; with 'now', broadcasts continue meanwhile";
 
-    public CommandTiming TimingOf(string argument) => argument.EndsWith(Now, StringComparison.Ordinal) ? CommandTiming.Concurrent : CommandTiming.InOrder;
+    public CommandTiming TimingOf(string argument) =>
+        argument.EndsWith(Now, StringComparison.Ordinal) ? CommandTiming.Concurrent : CommandTiming.InOrder;
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

@@ -57,12 +57,15 @@ internal sealed record StatsEvent(
 
     public override IEnumerable<string> ToLines() =>
     [
-        $"stats: {Peers} peers, {Connections} connections, {Contacts} contacts (min/avg/max), {MemoryMiB} MiB, {GcPauseSeconds:0.0} s of garbage collection",
+        $"stats: {Peers} peers, {Connections} connections, {Contacts} contacts (min/avg/max), {MemoryMiB} MiB, {GcPauseSeconds:0.0} s of "
+        + "garbage collection",
         $"  {Broadcasts}",
-        $"  payload frames: {Counters["payloadsSent"]} sent, {Counters["payloadsReceived"]} received, {Counters["duplicates"]} of them duplicates, {Counters["payloadsLost"]} lost",
+        $"  payload frames: {Counters["payloadsSent"]} sent, {Counters["payloadsReceived"]} received, {Counters["duplicates"]} of them "
+        + $"duplicates, {Counters["payloadsLost"]} lost",
         $"  frames: {Counters["framesReceived"]} received, {Counters["refused"]} refused, {FrameErrors} not understood; "
             + $"{Counters["lookups"]} lookups, {Counters["routesRelayed"]} messages relayed",
-        $"  repair: {Counters["repaired"]} broadcasts repaired, {Counters["served"]} sent again, {Counters["digestsSent"]} digests, {Counters["fetchesSent"]} fetches, {Counters["timeouts"]} timeouts",
+        $"  repair: {Counters["repaired"]} broadcasts repaired, {Counters["served"]} sent again, {Counters["digestsSent"]} digests, "
+        + $"{Counters["fetchesSent"]} fetches, {Counters["timeouts"]} timeouts",
         .. Roles is null ? (string[])[] : [$"  roles: {Roles.ToLine()}"],
         $"  links: {Links.FramesOut} frames ({Links.BytesOut >> 10} KiB) sent, {Links.FramesIn} ({Links.BytesIn >> 10} KiB) received, "
             + $"{Links.Dropped} payloads dropped, {Links.Queued} frames queued, {Links.WaitingBroadcasts} broadcasts waiting",

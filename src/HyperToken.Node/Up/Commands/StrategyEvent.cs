@@ -9,7 +9,9 @@ namespace HyperToken.Node.Up.Commands;
 internal sealed record StrategyEvent(IReadOnlyDictionary<string, int> Peers, long Changes) : ProgramEvent("strategy")
 {
     public static StrategyEvent Of(IReadOnlyCollection<PeerReport> reports) => new(
-        reports.GroupBy(report => report.Strategy).OrderBy(group => group.Key).ToDictionary(group => NameOf(group.Key), group => group.Count()),
+        reports.GroupBy(report => report.Strategy)
+            .OrderBy(group => group.Key)
+            .ToDictionary(group => NameOf(group.Key), group => group.Count()),
         reports.Sum(report => report.Counters.StrategyChanges));
 
     /// <summary>A strategy in lower case.</summary>

@@ -32,7 +32,11 @@ internal sealed record TableEvent(
     [
         $"table of peer {Index} ({Id[..8]}): {Contacts} contacts in {Buckets.Count} buckets, {Connections} connections, "
             + $"about {Figure.Count(EstimatedPeers, "peer")} in the network",
-        .. Supernodes is null ? (string[])[] : [$"  a leaf has no table; it is attached to the supernodes {string.Join(' ', Supernodes.Select(id => id[..8]))}; the first one forwards messages to it"],
-        .. Buckets.Select(bucket => $"  bucket {bucket.Bucket,3}: {bucket.Contacts.Count,3}  {string.Join(' ', bucket.Contacts.Select(id => id[..8]))}"),
+        .. Supernodes is null
+            ? (string[])[]
+            : [$"  a leaf has no table; it is attached to the supernodes {string.Join(' ', Supernodes.Select(id => id[..8]))}; "
+                + $"the first one forwards messages to it"],
+        .. Buckets.Select(bucket =>
+            $"  bucket {bucket.Bucket,3}: {bucket.Contacts.Count,3}  {string.Join(' ', bucket.Contacts.Select(id => id[..8]))}"),
     ];
 }

@@ -11,6 +11,7 @@ internal sealed record BroadcastSums(int Broadcasts, double DeliveryRate, double
 
     public override string ToString() => Broadcasts == 0
         ? $"{Figure.None} (nothing was broadcast)"
-        : $"{Figure.Count(Broadcasts, "broadcast")}, {Figure.Percent(DeliveryRate)} delivered, {Figure.Of(CopiesPerPeer, "0.00")} copies a peer, "
+        : $"{Figure.Count(Broadcasts, "broadcast")}, {Figure.Percent(DeliveryRate)} delivered, {Figure.Of(CopiesPerPeer, "0.00")} "
+            + "copies a peer, "
             + $"{Figure.Of(DeliveriesPerSecond, "0")} deliveries a second";
 }

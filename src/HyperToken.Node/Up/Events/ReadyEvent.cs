@@ -5,7 +5,8 @@ using HyperToken.Peers;
 namespace HyperToken.Node.Up.Events;
 
 /// <summary>All peers have started and joined the network.</summary>
-internal sealed record ReadyEvent(string Engine, int Peers, double JoinSeconds, MinAvgMax Connections, MinAvgMax Contacts) : ProgramEvent("ready")
+internal sealed record ReadyEvent(string Engine, int Peers, double JoinSeconds, MinAvgMax Connections, MinAvgMax Contacts)
+    : ProgramEvent("ready")
 {
     /// <summary>The peers' roles, if the strategy has roles.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -42,5 +42,7 @@ internal sealed record RoleSums(
     public string ToLine() =>
         $"{Supernodes} supernodes with {PrimaryLeaves} primary and {StandbyLeaves} standby leaves each (min/avg/max), {Leaves} leaves"
         + (Candidates > 0 ? $", {Candidates} of them candidates" : "")
-        + (LeavesBySupernodes.Count == 0 ? "" : $"; supernodes per leaf: {string.Join(", ", LeavesBySupernodes.Reverse().Select(held => $"{held.Key} for {held.Value}"))}");
+        + (LeavesBySupernodes.Count == 0
+            ? ""
+            : $"; supernodes per leaf: {string.Join(", ", LeavesBySupernodes.Reverse().Select(held => $"{held.Key} for {held.Value}"))}");
 }

@@ -4,7 +4,8 @@ using HyperToken.Node.Reporting;
 namespace HyperToken.Node.Up.Events;
 
 /// <summary>The run has ended.</summary>
-internal sealed record SummaryEvent(int Broadcasts, double DeliveryRate, double CopiesPerPeer, double DeliveriesPerSecond) : ProgramEvent("summary")
+internal sealed record SummaryEvent(int Broadcasts, double DeliveryRate, double CopiesPerPeer, double DeliveriesPerSecond)
+    : ProgramEvent("summary")
 {
     /// <summary>The peers' roles at the end, if the strategy has roles.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -20,7 +21,9 @@ internal sealed record SummaryEvent(int Broadcasts, double DeliveryRate, double 
     public override IEnumerable<string> ToLines() =>
     [
         $"summary: {new BroadcastSums(Broadcasts, DeliveryRate, CopiesPerPeer, DeliveriesPerSecond)}",
-        .. DeliveredAgain == 0 ? (string[])[] : [$"  DELIVERED AGAIN: {DeliveredAgain} times an application received a message that it already had"],
+        .. DeliveredAgain == 0
+            ? (string[])[]
+            : [$"  DELIVERED AGAIN: {DeliveredAgain} times an application received a message that it already had"],
         .. Roles is null ? (string[])[] : [$"  roles: {Roles.ToLine()}"],
     ];
 }

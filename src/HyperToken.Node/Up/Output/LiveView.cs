@@ -110,7 +110,8 @@ internal sealed class LiveView : IUpOutput
         var (broadcasts, delivered) = totals.Broadcasts == 0
             ? ($"{Figure.None} broadcasts", Figure.None)
             : (Figure.Count(totals.Broadcasts, "broadcast"), Figure.Percent(totals.DeliveryRate));
-        return $"{Figure.Count(livePeers, "peer")}   {broadcasts}   {delivered} delivered   {Figure.Of(totals.CopiesPerPeer, "0.00")} copies/peer\n"
+        return $"{Figure.Count(livePeers, "peer")}   {broadcasts}   {delivered} delivered   {Figure.Of(totals.CopiesPerPeer, "0.00")} "
+            + "copies/peer\n"
             + $"{Figure.Of(_rates.DeliveriesPerSecond, "0")} deliveries/s   latency {_rates.Latency}";
     }
 

@@ -71,7 +71,9 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
         && Root.Length == HashTree.HashBytes
         && (long)(Count - 1) * Size < Length
         && (IsParity
-            ? Index < Count + ParityChunks.CountFor(Count) && bytes.Length == Size && HashTree.IsLeaf(bytes, index: 0, count: 1, path: [], Path.Span)
+            ? Index < Count + ParityChunks.CountFor(Count)
+                && bytes.Length == Size
+                && HashTree.IsLeaf(bytes, index: 0, count: 1, path: [], Path.Span)
             : bytes.Length == Math.Min(Size, Length - (Index * Size)) && HashTree.IsLeaf(bytes, Index, Count, Path.Span, Root.Span));
 
     /// <summary>Whether both are chunks of the same large message.</summary>

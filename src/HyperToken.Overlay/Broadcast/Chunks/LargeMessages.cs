@@ -45,7 +45,9 @@ internal sealed class LargeMessages
         _memory.TryComplete(whole, turn.Now, copy: null);
         var chunks = Chunk.Split(whole, _nextChunk);
         _nextChunk += (ulong)(chunks.Length + ParityChunks.CountFor(chunks.Length));
-        var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours) ? ParityChunks.Of(chunks) : [];
+        var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours)
+            ? ParityChunks.Of(chunks)
+            : [];
 
         // Parity goes first: the last chunk counts the peers reached, so every peer must support it.
         Own.Add(new OwnLargeMessage(whole.Id, [.. parity, .. chunks], plan, reachLimit));

@@ -62,7 +62,10 @@ internal sealed class OwnChunks
     /// <summary>Records that another peer has accepted a chunk for forwarding, or that no peer can.</summary>
     public void OnHandedOver(HeldMessage held, Instant now)
     {
-        if (_sending is null || !held.IsChunk || !held.Envelope.TryOpen(out var chunk) || !_sending.Messages.TryGetValue(chunk.WholeId, out var message))
+        if (_sending is null
+            || !held.IsChunk
+            || !held.Envelope.TryOpen(out var chunk)
+            || !_sending.Messages.TryGetValue(chunk.WholeId, out var message))
             return;
 
         _sending.Window.OnAcknowledged(held.ReceivedAt, now, _inFlight);

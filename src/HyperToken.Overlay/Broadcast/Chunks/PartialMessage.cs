@@ -60,7 +60,8 @@ internal sealed class PartialMessage
     public Chunk Header => _first.Chunk!;
 
     /// <summary>Whether a chunk belongs to this message, and not to another one that claims the same number.</summary>
-    public bool Includes(EnvelopeBody chunk) => chunk.Chunk!.IsOfSameMessage(Header) && chunk.Sequence - (ulong)chunk.Chunk.Index == FirstSequence;
+    public bool Includes(EnvelopeBody chunk) =>
+        chunk.Chunk!.IsOfSameMessage(Header) && chunk.Sequence - (ulong)chunk.Chunk.Index == FirstSequence;
 
     /// <summary>Whether a sequence number belongs to one of this message's chunks.</summary>
     public bool Has(in StreamId stream, ulong sequence) => sequence >= FirstSequence && sequence <= LastSequence && stream == Stream;
@@ -83,7 +84,9 @@ internal sealed class PartialMessage
     /// <returns>The chunks that were missing, or none if too few parity chunks have arrived.</returns>
     public EnvelopeBody[] ComputeMissing(PeerCounters counters)
     {
-        if (Missing == 0 || Missing > _chunks.Length - Header.Count || ParityChunks.TryComplete(_chunks, Header.Count, Length) is not { } payload)
+        if (Missing == 0
+            || Missing > _chunks.Length - Header.Count
+            || ParityChunks.TryComplete(_chunks, Header.Count, Length) is not { } payload)
             return [];
 
         var chunks = Chunk.Split(ToWhole(payload), FirstSequence);

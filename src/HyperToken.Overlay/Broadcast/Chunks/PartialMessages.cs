@@ -59,7 +59,8 @@ internal sealed class PartialMessages
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>Whether a chunk is consistent with the earlier chunks of its message. If it is not, one of them is forged.</summary>
-    public bool Accepts(EnvelopeBody chunk) => _messages is null || !_messages.TryGetValue(chunk.WholeId, out var message) || message.Includes(chunk);
+    public bool Accepts(EnvelopeBody chunk) =>
+        _messages is null || !_messages.TryGetValue(chunk.WholeId, out var message) || message.Includes(chunk);
 
     /// <summary>
     /// Returns the message of a missing chunk if its other chunks are still arriving along their trees, otherwise null. The missing chunk
@@ -141,7 +142,8 @@ internal sealed class PartialMessages
     /// <summary>The time of the next request or of the message's expiry, whichever is earlier.</summary>
     private Instant DueAt(PartialMessage message) => Instant.Min(message.RequestAt, message.LatestAt + _memory.Keeps);
 
-    private static TimeSpan RequestDelay(PartialMessage message, TimeSpan min) => Longer(LateShare * (message.LatestAt - message.FirstAt), min);
+    private static TimeSpan RequestDelay(PartialMessage message, TimeSpan min) =>
+        Longer(LateShare * (message.LatestAt - message.FirstAt), min);
 
     private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
 

@@ -58,7 +58,9 @@ internal sealed class ClusterQueues
             _fastest.Clear();
 
         var clockOffset = message.CreatedMicros - now.Micros;
-        if (!_fastest.TryGetValue(message.Origin, out var fastest) || clockOffset > fastest.ClockOffset || now - fastest.At > BaselineLifetime)
+        if (!_fastest.TryGetValue(message.Origin, out var fastest)
+            || clockOffset > fastest.ClockOffset
+            || now - fastest.At > BaselineLifetime)
             _fastest[message.Origin] = fastest = (clockOffset, now);
 
         return TimeSpan.FromMicroseconds(Math.Clamp(fastest.ClockOffset - clockOffset, 0, int.MaxValue));

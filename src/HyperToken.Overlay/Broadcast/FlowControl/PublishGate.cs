@@ -92,6 +92,8 @@ public enum PublishVerdict
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FanOutLoad(int Links, int FullLinks, int Unacknowledged = 0)
 {
-    /// <summary>Whether acknowledgements are so late that the next message should wait; see <see cref="BroadcastRouter.IsWindowFull"/>.</summary>
+    /// <summary>
+    /// Whether acknowledgements are so late that the next message should wait; see <see cref="BroadcastRouter.IsWindowFull"/>.
+    /// </summary>
     public bool IsWindowFull { get; init; }
 }

@@ -79,7 +79,8 @@ internal sealed class Announcements
                 continue;
             }
 
-            var responseTimeout = (_deliveryTimeout.Current > MinResponseTimeout ? _deliveryTimeout.Current : MinResponseTimeout) * (1 << announced.Rounds);
+            var responseTimeout =
+                (_deliveryTimeout.Current > MinResponseTimeout ? _deliveryTimeout.Current : MinResponseTimeout) * (1 << announced.Rounds);
             turn.Send(announced.Next(turn.Now), new WantFrame(id));
             _due.Enqueue(id, (turn.Now + responseTimeout).Micros);
         }

@@ -246,7 +246,14 @@ internal sealed class LeafUplink
         pending.RecordAttempt(to, turn.Now);
         pending.DueAt = Earlier(turn.Now + _timeouts.Of(to, turn.Neighbours), pending.ReachDue);
         _counters.PayloadsSent += pending.Held.Count;
-        var header = new HopHeader(pending.Held.Id, BroadcastPlan.Supernode, MaxHops - 1, 1, PeerId.Bits, pending.ReachDue is not null, pending.Held.AgeForHeader(turn.Now));
+        var header = new HopHeader(
+            pending.Held.Id,
+            BroadcastPlan.Supernode,
+            MaxHops - 1,
+            1,
+            PeerId.Bits,
+            pending.ReachDue is not null,
+            pending.Held.AgeForHeader(turn.Now));
         turn.Send(to, new BroadcastFrame(header, pending.Held.Envelope));
     }
 
@@ -275,7 +282,9 @@ internal sealed class LeafUplink
         public Instant? SentAt(Contact supernode)
         {
             var first = _attempts.FindIndex(attempt => attempt.Supernode == supernode.Id);
-            return first >= 0 && _attempts.FindLastIndex(attempt => attempt.Supernode == supernode.Id) == first ? _attempts[first].At : null;
+            return first >= 0 && _attempts.FindLastIndex(attempt => attempt.Supernode == supernode.Id) == first
+                ? _attempts[first].At
+                : null;
         }
 
         public void AwaitReachCount(Instant due) => (IsAcknowledged, DueAt) = (true, due);

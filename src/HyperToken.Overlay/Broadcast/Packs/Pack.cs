@@ -16,13 +16,17 @@ internal static class Pack
     /// <summary>Peers without pack support accept at most this many messages under one signature.</summary>
     public const int MaxMessages = MessageProof.MaxCount;
 
-    /// <summary>The maximum length of the messages. With its headers, a pack stays below 32 KiB, which every link writes in one piece.</summary>
+    /// <summary>
+    /// The maximum length of the messages. With its headers, a pack stays below 32 KiB, which every link writes in one piece.
+    /// </summary>
     public const int MaxBytes = 30 << 10;
 
     /// <summary>Longer messages travel alone, so that short ones can overtake them on a link.</summary>
     private const int MaxMessageBytes = 8 << 10;
 
-    /// <summary>A supernode may unpack the same pack for hundreds of leaves. The result is kept until the next garbage collection.</summary>
+    /// <summary>
+    /// A supernode may unpack the same pack for hundreds of leaves. The result is kept until the next garbage collection.
+    /// </summary>
     private static readonly ConditionalWeakTable<Envelope, WeakReference<(MessageId Id, byte[] Bytes)[]>> Unpacked = [];
 
     /// <summary>Whether a message is short enough to share an envelope.</summary>
@@ -60,7 +64,8 @@ internal static class Pack
         if (!Unpacked.TryGetValue(frame.Envelope, out var cached) || !cached.TryGetTarget(out var singles))
             Unpacked.AddOrUpdate(frame.Envelope, new(singles = SinglesOf(frame.Envelope.OpenAll())));
 
-        return Array.ConvertAll(singles, single => new BroadcastFrame(frame.Header with { Id = single.Id }, Envelope.FromWire(single.Bytes)));
+        return Array.ConvertAll(
+            singles, single => new BroadcastFrame(frame.Header with { Id = single.Id }, Envelope.FromWire(single.Bytes)));
     }
 
     private static (MessageId Id, byte[] Bytes)[] SinglesOf(EnvelopeBody[] messages)
@@ -68,6 +73,7 @@ internal static class Pack
         var tree = messages[0].Proof is null ? null : TreeOf(messages);
         return [.. messages.Select((message, i) => (message.Id, EnvelopeCodec.Wrap(EnvelopeCodec.EncodeBody(message), ProofOf(i))))];
 
-        MessageProof? ProofOf(int i) => tree is null ? null : messages[i].Proof! with { Index = i, Count = messages.Length, Path = tree.PathOf(i) };
+        MessageProof? ProofOf(int i) =>
+            tree is null ? null : messages[i].Proof! with { Index = i, Count = messages.Length, Path = tree.PathOf(i) };
     }
 }

@@ -24,7 +24,8 @@ internal static class PackCodec
     /// <summary>The number of bytes that a message adds to a pack.</summary>
     /// <param name="message">The message.</param>
     /// <param name="previous">The message before it, or null for the first.</param>
-    public static int LengthOf(EnvelopeBody message, EnvelopeBody? previous) => ProtobufWriter.LengthOfContent(LengthOfFields(message, previous));
+    public static int LengthOf(EnvelopeBody message, EnvelopeBody? previous) =>
+        ProtobufWriter.LengthOfContent(LengthOfFields(message, previous));
 
     /// <summary>Encodes consecutive messages of one origin. All get the timestamp of the first.</summary>
     public static byte[] Encode(ReadOnlySpan<EnvelopeBody> messages, MessageProof? proof)
@@ -44,7 +45,9 @@ internal static class PackCodec
         return bytes;
     }
 
-    /// <summary>Decodes a pack without copying its payloads. Each message gets the proof of the whole pack, which has not been checked.</summary>
+    /// <summary>
+    /// Decodes a pack without copying its payloads. Each message gets the proof of the whole pack, which has not been checked.
+    /// </summary>
     public static bool TryDecode(ReadOnlyMemory<byte> envelope, [NotNullWhen(true)] out EnvelopeBody[]? messages)
     {
         messages = null;
@@ -91,7 +94,8 @@ internal static class PackCodec
     }
 
     /// <summary>Counts the messages, and returns their shared fields as an empty message that precedes the first.</summary>
-    private static bool TryReadHead(ReadOnlyMemory<byte> pack, MessageProof? proof, [NotNullWhen(true)] out EnvelopeBody? head, out int count)
+    private static bool TryReadHead(
+        ReadOnlyMemory<byte> pack, MessageProof? proof, [NotNullWhen(true)] out EnvelopeBody? head, out int count)
     {
         (head, count) = (null, 0);
         ReadOnlySpan<byte> origin = [];

@@ -139,10 +139,11 @@ internal sealed class DigestBuilder
     private void AddEntry(MessageRing window, ReadOnlySpan<int> positions, long youngestTicks, long oldestTicks)
     {
         ref readonly var first = ref window.EntryAt(positions[0]);
-        _streams.Add(new StreamRanges(first.Stream, Millis(oldestTicks), positions.Length == 1 ? first.RangeAsArray : RangesOf(window, positions))
-        {
-            NewestAgeMillis = oldestTicks - youngestTicks > MinAgeSpread.Ticks ? Millis(youngestTicks) : 0,
-        });
+        _streams.Add(
+            new StreamRanges(first.Stream, Millis(oldestTicks), positions.Length == 1 ? first.RangeAsArray : RangesOf(window, positions))
+            {
+                NewestAgeMillis = oldestTicks - youngestTicks > MinAgeSpread.Ticks ? Millis(youngestTicks) : 0,
+            });
     }
 
     private SequenceRange[] RangesOf(MessageRing window, ReadOnlySpan<int> positions)

@@ -31,7 +31,12 @@ internal sealed class DigestComparer
     public bool IsMissingAny(DigestFrame digest, MessageRing window, Instant since, bool checksAll, Instant now, Recipient? sender = null)
     {
         var first = window.FirstSince(since);
-        return FindMissing(digest, window, checksAll ? first : Math.Max(first, window.FirstSince(now + -MinAge) - SampleSize), maxCount: 1, now,
+        return FindMissing(
+            digest,
+            window,
+            checksAll ? first : Math.Max(first, window.FirstSince(now + -MinAge) - SampleSize),
+            maxCount: 1,
+            now,
             sender ?? PlanSet.All).Count > 0;
     }
 

@@ -34,7 +34,8 @@ internal sealed class MessageFetcher
     private readonly TimeSpan _giveUpAfter;
     private List<DigestPage>? _pages;
 
-    public MessageFetcher(BroadcastSettings settings, MessageMemory memory, PartialMessages partial, DigestComparer comparer, PeerCounters counters)
+    public MessageFetcher(
+        BroadcastSettings settings, MessageMemory memory, PartialMessages partial, DigestComparer comparer, PeerCounters counters)
     {
         _settings = settings.Repair;
         _catchesUp = settings.CatchUp;

@@ -36,7 +36,10 @@ internal sealed class PendingFetches
         if (_pending is null || !_pending.Messages.TryGetValue((stream, sequence), out var requested))
             return false;
 
-        return now - requested.PublishedAt < OverdueAge || now - requested.RequestedAt < _responseTimeout!.Current / 2 || requested.IsRepeated || requested.PromisedBy == neighbour;
+        return now - requested.PublishedAt < OverdueAge
+            || now - requested.RequestedAt < _responseTimeout!.Current / 2
+            || requested.IsRepeated
+            || requested.PromisedBy == neighbour;
     }
 
     /// <param name="stream">The message's stream.</param>
@@ -109,7 +112,9 @@ internal sealed class PendingFetches
 
             // Penalise a contact that lists messages and does not send them, but only once per batch. If it has sent at least half of them,
             // there is no penalty: the request exceeded its rate limit, or the path is slow.
-            if (requested.PromisedBy is { } promisedBy && _pending.Promises.Remove(promisedBy, out var promises) && 2 * promises.Sent < promises.Requested)
+            if (requested.PromisedBy is { } promisedBy
+                && _pending.Promises.Remove(promisedBy, out var promises)
+                && 2 * promises.Sent < promises.Requested)
                 scores.RecordFault(promisedBy, now);
         }
 
@@ -149,5 +154,6 @@ internal sealed class PendingFetches
         }
     }
 
-    private readonly record struct Requested(Instant Deadline, Instant PublishedAt, Instant RequestedAt, PeerId? PromisedBy, bool IsRepeated = false);
+    private readonly record struct Requested(
+        Instant Deadline, Instant PublishedAt, Instant RequestedAt, PeerId? PromisedBy, bool IsRepeated = false);
 }

@@ -43,7 +43,12 @@ internal sealed class RepairExchange : IPeerFeature
     private bool _hasMissed;
 
     public RepairExchange(
-        BroadcastSettings settings, MessageMemory memory, PartialMessages partial, RandomSource random, PeerCounters counters, PeerScratch scratch)
+        BroadcastSettings settings,
+        MessageMemory memory,
+        PartialMessages partial,
+        RandomSource random,
+        PeerCounters counters,
+        PeerScratch scratch)
     {
         _settings = settings.Repair;
         _catchesUp = settings.CatchUp;
@@ -63,7 +68,8 @@ internal sealed class RepairExchange : IPeerFeature
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
-        Instant.Min(Instant.Min(_nextLatestDigestAt, _nextFullDigestAt), Instant.Min(_nextReconnectDigestAt, _memory.PendingFetches.NextDeadline));
+        Instant.Min(
+            Instant.Min(_nextLatestDigestAt, _nextFullDigestAt), Instant.Min(_nextReconnectDigestAt, _memory.PendingFetches.NextDeadline));
 
     /// <summary>Records that the peer joins a network. It may have missed messages if it was started before.</summary>
     public void OnStarted(Instant now)
@@ -226,7 +232,9 @@ internal sealed class RepairExchange : IPeerFeature
     /// </summary>
     private void SendLatest(Turn turn)
     {
-        _nextLatestDigestAt = turn.Now < _memory.LatestAt + _settings.ActiveFor ? turn.Now + Jittered(_settings.DigestInterval) : Instant.Never;
+        _nextLatestDigestAt = turn.Now < _memory.LatestAt + _settings.ActiveFor
+            ? turn.Now + Jittered(_settings.DigestInterval)
+            : Instant.Never;
         var round = _round++;
         var near = PartnerChoice.Near(turn.Neighbours, round, _random);
         var any = round % 2 == 0 ? null : PartnerChoice.Any(turn.Neighbours, _random);
@@ -252,7 +260,9 @@ internal sealed class RepairExchange : IPeerFeature
         _fetcher.FetchMore(turn);
         var isEmpty = _memory.Window.Count == 0;
         _nextFullDigestAt = isEmpty ? Instant.Never : turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval));
-        if (!isEmpty && PartnerChoice.Any(turn.Neighbours, _random) is { } partner && _readers?.Find(partner.Id) is null or { IsDone: true })
+        if (!isEmpty
+            && PartnerChoice.Any(turn.Neighbours, _random) is { } partner
+            && _readers?.Find(partner.Id) is null or { IsDone: true })
             SendNextPart(BeginFullDigest(partner, turn.Now), wantsReply: false, turn);
     }
 

@@ -9,7 +9,9 @@ public sealed record RepairSettings
     /// <summary>The time for which a message is kept so that it can be sent again: above zero, 120 s by default.</summary>
     public TimeSpan Window { get; init; } = TimeSpan.FromSeconds(120);
 
-    /// <summary>The maximum number of packs and single messages to keep, at least 1. Beyond it the oldest are removed early and counted.</summary>
+    /// <summary>
+    /// The maximum number of packs and single messages to keep, at least 1. Beyond it the oldest are removed early and counted.
+    /// </summary>
     public int MaxMessages { get; init; } = 100_000;
 
     /// <summary>

@@ -49,8 +49,8 @@ internal sealed record MessageProof(
 
     /// <summary>
     /// Encodes the fields that all chunks of a large message share, so that one signature covers them: domain, origin (32 bytes),
-    /// incarnation (8), sequence of the first chunk (8), sequence of the message (8), time (8), number of chunks (4), length (4), root (16),
-    /// target (32, or zeros), length of the type (2), type, and client.
+    /// incarnation (8), sequence of the first chunk (8), sequence of the message (8), time (8), number of chunks (4), length (4), root
+    /// (16), target (32, or zeros), length of the type (2), type, and client.
     /// </summary>
     private static byte[] SharedChunkFields(EnvelopeBody body, Chunk chunk)
     {

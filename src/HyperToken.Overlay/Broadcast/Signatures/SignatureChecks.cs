@@ -58,7 +58,9 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     public SignatureVerdict Check(Contact from, Envelope envelope, params ReadOnlySpan<EnvelopeBody> messages)
     {
         if (messages[0].Proof is not null)
-            return IsGenuine(envelope, messages) ? SignatureVerdict.Accepted : IsToBlame(from) ? SignatureVerdict.Forged : SignatureVerdict.Refused;
+            return IsGenuine(envelope, messages) ? SignatureVerdict.Accepted
+                : IsToBlame(from) ? SignatureVerdict.Forged
+                : SignatureVerdict.Refused;
 
         verifier.AddAuthenticated(from);
         if (policy == SignaturePolicy.On && !Signs(messages[0]))

@@ -16,7 +16,9 @@ internal static class DelegateChoice
     /// </summary>
     private const float MinLoad = 1;
 
-    /// <summary>A contact with one recent fault counts as about a hundred times as far away, so it is chosen only if all others have more.</summary>
+    /// <summary>
+    /// A contact with one recent fault counts as about a hundred times as far away, so it is chosen only if all others have more.
+    /// </summary>
     private const double FaultWeight = 12;
 
     /// <summary>A contact in another region counts as this many times as far away: round trips alone do not tell zones apart.</summary>
@@ -28,7 +30,8 @@ internal static class DelegateChoice
     /// <param name="turn">The peer's links and the current time.</param>
     /// <param name="random">The peer's source of randomness.</param>
     /// <param name="scores">The contacts' recent faults.</param>
-    public static Contact? Of(ReadOnlySpan<Candidate> candidates, TreeSettings settings, Turn turn, RandomSource random, NeighbourScores scores)
+    public static Contact? Of(
+        ReadOnlySpan<Candidate> candidates, TreeSettings settings, Turn turn, RandomSource random, NeighbourScores scores)
     {
         Contact? best = null;
         var bestMicros = double.MaxValue;

@@ -57,7 +57,8 @@ internal sealed class OfferRound
     /// <returns>The number of times that the contact was asked, or 0 if no response was expected in this round.</returns>
     public int RecordResponse(Contact contact, Response response)
     {
-        if (IndexOf(contact.Id) is not (>= 0 and var index) || _recipients[index] is not { IsInRound: true, Response: Response.None } recipient)
+        if (IndexOf(contact.Id) is not (>= 0 and var index)
+            || _recipients[index] is not { IsInRound: true, Response: Response.None } recipient)
             return 0;
 
         _recipients[index] = recipient with { Response = response };

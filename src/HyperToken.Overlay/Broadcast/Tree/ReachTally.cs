@@ -34,7 +34,9 @@ internal sealed class ReachTally
 
     /// <summary>Returns the message if this contact waits for its result for this height, otherwise null.</summary>
     public static TreeMessage? Find(HeldMessage held, Contact contact, int height) =>
-        held.ForwardingState is TreeMessage { Reach: { } reach } message && reach.Parent?.Id == contact.Id && reach.Height == height ? message : null;
+        held.ForwardingState is TreeMessage { Reach: { } reach } message && reach.Parent?.Id == contact.Id && reach.Height == height
+            ? message
+            : null;
 
     /// <summary>Returns the number that was reported to the parent, this peer included, or null if none was.</summary>
     public static uint? ReportedCount(TreeMessage message) => message.Reach is { IsReported: true } ? 1 + SumOf(message) : null;

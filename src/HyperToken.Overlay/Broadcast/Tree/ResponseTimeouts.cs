@@ -60,7 +60,9 @@ internal sealed class ResponseTimeouts
     /// <summary>Whether recent responses were later than jitter can explain.</summary>
     public bool AreLate => _lateness >= LateMicros;
 
-    /// <summary>By how much the latest responses exceeded the shortest round trip of their contact, with more weight on late ones.</summary>
+    /// <summary>
+    /// By how much the latest responses exceeded the shortest round trip of their contact, with more weight on late ones.
+    /// </summary>
     public TimeSpan Lateness => TimeSpan.FromMicroseconds(_lateness);
 
     /// <summary>The average number of payloads that other peers have forwarded recently.</summary>
@@ -232,7 +234,8 @@ internal sealed class ResponseTimeouts
         return doubled < _settings.MinTimeout ? _settings.MinTimeout : doubled > max ? max : doubled;
     }
 
-    private Estimate Read(Contact contact) => _estimates is not null && _estimates.TryGetValue(contact.Id, out var estimate) ? estimate : default;
+    private Estimate Read(Contact contact) =>
+        _estimates is not null && _estimates.TryGetValue(contact.Id, out var estimate) ? estimate : default;
 
     /// <summary>Returns a contact's estimate to be changed in place. It is added if there is none.</summary>
     private ref Estimate GetOrAdd(Contact contact)
@@ -250,7 +253,8 @@ internal sealed class ResponseTimeouts
 
     /// <summary>Round trips and their variation are in microseconds, and 0 if nothing was measured.</summary>
     private record struct Estimate(
-        int Smoothed, int Variation, int Shortest, CoarseTime LateSince, uint Frames, Instant SilentSince, byte ConsecutiveTimeouts, bool HasLoad, ushort Load);
+        int Smoothed, int Variation, int Shortest, CoarseTime LateSince, uint Frames, Instant SilentSince, byte ConsecutiveTimeouts,
+        bool HasLoad, ushort Load);
 }
 
 /// <summary>How much a peer trusts a contact when it looks for a delegate.</summary>

@@ -65,5 +65,7 @@ internal sealed class Substitutes
     }
 
     private bool IsEligible(SubtreeTask task, in TableEntry entry) =>
-        entry.Contact.Plans.HasFlag(task.Message.Held.RequiredPlans) && _timeouts.TrustIn(entry) != Trust.Dead && task.Admits(entry.Contact);
+        entry.Contact.Plans.HasFlag(task.Message.Held.RequiredPlans)
+        && _timeouts.TrustIn(entry) != Trust.Dead
+        && task.Admits(entry.Contact);
 }

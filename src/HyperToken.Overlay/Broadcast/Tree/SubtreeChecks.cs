@@ -27,7 +27,8 @@ internal sealed class SubtreeChecks
     private List<SubtreeCheck>? _open;
     private Instant _alertUntil;
 
-    public SubtreeChecks(TreeSettings settings, ResponseTimeouts timeouts, NeighbourScores scores, RandomSource random, PeerCounters counters)
+    public SubtreeChecks(
+        TreeSettings settings, ResponseTimeouts timeouts, NeighbourScores scores, RandomSource random, PeerCounters counters)
     {
         _settings = settings;
         _timeouts = timeouts;
@@ -42,7 +43,9 @@ internal sealed class SubtreeChecks
     /// <summary>May schedule a check of a subtree that its delegate has just acknowledged.</summary>
     public void Schedule(SubtreeTask task, Turn turn)
     {
-        if (_settings.PeersPerCheck == 0 || task is not { Delegate: { } served, IsRepairOffer: false, Message.Held.IsChunk: false } || _open?.Count == MaxOpen)
+        if (_settings.PeersPerCheck == 0
+            || task is not { Delegate: { } served, IsRepairOffer: false, Message.Held.IsChunk: false }
+            || _open?.Count == MaxOpen)
             return;
 
         if (turn.Now >= _alertUntil && _random.Next(1 << 16) >= PeersIn(task, turn.Neighbours) / _settings.PeersPerCheck * (1 << 16))

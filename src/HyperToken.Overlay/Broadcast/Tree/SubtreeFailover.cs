@@ -28,7 +28,8 @@ internal sealed class SubtreeFailover
     private readonly Substitutes _substitutes;
     private readonly PeerCounters _counters;
 
-    public SubtreeFailover(TreeSettings settings, ResponseTimeouts timeouts, SubtreeTimers timers, RandomSource random, PeerCounters counters)
+    public SubtreeFailover(
+        TreeSettings settings, ResponseTimeouts timeouts, SubtreeTimers timers, RandomSource random, PeerCounters counters)
     {
         _settings = settings;
         _timeouts = timeouts;

@@ -173,7 +173,8 @@ internal sealed class TreeBroadcasts
         }
 
         var subtree = new Subtree(serve.Point, serve.Length);
-        var header = (held.ForwardingState as TreeMessage)?.Header ?? new HopHeader(serve.Id, BroadcastPlan.Tree, MaxHops / 2, held.Hops).Next();
+        var header = (held.ForwardingState as TreeMessage)?.Header
+            ?? new HopHeader(serve.Id, BroadcastPlan.Tree, MaxHops / 2, held.Hops).Next();
         header = header with { Scope = held.Scope };
         Acknowledge(from, serve.Id, subtree.Height, reached: 0, turn);
         if (subtree.Contains(turn.Neighbours.Table.Self))

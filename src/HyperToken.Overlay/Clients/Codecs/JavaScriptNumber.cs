@@ -64,7 +64,9 @@ internal static class JavaScriptNumber
     private static (int Count, int Point) Digits(ReadOnlySpan<byte> number, Span<byte> digits)
     {
         var exponentAt = number.IndexOf((byte)'E');
-        var exponent = exponentAt < 0 ? 0 : int.Parse(number[(exponentAt + 1)..], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
+        var exponent = exponentAt < 0
+            ? 0
+            : int.Parse(number[(exponentAt + 1)..], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
         var mantissa = exponentAt < 0 ? number : number[..exponentAt];
         var pointAt = mantissa.IndexOf((byte)'.');
         var point = (pointAt < 0 ? mantissa.Length : pointAt) + exponent;

@@ -58,8 +58,8 @@ public sealed class ClientMessage
     public string? RoomCode { get; internal init; }
 
     /// <summary>
-    /// The clients that have received the message from the sender itself, so that relays need not pass it on to them. Null if the sender did not name
-    /// any, or does not use <c>hypertoken.js</c>.
+    /// The clients that have received the message from the sender itself, so that relays need not pass it on to them. Null if the sender
+    /// did not name any, or does not use <c>hypertoken.js</c>.
     /// </summary>
     internal IReadOnlySet<string>? DirectPeerIds { get; init; }
 

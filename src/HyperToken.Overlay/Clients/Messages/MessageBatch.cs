@@ -29,7 +29,9 @@ public sealed class MessageBatch
     public IEnumerable<ReadOnlyMemory<byte>> In(MessageFormat format, int except) =>
         _messages.Where((_, index) => index != except).Select(message => message.In(format));
 
-    /// <summary>Returns the messages as WebSocket frames of a server, in two parts: those before the one to leave out, and those after it.</summary>
+    /// <summary>
+    /// Returns the messages as WebSocket frames of a server, in two parts: those before the one to leave out, and those after it.
+    /// </summary>
     /// <param name="format">The format.</param>
     /// <param name="except">The index of a message to leave out. With -1 all frames are in the second part.</param>
     public (ReadOnlyMemory<byte> Before, ReadOnlyMemory<byte> After) FramesIn(MessageFormat format, int except) =>
@@ -48,7 +50,8 @@ public sealed class MessageBatch
             for (var i = 0; i < messages.Length; i++)
             {
                 var content = messages[i].In(format).Span;
-                end += WebSocketHead.Write(_bytes.AsSpan(end), format == MessageFormat.Json ? WebSocketHead.Text : WebSocketHead.Binary, content.Length);
+                end += WebSocketHead.Write(
+                    _bytes.AsSpan(end), format == MessageFormat.Json ? WebSocketHead.Text : WebSocketHead.Binary, content.Length);
                 content.CopyTo(_bytes.AsSpan(end));
                 _ends[i] = end += content.Length;
             }

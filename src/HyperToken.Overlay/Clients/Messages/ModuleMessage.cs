@@ -36,7 +36,8 @@ internal static class ModuleMessage
 
     /// <summary>Reads a numeric field; null if it is missing, negative or too large.</summary>
     public static double? ReadNumber(Utf8JsonReader fields, ReadOnlySpan<byte> name, double max) =>
-        TryFind(ref fields, name) && fields.TokenType == JsonTokenType.Number && fields.TryGetDouble(out var number) && number >= 0 && number <= max
+        TryFind(ref fields, name) && fields.TokenType == JsonTokenType.Number && fields.TryGetDouble(out var number) && number >= 0
+        && number <= max
             ? number
             : null;
 
@@ -52,7 +53,8 @@ internal static class ModuleMessage
         if (message.Length > maxBytes)
             return false;
 
-        fields = new Utf8JsonReader(message.From("").In(MessageFormat.Json).Span, new JsonReaderOptions { MaxDepth = ClientMessage.MaxDepth });
+        fields = new Utf8JsonReader(
+            message.From("").In(MessageFormat.Json).Span, new JsonReaderOptions { MaxDepth = ClientMessage.MaxDepth });
         return fields.Read();
     }
 
@@ -77,9 +79,12 @@ internal static class ModuleMessage
     }
 
     private static TimeSpan? ReadRoundTrip(Utf8JsonReader fields) =>
-        ReadNumber(fields, "roundTrip"u8, MaxRoundTrip.TotalMilliseconds) is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null;
+        ReadNumber(fields, "roundTrip"u8, MaxRoundTrip.TotalMilliseconds) is { } milliseconds
+            ? TimeSpan.FromMilliseconds(milliseconds)
+            : null;
 
-    private static bool IsTrue(Utf8JsonReader fields, ReadOnlySpan<byte> name) => TryFind(ref fields, name) && fields.TokenType == JsonTokenType.True;
+    private static bool IsTrue(Utf8JsonReader fields, ReadOnlySpan<byte> name) =>
+        TryFind(ref fields, name) && fields.TokenType == JsonTokenType.True;
 }
 
 /// <summary>How a client reaches its peers.</summary>

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Clients;
 
 /// <summary>
-/// Writes the relay's notices for room members (docs/reference/browser-protocol.md). No client can forge these messages, because a relay adds
-/// <c>fromPeerId</c> to everything that it forwards.
+/// Writes the relay's notices for room members (docs/reference/browser-protocol.md). No client can forge these messages, because a relay
+/// adds <c>fromPeerId</c> to everything that it forwards.
 /// </summary>
 internal static class RoomNotices
 {

@@ -112,7 +112,11 @@ public static class ServerNotices
     }
 
     private static ServerMessage Notice(
-        ReadOnlySpan<byte> kindKey, ReadOnlySpan<byte> kind, ReadOnlySpan<byte> key = default, string? value = null, int? clientCount = null)
+        ReadOnlySpan<byte> kindKey,
+        ReadOnlySpan<byte> kind,
+        ReadOnlySpan<byte> key = default,
+        string? value = null,
+        int? clientCount = null)
     {
         var writer = new JsonWriter(128);
         writer.Raw("{"u8);

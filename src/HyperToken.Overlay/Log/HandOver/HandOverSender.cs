@@ -52,7 +52,8 @@ internal sealed class HandOverSender(
         foreach (var peer in awaitCursors.Where(each => keepers.HandOver(cursors.All, each)))
             Offer(peer);
 
-        HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done) || context.IsDueElseWake(_firstDoneAt + GraceAfterFirst);
+        HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done)
+            || context.IsDueElseWake(_firstDoneAt + GraceAfterFirst);
     }
 
     /// <summary>Members are ordered by directory rank, because every reader queries the directory.</summary>

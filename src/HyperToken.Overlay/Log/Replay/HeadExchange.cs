@@ -33,8 +33,12 @@ internal sealed class HeadExchange(
     {
         var asked = request.ListHeads;
         SetHasFile(from, asked.HasFile && partners.Trusts(from));
-        var changed = catalog.All.Where(stream => stream.Version > asked.After && stream.Last > 0).OrderBy(stream => stream.Version).Take(LogFrame.MaxItems).ToArray();
-        var files = partners.Known.Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer)).Take(LogFrame.MaxFiles);
+        var changed = catalog.All.Where(stream => stream.Version > asked.After && stream.Last > 0)
+            .OrderBy(stream => stream.Version)
+            .Take(LogFrame.MaxItems)
+            .ToArray();
+        var files = partners.Known.Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer))
+            .Take(LogFrame.MaxFiles);
         var list = new HeadList
         {
             Heads = { changed.Select(stream => HeadOf(stream, context)) },
@@ -138,6 +142,7 @@ internal sealed class HeadExchange(
         _duplicateNameUntil = context.Now + (5 * Interval);
         context.Warn(
             nameof(HasDuplicateName),
-            $"Another live node is named '{context.Settings.NodeName}' too, so both may miss messages after a restart. Give each its own hypertoken.log.node-name.");
+            $"Another live node is named '{context.Settings.NodeName}' too, so both may miss messages after a restart. "
+            + "Give each its own hypertoken.log.node-name.");
     }
 }

@@ -42,7 +42,8 @@ internal sealed class LogPartners(LogContext context)
     public bool IsLastMember => _members is not null && !LacksMembers && !All.Any(peer => peer is { Node: not null, IsLinked: true });
 
     /// <summary>Whether this peer has links, but only to versions without a log.</summary>
-    public bool IsOnlyLog => IsSurveyed && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, SupportsLog: false });
+    public bool IsOnlyLog =>
+        IsSurveyed && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, SupportsLog: false });
 
     /// <summary>Whether the partners are known, and each has listed its streams or timed out.</summary>
     public bool IsSurveyed => !IsStale
@@ -100,7 +101,8 @@ internal sealed class LogPartners(LogContext context)
     {
         // Rendezvous hashing: this node ranks the members in the same order after every restart.
         var known = (_members ?? []).ToDictionary(member => member.Node);
-        var members = nodes.Distinct().Select(node => known.GetValueOrDefault(node) ?? new Member(node, HashOf($"{context.Settings.NodeName}\n{node}"), DirectoryRankOf(node)));
+        var members = nodes.Distinct().Select(node =>
+            known.GetValueOrDefault(node) ?? new Member(node, HashOf($"{context.Settings.NodeName}\n{node}"), DirectoryRankOf(node)));
         (_members, IsStale) = ([.. members.OrderBy(member => member.Rank)], true);
     }
 
@@ -112,12 +114,18 @@ internal sealed class LogPartners(LogContext context)
     }
 
     public void OnLookedUp(IEnumerable<Contact> closest) =>
-        (_directory, IsStale) = ([.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false).Take(DirectorySize).Select(Get)], true);
+        (_directory, IsStale) = (
+            [.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false)
+                .Take(DirectorySize)
+                .Select(Get)],
+            true);
 
     /// <summary>Records a peer that has a file, according to a partner.</summary>
     public void OnReferral(Contact contact)
     {
-        if (contact.Id == context.Self.Id || Find(contact.Id) is { HasFile: true } or { IsSurveyed: true } || Known.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxFiles)
+        if (contact.Id == context.Self.Id
+            || Find(contact.Id) is { HasFile: true } or { IsSurveyed: true }
+            || Known.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxFiles)
             return;
         if (Find(contact.Id) is not null || (contact.IsDialable && (!context.Self.IsSigned || contact.Verify())))
             (Get(contact).HasFile, IsStale) = (true, true);
@@ -146,7 +154,8 @@ internal sealed class LogPartners(LogContext context)
         if (dialsAgain)
             _dialAt = context.Now + DialInterval;
 
-        foreach (var peer in All.Where(each => each is { IsLinked: false, Node: null, Contact.IsDialable: true } && (dialsAgain || !before.Contains(each))))
+        foreach (var peer in All.Where(each =>
+            each is { IsLinked: false, Node: null, Contact.IsDialable: true } && (dialsAgain || !before.Contains(each))))
             context.Signal(new Connect(peer.Contact));
 
         foreach (var member in _unlinked.Where(each => dialsAgain || each.WantedSince == Instant.Never))
@@ -176,7 +185,9 @@ internal sealed class LogPartners(LogContext context)
         foreach (var member in (_members ?? []).Where(each => linked.Contains(each.Node)))
             (member.WantedSince, member.HasNoPeerUntil) = (Instant.Never, Instant.Zero);
 
-        var eligible = (_members ?? []).Where(member => linked[member.Node].LastOrDefault()?.SupportsLog ?? context.Now >= member.HasNoPeerUntil).ToArray();
+        var eligible =
+            (_members ?? []).Where(member => linked[member.Node].LastOrDefault()?.SupportsLog ?? context.Now >= member.HasNoPeerUntil)
+                .ToArray();
         var wanted = eligible.Take(Neighbours).Union(eligible.OrderBy(member => member.DirectoryRank).Take(DirectorySize)).ToArray();
         _unlinked = Array.FindAll(wanted, member => !linked.Contains(member.Node));
         return wanted.SelectMany(member => linked[member.Node].TakeLast(1));

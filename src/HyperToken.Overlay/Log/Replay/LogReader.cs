@@ -5,7 +5,13 @@ namespace HyperToken.Overlay.Log;
 /// no peer has them. Each named subscription has a reader. The file has one too, to fill its own holes.
 /// </summary>
 internal sealed class LogReader(
-    LogContext context, LocalLog local, LogPartners partners, PageFetcher fetcher, ChunkCollector chunks, ReaderStart start, Action<LogGap> onGap)
+    LogContext context,
+    LocalLog local,
+    LogPartners partners,
+    PageFetcher fetcher,
+    ChunkCollector chunks,
+    ReaderStart start,
+    Action<LogGap> onGap)
 {
     private const int ReadAheadBytes = 64 << 10;
 
@@ -92,7 +98,9 @@ internal sealed class LogReader(
             var firstEnd = FirstEnd();
             foreach (var track in _behind)
             {
-                if ((track.Position.Read > 0 || MayBegin(track.Stream, firstEnd)) && NextOf(track) is { } entry && !(oldest?.Entry.At <= entry.At))
+                if ((track.Position.Read > 0 || MayBegin(track.Stream, firstEnd))
+                    && NextOf(track) is { } entry
+                    && !(oldest?.Entry.At <= entry.At))
                     oldest = (track, entry);
             }
         }
@@ -159,7 +167,8 @@ internal sealed class LogReader(
     private LogEntry? ReadAhead(Track track)
     {
         var stream = track.Stream;
-        if ((track.Ahead.TryPeek(out var entry) && entry.First <= track.Next) || track.Searched == (track.Next, stream.Additions, stream.Version))
+        if ((track.Ahead.TryPeek(out var entry) && entry.First <= track.Next)
+            || track.Searched == (track.Next, stream.Additions, stream.Version))
             return entry;
 
         if (track.Position.Read == 0 && local.LastBefore(stream, Start.Since).Number is var older && older >= track.Next)
@@ -255,7 +264,10 @@ internal sealed class LogReader(
 
     /// <summary>Whether there is evidence that the messages are lost. Being unable to reach any peer is no evidence.</summary>
     private bool HasEvidenceOfLoss(Hole hole) =>
-        hole.LackingPeers.Count > 0 || partners.IsLastMember || partners.IsOnlyLog || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
+        hole.LackingPeers.Count > 0
+        || partners.IsLastMember
+        || partners.IsOnlyLog
+        || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
 
     /// <summary>
     /// Whether a reader that starts in the past has yet to find the oldest retained message of a stream. In an active stream, only the

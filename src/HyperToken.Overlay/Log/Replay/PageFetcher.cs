@@ -10,7 +10,8 @@ namespace HyperToken.Overlay.Log;
 /// Fills holes in the local log from the logs of other peers. It requests one page when a reader reaches a hole, so a slow subscriber slows
 /// its replay down.
 /// </summary>
-internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartners partners, LogRequests requests, SignatureChecks? signatures)
+internal sealed class PageFetcher(
+    LogContext context, LocalLog local, LogPartners partners, LogRequests requests, SignatureChecks? signatures)
 {
     private const int MaxHalvings = 5;
 
@@ -40,7 +41,9 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
     }
 
     private IEnumerable<LogPeer> SourcesOf(LogStream stream) =>
-        stream.Publisher is { } id && partners.Find(id) is { IsLinked: true } publisher && partners.Trusts(publisher) ? partners.All.Append(publisher) : partners.All;
+        stream.Publisher is { } id && partners.Find(id) is { IsLinked: true } publisher && partners.Trusts(publisher)
+            ? partners.All.Append(publisher)
+            : partners.All;
 
     /// <param name="peer">The peer to ask.</param>
     /// <param name="hole">The hole.</param>
@@ -127,7 +130,8 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         return isGenuine ? entry with { First = messages[0].Sequence, Last = messages[^1].Sequence } : null;
 
         bool IsGenuine(Broadcast.Envelope envelope, EnvelopeBody[] content) =>
-            (content[0].Proof is not null || !stream.NeedsSignatures) && signatures.Check(from.Contact, envelope, content) == SignatureVerdict.Accepted;
+            (content[0].Proof is not null || !stream.NeedsSignatures)
+            && signatures.Check(from.Contact, envelope, content) == SignatureVerdict.Accepted;
     }
 }
 

@@ -74,7 +74,13 @@ internal sealed class PageSender(
 
             var rest = bytes[(int)Math.Min(read.Offset, bytes.Length)..];
             var part = rest[..Math.Min(rest.Length, remainingBytes)];
-            page.Entries.Add(new PageEntry { Content = UnsafeByteOperations.UnsafeWrap(part), IsChunked = entry.IsChunked, Age = context.AgeOf(entry.At) });
+            page.Entries.Add(
+                new PageEntry
+                {
+                    Content = UnsafeByteOperations.UnsafeWrap(part),
+                    IsChunked = entry.IsChunked,
+                    Age = context.AgeOf(entry.At),
+                });
             page.Rest = (uint)(rest.Length - part.Length);
             remainingBytes -= part.Length + EntryOverhead;
             if (page.Rest > 0)

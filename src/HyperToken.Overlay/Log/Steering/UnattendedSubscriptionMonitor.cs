@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Log;
 /// Finds the subscriptions and groups that have a backlog and run nowhere. Many nodes keep their cursors, so only the first node of the
 /// directory reports them. That node receives every orphaned cursor.
 /// </summary>
-internal sealed class UnattendedSubscriptionMonitor(LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, LogPartners partners)
+internal sealed class UnattendedSubscriptionMonitor(
+    LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, LogPartners partners)
 {
     private const int MaxReported = 64;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
@@ -54,7 +55,8 @@ internal sealed class UnattendedSubscriptionMonitor(LogContext context, Subscrip
         var key = info.Name.ToKey();
         var name = key.IsGroup || info.Name.Node == context.Settings.NodeName ? key.DisplayName : $"{key.Name} (of {info.Name.Node})";
         return new SubscriptionReport(
-            key.DisplayTopic, name, SubscriptionState.NoSubscriber, info.Behind, TimeSpan.FromMilliseconds(info.DelayMillis), Unconfirmed: 0,
+            key.DisplayTopic, name, SubscriptionState.NoSubscriber, info.Behind, TimeSpan.FromMilliseconds(info.DelayMillis),
+            Unconfirmed: 0,
                 Gaps: 0)
         {
             Failing = info.Failing,

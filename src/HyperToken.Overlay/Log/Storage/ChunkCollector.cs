@@ -44,7 +44,8 @@ internal sealed class ChunkCollector(LogContext context)
         var bytes = _messages.Values.Sum(chunks => (long)chunks.Place.Length);
         foreach (var (key, chunks) in _messages.OrderBy(each => each.Value.LatestAt).ToArray())
         {
-            if (context.Now - chunks.LatestAt < limits.Window && (chunks.IsOwn || (bytes <= limits.MaxBytes && _messages.Count < MaxMessages)))
+            if (context.Now - chunks.LatestAt < limits.Window
+                && (chunks.IsOwn || (bytes <= limits.MaxBytes && _messages.Count < MaxMessages)))
                 continue;
 
             _messages.Remove(key);

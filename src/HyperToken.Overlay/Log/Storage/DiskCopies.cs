@@ -19,7 +19,8 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
 
     /// <summary>Begins a wait. Call it before the message's entry arrives.</summary>
     public void Add(DiskWait wait) =>
-        _awaitingEntry.Add((wait.Stream, wait.Number), new PendingWait(wait, wait.Limit is { } limit ? context.Now + limit : Instant.Never));
+        _awaitingEntry.Add(
+            (wait.Stream, wait.Number), new PendingWait(wait, wait.Limit is { } limit ? context.Now + limit : Instant.Never));
 
     public void OnOwnEntry(LogEntry entry)
     {
@@ -41,7 +42,10 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
 
     public void Expire() => Fail(
         wait => wait.Deadline <= context.Now,
-        (wait, copies) => new TimeoutException($"The message was published, but only {copies} of {wait.Copies} nodes have it on disk. Check that enough nodes set hypertoken.log.path."));
+        (wait, copies) =>
+            new TimeoutException(
+                $"The message was published, but only {copies} of {wait.Copies} nodes have it on disk. "
+                + "Check that enough nodes set hypertoken.log.path."));
 
     public void Advance()
     {
@@ -67,7 +71,8 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
     /// <summary>A node that restarts has the same file under a new key, so only linked peers count, and each address once.</summary>
     private static int FilesOf(HashSet<LogPeer> holders) => holders
         .Where(peer => peer.IsLinked)
-        .DistinctBy(peer => peer.Node ?? (peer.Contact is { IsSigned: true, IsDialable: true } ? peer.Contact.Address : peer.Contact.Id.ToString()))
+        .DistinctBy(peer =>
+            peer.Node ?? (peer.Contact is { IsSigned: true, IsDialable: true } ? peer.Contact.Address : peer.Contact.Id.ToString()))
         .Count();
 
     private IEnumerable<ulong> OnDisk(LogStream stream, IEnumerable<ulong> numbers)
@@ -101,7 +106,10 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
 
     private void Ask(LogPeer peer)
     {
-        var open = _awaitingCopies.Where(each => !each.Holders.Contains(peer)).Take(LogFrame.MaxItems).GroupBy(each => each.Wait.Stream).FirstOrDefault();
+        var open = _awaitingCopies.Where(each => !each.Holders.Contains(peer))
+            .Take(LogFrame.MaxItems)
+            .GroupBy(each => each.Wait.Stream)
+            .FirstOrDefault();
         if (open is null)
             return;
 
@@ -118,7 +126,8 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
         });
     }
 
-    private bool HasEnough((PendingWait Wait, HashSet<LogPeer> Holders) message) => OwnCopies + FilesOf(message.Holders) >= message.Wait.Copies;
+    private bool HasEnough((PendingWait Wait, HashSet<LogPeer> Holders) message) =>
+        OwnCopies + FilesOf(message.Holders) >= message.Wait.Copies;
 
     private void Fail(Func<PendingWait, bool> fails, Func<PendingWait, int, Exception> cause)
     {

@@ -28,7 +28,9 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     public List<LogEntry> Read(LogStream stream, ulong from, int bytes)
     {
         var inMemory = stream.InMemory.Find(from)?.First ?? ulong.MaxValue;
-        var entries = inMemory > from && file?.Read(stream, from, bytes) is [var first, ..] stored && first.First < inMemory ? stored : stream.InMemory.From(from);
+        var entries = inMemory > from && file?.Read(stream, from, bytes) is [var first, ..] stored && first.First < inMemory
+            ? stored
+            : stream.InMemory.From(from);
         var run = new List<LogEntry>();
         foreach (var entry in entries)
         {
@@ -63,7 +65,8 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
         var (recent, bytes) = (new Queue<LogEntry>(), 0L);
         foreach (var stream in catalog.All.Where(each => each.IsOwn).OrderBy(each => each.LastAt))
         {
-            var last = Math.Max(LastBefore(stream, context.Now + -limits.Window).Number, stream.Last - Math.Min(stream.Last, (ulong)limits.MaxMessages));
+            var last = Math.Max(
+                LastBefore(stream, context.Now + -limits.Window).Number, stream.Last - Math.Min(stream.Last, (ulong)limits.MaxMessages));
             for (; last < stream.Last && Read(stream, last + 1, context.PageBytes) is [.., var end] page; last = end.Last)
             {
                 page.ForEach(recent.Enqueue);

@@ -37,7 +37,13 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
     public ReadOnlyMemory<byte>? SignedLate { get; set; }
 
     public static LogEntry OfChunks(StreamId stream, ulong number, Instant at, IEnumerable<ReadOnlyMemory<byte>> envelopes) =>
-        new(stream, number, number, at, new ChunkList { Envelopes = { envelopes.Select(UnsafeByteOperations.UnsafeWrap) } }.ToByteArray(), IsChunked: true);
+        new(
+            stream,
+            number,
+            number,
+            at,
+            new ChunkList { Envelopes = { envelopes.Select(UnsafeByteOperations.UnsafeWrap) } }.ToByteArray(),
+            IsChunked: true);
 
     /// <summary>Returns the envelopes in which the messages travelled.</summary>
     public IEnumerable<Envelope> Envelopes()
@@ -62,7 +68,10 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
         PartialMessage? message = null;
         foreach (var envelope in Envelopes())
         {
-            if (!envelope.TryOpen(out var chunk) || chunk.Chunk is null || chunk.Chunk.Length > Bytes.Length || message?.Includes(chunk) == false)
+            if (!envelope.TryOpen(out var chunk)
+                || chunk.Chunk is null
+                || chunk.Chunk.Length > Bytes.Length
+                || message?.Includes(chunk) == false)
                 return null;
 
             (message ??= new PartialMessage(chunk, At)).Add(chunk, At);
@@ -82,10 +91,14 @@ internal sealed class EntryIndex
     public IEnumerable<LogEntry> From(ulong number) => _ends.GetViewBetween(number, ulong.MaxValue).Select(end => _entries[end]);
 
     /// <summary>Returns the first entry that ends at or after a sequence number, or null.</summary>
-    public LogEntry? Find(ulong number) => _ends.Count == 0 || number > _ends.Max ? null : _entries[_ends.GetViewBetween(number, ulong.MaxValue).Min];
+    public LogEntry? Find(ulong number) =>
+        _ends.Count == 0 || number > _ends.Max ? null : _entries[_ends.GetViewBetween(number, ulong.MaxValue).Min];
 
     public TimestampedSequence LastBefore(Instant time) =>
-        _ends.Reverse().Where(end => _entries[end].At < time).Select(end => new TimestampedSequence(end, _entries[end].At)).FirstOrDefault();
+        _ends.Reverse()
+            .Where(end => _entries[end].At < time)
+            .Select(end => new TimestampedSequence(end, _entries[end].At))
+            .FirstOrDefault();
 
     /// <summary>Adds an entry, unless another one contains it. Entries overlap when a pack also arrives as single messages.</summary>
     public bool TryAdd(LogEntry entry)

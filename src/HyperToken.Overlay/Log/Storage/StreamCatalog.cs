@@ -37,7 +37,8 @@ internal sealed class StreamCatalog(LogContext context)
         {
             context.Counters.Dropped++;
             context.Warn(
-                nameof(MaxStreams), $"The log follows at most {MaxStreams} publisher incarnations, and evicts the oldest with its messages.");
+                nameof(MaxStreams),
+                $"The log follows at most {MaxStreams} publisher incarnations, and evicts the oldest with its messages.");
             Forget(All.MinBy(stream => (stream.IsProven, stream.ForgetAt))!);
         }
 
@@ -112,7 +113,10 @@ internal sealed class StreamCatalog(LogContext context)
 
     public void Expire()
     {
-        foreach (var stream in All.Where(each => each.ForgetAt <= context.Now).OrderBy(each => each.ForgetAt).Take(All.Count - MinStreams).ToArray())
+        foreach (var stream in All.Where(each => each.ForgetAt <= context.Now)
+            .OrderBy(each => each.ForgetAt)
+            .Take(All.Count - MinStreams)
+            .ToArray())
             Forget(stream);
     }
 

@@ -63,7 +63,9 @@ internal sealed class NamedSubscription
     public bool HasEnded { get; private set; }
 
     public Instant NextDeadline =>
-        _hasMore ? Instant.Zero : _resolveStartDeadline > _context.Now ? _resolveStartDeadline : _running?.Writer.NextDeadline ?? Instant.Never;
+        _hasMore ? Instant.Zero
+        : _resolveStartDeadline > _context.Now ? _resolveStartDeadline
+        : _running?.Writer.NextDeadline ?? Instant.Never;
 
     private bool IsDelivering => _subscriber.IsAttached && !IsStopping;
 
@@ -291,7 +293,8 @@ internal sealed class NamedSubscription
                     return false;
 
                 var isPossibleDuplicate = message.Sequence <= lease.Used || at < running.Lineage.MarkDuplicatesUntil;
-                _subscriber.Deliver(new Delivery(_context.NextDelivery(), message, at, track) { IsPossibleDuplicate = isPossibleDuplicate });
+                _subscriber.Deliver(
+                    new Delivery(_context.NextDelivery(), message, at, track) { IsPossibleDuplicate = isPossibleDuplicate });
                 track.AwaitsEnd = true;
             }
 
@@ -328,7 +331,9 @@ internal sealed class NamedSubscription
         var isDrained = open == 0 || _context.IsDueElseWake(_stoppedAt + DrainTimeout);
         if (isDrained && !_isDrained && open > 0)
         {
-            _context.Warn($"stop {Key}", $"Subscription {Key} stops with {open} unconfirmed messages, which will be redelivered as possible duplicates.");
+            _context.Warn(
+                $"stop {Key}",
+                $"Subscription {Key} stops with {open} unconfirmed messages, which will be redelivered as possible duplicates.");
         }
 
         if (isDrained && !_isDrained)

@@ -20,9 +20,11 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
     /// <summary>The number of messages, or null if it is unknown.</summary>
     public long? Count => Last == 0 ? null : (long)(Last - Math.Max(First, 1) + 1);
 
-    public static LogGap Of(CursorGap saved) => new(saved.Publisher.IsEmpty ? null : new PeerId(saved.Publisher.Span), saved.First, saved.Last, saved.IsUnreadable);
+    public static LogGap Of(CursorGap saved) =>
+        new(saved.Publisher.IsEmpty ? null : new PeerId(saved.Publisher.Span), saved.First, saved.Last, saved.IsUnreadable);
 
-    public CursorGap ToSaved() => new() { Publisher = ByteString.CopyFrom(Publisher?.ToByteArray() ?? []), First = First, Last = Last, IsUnreadable = IsUnreadable };
+    public CursorGap ToSaved() =>
+        new() { Publisher = ByteString.CopyFrom(Publisher?.ToByteArray() ?? []), First = First, Last = Last, IsUnreadable = IsUnreadable };
 }
 
 /// <summary>
@@ -46,7 +48,8 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
             _open.Add(new OpenGap(gap, window.Added) { Latest = gap });
     }
 
-    public void OnDelivered(LogGap gap) => _open.Find(each => !each.IsDelivered && (each.Latest == gap || each.Gap == gap))?.IsDelivered = true;
+    public void OnDelivered(LogGap gap) =>
+        _open.Find(each => !each.IsDelivered && (each.Latest == gap || each.Gap == gap))?.IsDelivered = true;
 
     /// <summary>Marks all gaps as undelivered, because the subscriber is new.</summary>
     public void Reset() => _open.ForEach(open => (open.IsDelivered, open.ReachedAt) = (false, Instant.Never));

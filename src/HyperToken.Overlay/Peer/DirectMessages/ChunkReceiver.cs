@@ -105,7 +105,8 @@ internal sealed class ChunkReceiver
         var all = _reassemblies.Values.Select(reassembly => reassembly.Chunks).ToList();
         var own = all.FindAll(message => message.Origin == chunk.Origin);
         var length = chunk.Chunk!.Length;
-        return Fits(length, all, MaxMessages, _settings.Repair.MaxBytes) && Fits(length, own, MaxMessages / 2, MaxBytesPerOrigin(_settings));
+        return Fits(length, all, MaxMessages, _settings.Repair.MaxBytes)
+            && Fits(length, own, MaxMessages / 2, MaxBytesPerOrigin(_settings));
     }
 
     /// <summary>Whether one more message is within the limits. The first message is accepted whatever its length.</summary>

@@ -143,7 +143,8 @@ internal sealed class ChunkSender : IPeerFeature
     /// </summary>
     private void SendNext(Turn turn)
     {
-        while (_attempts.Count < MaxChunks && _messages.Where(message => message.IsReady(turn.Now)).MinBy(message => message.InFlight) is { } next)
+        while (_attempts.Count < MaxChunks
+            && _messages.Where(message => message.IsReady(turn.Now)).MinBy(message => message.InFlight) is { } next)
         {
             // Each attempt has its own id: intermediate peers may still have the previous attempt in flight, and would refuse its id.
             var (chunk, attempt) = next.Next(turn.Now);

@@ -46,7 +46,9 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Delivers messages to leaves. Null if the network has no locate records.</summary>
     internal HandOvers? HandOvers { get; set; }
 
-    /// <summary>Handles the outcome of a chunk of this peer. The router has forgotten the chunk by then, so the handler may send more.</summary>
+    /// <summary>
+    /// Handles the outcome of a chunk of this peer. The router has forgotten the chunk by then, so the handler may send more.
+    /// </summary>
     internal Action<MessageId, SendOutcome, Turn>? OnChunkCompleted { get; set; }
 
     /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
@@ -276,7 +278,8 @@ public sealed class DirectRouter : IPeerFeature
         if (route.From is null)
             Complete(route, outcome, turn);
         else
-            SendResult(route.From, route.Frame.Id, outcome == SendOutcome.Delivered ? RouteOutcome.Delivered : RouteOutcome.NoRoute, turn.Output);
+            SendResult(
+                route.From, route.Frame.Id, outcome == SendOutcome.Delivered ? RouteOutcome.Delivered : RouteOutcome.NoRoute, turn.Output);
     }
 
     private void Forget(Route route)

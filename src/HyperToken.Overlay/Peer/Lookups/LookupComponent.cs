@@ -129,7 +129,8 @@ public sealed class LookupComponent
             output.Send(contact, PingFrame.Untracked);
     }
 
-    private NodeLookup Begin(int width) => new(_self, _request.Target, width, _request.Alpha, _settings, _request.Seeds) { Pace = _request.Pace };
+    private NodeLookup Begin(int width) =>
+        new(_self, _request.Target, width, _request.Alpha, _settings, _request.Seeds) { Pace = _request.Pace };
 
     private void Query(Instant now, IPeerOutput output)
     {

@@ -41,7 +41,8 @@ internal sealed class LookupStarter
     /// <param name="neighbours">The contacts to begin with.</param>
     /// <param name="output">Receives the signal.</param>
     /// <param name="range">See <see cref="LookupRequested.Range"/>.</param>
-    public uint Start(LookupPurpose purpose, in PeerId target, int width, PeerNeighbours neighbours, IPeerOutput output, LookupRange? range = null)
+    public uint Start(
+        LookupPurpose purpose, in PeerId target, int width, PeerNeighbours neighbours, IPeerOutput output, LookupRange? range = null)
     {
         // Hostile peers around the target can fill one bucket, so a range lookup also needs contacts from another bucket.
         var count = range is not null ? _settings.AnswerSize : _settings.InitialContactsFor(width);
@@ -79,7 +80,13 @@ internal sealed class LookupStarter
     public bool TryEndTableFill(uint number) => _tableFills?.Remove(number) ?? false;
 
     private uint Start(
-        LookupPurpose purpose, in PeerId target, int width, IReadOnlyList<Contact> seeds, IPeerOutput output, LookupRange? range = null, LookupPace? pace = null)
+        LookupPurpose purpose,
+        in PeerId target,
+        int width,
+        IReadOnlyList<Contact> seeds,
+        IPeerOutput output,
+        LookupRange? range = null,
+        LookupPace? pace = null)
     {
         var number = ++_lastNumber;
         Counters.Lookups++;

@@ -107,12 +107,16 @@ public static class ClientLetter
     /// <exception cref="ArgumentException">The id is not a valid client id.</exception>
     public static PeerId HomeOf(string clientId) => ClientId.TryReadHome(clientId, out var home)
         ? PeerId.FromPrefix(home)
-        : throw new ArgumentException($"'{clientId}' is not a client id. A client id is 'peer-' followed by 25 digits or lower-case letters.", nameof(clientId));
+        : throw new ArgumentException(
+            $"'{clientId}' is not a client id. A client id is 'peer-' followed by 25 digits or lower-case letters.", nameof(clientId));
 
     /// <summary>Encodes a message for the relay. Send it with the type <see cref="RelayComponent.MessageType"/>.</summary>
     /// <param name="clientId">The receiving client.</param>
     /// <param name="type">The type of the message that the client receives.</param>
     /// <param name="payload">The message's payload: JSON or text.</param>
     public static byte[] Write(string clientId, string type, ReadOnlyMemory<byte> payload) =>
-        new RelayMessage { PeerLetter = new PeerLetter { Target = clientId, Type = type, Payload = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+        new RelayMessage
+        {
+            PeerLetter = new PeerLetter { Target = clientId, Type = type, Payload = UnsafeByteOperations.UnsafeWrap(payload) },
+        }.ToByteArray();
 }

@@ -44,7 +44,8 @@ internal sealed class PageLink
     public bool IsOpen => _isOpenAtParent && _isOpenAtChild;
 
     /// <summary>The time at which the link fails, unless it opens or its oldest payload is confirmed.</summary>
-    public Instant Deadline => !IsOpen ? _openDeadline : _inFlight.TryPeek(out var oldest) ? oldest.Payload.SentAt + oldest.Timeout : Instant.Never;
+    public Instant Deadline =>
+        !IsOpen ? _openDeadline : _inFlight.TryPeek(out var oldest) ? oldest.Payload.SentAt + oldest.Timeout : Instant.Never;
 
     /// <summary>Tells two pages to connect.</summary>
     public static void Begin(ForwardingContext context, TreePage parent, TreePage child, Instant now)

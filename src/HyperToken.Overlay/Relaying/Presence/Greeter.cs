@@ -47,7 +47,8 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     public void WelcomeBack(RelayClient client, Instant now)
     {
         var count = own.Count + remote.Announced.Count;
-        client.Send(module.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
+        client.Send(
+            module.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
         Introduce([client]);
 
         // A member requests its room again, because it has to send its stream positions.

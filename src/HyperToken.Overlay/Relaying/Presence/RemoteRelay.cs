@@ -130,7 +130,8 @@ internal static class RemoteMessage
     /// <returns>
     /// The message, or null if the client does not belong to that relay, the message is unreadable, or only relays may send it.
     /// </returns>
-    public static ClientMessage? TryRead(string client, ReadOnlyMemory<byte> bytes, in PeerId relay, int maxUnpackedBytes, bool hasModule = false) =>
+    public static ClientMessage? TryRead(
+        string client, ReadOnlyMemory<byte> bytes, in PeerId relay, int maxUnpackedBytes, bool hasModule = false) =>
         ClientId.TryReadHome(client, out var home) && home == relay.Prefix
         && ClientMessage.TryRead(bytes, maxUnpackedBytes, hasModule, out var message) is null && !ServerNotices.IsReserved(message!.Type)
             ? message

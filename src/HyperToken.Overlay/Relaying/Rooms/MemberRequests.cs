@@ -118,7 +118,8 @@ internal sealed class MemberRequests(
     private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastReceived)
     {
         var entry = request.Entry!;
-        foreach (var joined in room.Plain.Members.Select(other => other.JoinedNotice).Concat(room.RemotePlain.Select(other => other.JoinedNotice)))
+        foreach (var joined in room.Plain.Members.Select(other => other.JoinedNotice)
+            .Concat(room.RemotePlain.Select(other => other.JoinedNotice)))
             client.Send(joined, Urgency.Certain);
         if (!room.State.IsEmpty)
             client.Send(room.State.Snapshot, Urgency.Certain);

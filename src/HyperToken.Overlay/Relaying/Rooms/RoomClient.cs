@@ -156,7 +156,8 @@ internal sealed class RoomClient
 
         // A relay that does not know this member cannot report what is missing. Then resend only the posts from around the disconnection.
         var lastReceived = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
-        foreach (var post in _posts.Where(post => lastReceived is null ? post.At + Departure.ConnectionLost.Grace >= _lastReceivedAt : post.Number > lastReceived))
+        foreach (var post in _posts.Where(post =>
+            lastReceived is null ? post.At + Departure.ConnectionLost.Grace >= _lastReceivedAt : post.Number > lastReceived))
             _output.Send(post.Message);
 
         _lastReceivedAt = now;

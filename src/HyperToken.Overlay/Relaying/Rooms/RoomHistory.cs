@@ -149,7 +149,8 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         // Each scan evicts at least half of the authors, so scans are rare.
         if (_authors.Count >= MinAuthors + (2 * (room.Members.Count + _posts.Count)))
         {
-            foreach (var (gone, _) in _authors.Where(each => each.Value.RetainedCount == 0 && room.Members.Find(each.Key) is null).ToArray())
+            foreach (var (gone, _) in _authors.Where(each => each.Value.RetainedCount == 0 && room.Members.Find(each.Key) is null)
+                .ToArray())
                 _authors.Remove(gone);
         }
 

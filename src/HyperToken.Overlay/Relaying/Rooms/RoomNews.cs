@@ -55,7 +55,9 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
                 return Instant.Zero;
 
             var summary = RoomSummary.Of(room);
-            return _items.Count > 0 || (ListAudience.Count > 0 && _listSummary != summary) || (CountAudience.Count > 0 && _countSummary.Host != summary.Host)
+            return _items.Count > 0
+                || (ListAudience.Count > 0 && _listSummary != summary)
+                || (CountAudience.Count > 0 && _countSummary.Host != summary.Host)
                 ? _nextAt
                 : CountAudience.Count > 0 && _countSummary != summary ? _nextCountAt : Instant.Never;
         }

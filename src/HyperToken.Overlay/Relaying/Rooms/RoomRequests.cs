@@ -21,7 +21,8 @@ internal sealed class RoomRequests(
     private readonly HashSet<RelayClient> _waiting = [];
 
     /// <summary>The time at which <see cref="Decide"/> has to be called next. There is none during start-up.</summary>
-    public Instant NextDeadline => start.IsSynchronizing ? Instant.Never : Instant.EarliestOf(_waiting, client => client.PendingRoom!.Deadline);
+    public Instant NextDeadline =>
+        start.IsSynchronizing ? Instant.Never : Instant.EarliestOf(_waiting, client => client.PendingRoom!.Deadline);
 
     /// <summary>Handles a room request, or makes it pending.</summary>
     /// <returns>False if the message is not about rooms.</returns>

@@ -15,7 +15,9 @@ internal enum RolePhase
     /// <summary>The peer is a supernode and accepts leaves.</summary>
     Supernode,
 
-    /// <summary>There are too many supernodes. The peer accepts no new leaves, and becomes a leaf once it has supernodes of its own.</summary>
+    /// <summary>
+    /// There are too many supernodes. The peer accepts no new leaves, and becomes a leaf once it has supernodes of its own.
+    /// </summary>
     SteppingDown,
 }
 
@@ -34,7 +36,8 @@ internal static class RolePhases
     public static bool CanChangeTo(this RolePhase phase, RolePhase next) => (phase, next) switch
     {
         // The usual promotion and demotion.
-        (RolePhase.Leaf, RolePhase.Applying) or (RolePhase.Applying, RolePhase.Entering) or (RolePhase.Entering, RolePhase.Supernode) => true,
+        (RolePhase.Leaf, RolePhase.Applying) or (RolePhase.Applying, RolePhase.Entering) or (RolePhase.Entering, RolePhase.Supernode) =>
+            true,
         (RolePhase.Supernode, RolePhase.SteppingDown) or (RolePhase.SteppingDown, RolePhase.Leaf) => true,
 
         // The supernodes rejected the candidate.

@@ -71,7 +71,8 @@ internal sealed class GroupDispatcher(
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
     /// <summary>Members of a cluster come first, because they keep each other's cursors.</summary>
-    private bool IsOldest => Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Incarnation, node.Id.Prefix)) == context.Self;
+    private bool IsOldest =>
+        Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Incarnation, node.Id.Prefix)) == context.Self;
 
     public void OnOwnMember(Registration member, AddSubscriber request)
     {

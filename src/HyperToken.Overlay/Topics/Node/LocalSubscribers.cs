@@ -26,7 +26,8 @@ internal sealed class LocalSubscribers(TopicRouter router)
 
     /// <summary>Every member of a group.</summary>
     public IEnumerable<(Registration Member, HostRef Subscriber)> Members =>
-        _byRegistration.Where(each => each.Key.Kind == RegistrationKind.Member).Select(each => (each.Key, each.Value.Subscribers.GetAt(0).Key));
+        _byRegistration.Where(each => each.Key.Kind == RegistrationKind.Member).Select(each =>
+            (each.Key, each.Value.Subscribers.GetAt(0).Key));
 
     /// <summary>Returns one of this node's members of a group, or none.</summary>
     public HostRef MemberOf(SubscriptionKey group) =>
@@ -135,7 +136,8 @@ internal sealed class LocalSubscribers(TopicRouter router)
     private void Register(Registration registration, SubscriberSet subscriberSet)
     {
         _lastSearch = null;
-        router.Register(registration, Math.Min(subscriberSet.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
+        router.Register(
+            registration, Math.Min(subscriberSet.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
     }
 
     /// <summary>Callers do not know a group member's number, so the search ignores it.</summary>

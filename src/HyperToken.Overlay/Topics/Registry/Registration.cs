@@ -10,9 +10,11 @@ namespace HyperToken.Overlay.Topics;
 internal readonly record struct Registration(RegistrationKind Kind, string Name, string Label = "", ulong Member = 0)
 {
     /// <summary>Whether the listener reads from a log or runs a version without sessions. Both get only broadcasts.</summary>
-    public bool NeedsBroadcast => Kind is RegistrationKind.Named or RegistrationKind.Member or RegistrationKind.File or RegistrationKind.OlderPeer;
+    public bool NeedsBroadcast =>
+        Kind is RegistrationKind.Named or RegistrationKind.Member or RegistrationKind.File or RegistrationKind.OlderPeer;
 
-    public static Registration Of(RegistrationName? name) => name is null ? new(default, "") : new((RegistrationKind)name.Kind, name.Name, name.Label, name.Member);
+    public static Registration Of(RegistrationName? name) =>
+        name is null ? new(default, "") : new((RegistrationKind)name.Kind, name.Name, name.Label, name.Member);
 
     /// <summary>Whether a message that is published to a topic is for this listener.</summary>
     public bool Covers(string topic) => Kind switch

@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Holds the registrations of all nodes. It also remembers absent logs, because they fetch the missed messages when they return.</summary>
+/// <summary>
+/// Holds the registrations of all nodes. It also remembers absent logs, because they fetch the missed messages when they return.
+/// </summary>
 internal sealed class Registry(TopicContext context)
 {
     /// <summary>The name of a registration for all topics.</summary>
@@ -118,7 +120,10 @@ internal sealed class Registry(TopicContext context)
         var (node, registration) = (listener.Node, listener.Registration);
         if (_count >= MaxListeners && node != context.Self)
         {
-            context.Drop(1, nameof(MaxListeners), $"The network has more than {MaxListeners} subscriptions. Further ones get no selective topics from this node.");
+            context.Drop(
+                1,
+                nameof(MaxListeners),
+                $"The network has more than {MaxListeners} subscriptions. Further ones get no selective topics from this node.");
             return false;
         }
 
@@ -150,7 +155,8 @@ internal sealed class Registry(TopicContext context)
             AddAbsentLog(registration.Name, registration.Kind == RegistrationKind.OlderPeer ? context.Repair.Window : context.Log.KeepFor);
     }
 
-    private void CountChange(Registration registration) => GroupsVersion += registration.Kind is RegistrationKind.Member or RegistrationKind.Dispatcher ? 1 : 0;
+    private void CountChange(Registration registration) =>
+        GroupsVersion += registration.Kind is RegistrationKind.Member or RegistrationKind.Dispatcher ? 1 : 0;
 }
 
 /// <summary>A registration of one node.</summary>

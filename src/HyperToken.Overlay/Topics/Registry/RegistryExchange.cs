@@ -72,7 +72,10 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
             HasWorkers = context.Self.HasWorkers,
             Contact = ContactCodec.ToRecord(context.Contact).ToByteString(),
             Nodes = { others.Select(other => ByteString.CopyFrom(other.Id.ToByteArray())) },
-            AbsentLogs = { registry.AbsentLogs.ToDictionary(each => each.Key, each => (ulong)(each.Value - context.Now).TotalMilliseconds) },
+            AbsentLogs =
+            {
+                registry.AbsentLogs.ToDictionary(each => each.Key, each => (ulong)(each.Value - context.Now).TotalMilliseconds),
+            },
         };
         sessions.Send(node, new SessionItem { Hello = hello });
         SendRegistrations(node, registry.Of(context.Self).Select(own => own.Registration));
@@ -83,7 +86,10 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
     {
         (from.Name, from.Member, from.HasWorkers) =
             (hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)], hello.Member, hello.HasWorkers);
-        from.Contact = ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify()) ? contact : null;
+        from.Contact =
+            ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify())
+                ? contact
+                : null;
         sessions.OnHello(from);
         foreach (var id in hello.Nodes.Where(each => each.Length == PeerId.Size))
             sessions.Greet(new PeerId(id.Span));
@@ -115,7 +121,12 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
         var changes =
             from registration in registrations
             let own = registry.Find(context.Self, registration)
-            select new RegistrationCount { Name = registration.ToMessage(), Count = (uint)(own?.Count ?? 0), Since = to.Session!.RemoteTimeOf(own?.Since ?? context.Now) };
+            select new RegistrationCount
+            {
+                Name = registration.ToMessage(),
+                Count = (uint)(own?.Count ?? 0),
+                Since = to.Session!.RemoteTimeOf(own?.Since ?? context.Now),
+            };
         sessions.Send(to, new SessionItem { Registrations = new RegistrationList { Changes = { changes } } });
     }
 }

@@ -62,8 +62,8 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     public Instant LastReceivedAt { get; private set; }
 
     /// <summary>
-    /// The send time of the latest packet that is known to have arrived. Unlike <see cref="LastReceivedAt"/>, a process pause cannot make it too
-    /// recent.
+    /// The send time of the latest packet that is known to have arrived. Unlike <see cref="LastReceivedAt"/>, a process pause cannot make
+    /// it too recent.
     /// </summary>
     public Instant ReachedAt { get; private set; }
 
@@ -81,7 +81,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         Instant.EarliestOf(_probeAt, _pendingAck.Since + AckDelay, IsSilent ? Instant.Never : _probePendingSince + SilentAfter);
 
     /// <summary>The time at which items held back for batching must be sent, or null if there are none.</summary>
-    public Instant? PausedUntil => _unsent.Count is > 0 and < BatchThreshold && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt ? _pacer.NextSegmentAt : null;
+    public Instant? PausedUntil =>
+        _unsent.Count is > 0 and < BatchThreshold && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt
+            ? _pacer.NextSegmentAt
+            : null;
 
     /// <summary>The items that have not been sent yet, so the other side cannot have them.</summary>
     public IEnumerable<byte[]> Unsent => _unsent;

@@ -89,7 +89,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     public void OnHello(TopicNode from)
     {
         from.WasMember |= _members.Contains(from.Member);
-        foreach (var earlier in Nodes.Where(each => each.Member.Length > 0 && each.Member == from.Member && each.Incarnation < from.Incarnation).ToArray())
+        foreach (var earlier in Nodes.Where(each =>
+            each.Member.Length > 0 && each.Member == from.Member && each.Incarnation < from.Incarnation).ToArray())
             RemoveIncarnation(earlier, hasLeft: false);
     }
 
@@ -137,7 +138,10 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     {
         if (to.Session?.UnsentBytes > context.Repair.MaxBytes + BackPressureBytes)
         {
-            context.Drop(1, nameof(Offer), $"Node {to.Name} does not answer, and misses messages: more than hypertoken.broadcast.repair.max-bytes wait for it.");
+            context.Drop(
+                1,
+                nameof(Offer),
+                $"Node {to.Name} does not answer, and misses messages: more than hypertoken.broadcast.repair.max-bytes wait for it.");
             return;
         }
 
@@ -191,7 +195,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             return;
 
         // Offer limits the messages that wait for a node, but not the registrations.
-        foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.Repair.Window + Session.SilentAfter || each.Session.UnsentBytes > 4L * (context.Repair.MaxBytes + (64L << 20))).ToArray())
+        foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.Repair.Window + Session.SilentAfter
+            || each.Session.UnsentBytes > 4L * (context.Repair.MaxBytes + (64L << 20))).ToArray())
             Remove(node, hasLeft: false);
 
         // A process whose clock was set back has an earlier start time than the process that it has replaced.
@@ -252,7 +257,11 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         if (_nodes.Count >= MaxNodes)
         {
             HasOverflowed = true;
-            context.Drop(1, nameof(MaxNodes), $"The network has more than {MaxNodes} nodes. Selective topics are broadcast from now on; groups and registered actors miss the further nodes.");
+            context.Drop(
+                1,
+                nameof(MaxNodes),
+                $"The network has more than {MaxNodes} nodes. Selective topics are broadcast from now on; "
+                + "groups and registered actors miss the further nodes.");
             return null;
         }
 

@@ -4,8 +4,8 @@ using System.Globalization;
 namespace HyperToken.Relay.Admin;
 
 /// <summary>
-/// Collects the current values of all counters, up-down counters and gauges of some meters. It ignores histograms. The number of values per instrument is
-/// limited; further ones are dropped and counted.
+/// Collects the current values of all counters, up-down counters and gauges of some meters. It ignores histograms. The number of values per
+/// instrument is limited; further ones are dropped and counted.
 /// </summary>
 internal sealed class MetricsCollector : IDisposable
 {
@@ -51,7 +51,10 @@ internal sealed class MetricsCollector : IDisposable
             var metrics = new SortedDictionary<string, PrometheusMetric>(StringComparer.Ordinal)
             {
                 [DroppedName] = new(
-                    DroppedName, PrometheusType.Counter, "Values left out here, because one instrument had too many.", new Dictionary<string, double> { [""] = _dropped }),
+                    DroppedName,
+                    PrometheusType.Counter,
+                    "Values left out here, because one instrument had too many.",
+                    new Dictionary<string, double> { [""] = _dropped }),
             };
             foreach (var series in _series.Values.Where(series => series.Values.Count > 0))
                 metrics[series.Name] = metrics.TryGetValue(series.Name, out var same) ? series.MergedInto(same) : series.Metric();
@@ -134,7 +137,9 @@ internal sealed class MetricsCollector : IDisposable
 
         public PrometheusMetric Metric() => new(name, type, help, new Dictionary<string, double>(Values));
 
-        /// <summary>Adds the values to the metric of the same name. Several meters may use the name; if their types differ, the first one counts.</summary>
+        /// <summary>
+        /// Adds the values to the metric of the same name. Several meters may use the name; if their types differ, the first one counts.
+        /// </summary>
         public PrometheusMetric MergedInto(PrometheusMetric same)
         {
             if (same.Type != type)

@@ -17,13 +17,19 @@ internal static class PrometheusText
             if (metric.Help.Length > 0)
                 text.Append("# HELP ").Append(metric.Name).Append(' ').Append(EscapedHelp(metric.Help)).Append('\n');
 
-            text.Append("# TYPE ").Append(metric.Name).Append(' ').Append(metric.Type == PrometheusType.Counter ? "counter" : "gauge").Append('\n');
+            text.Append("# TYPE ")
+                .Append(metric.Name)
+                .Append(' ')
+                .Append(metric.Type == PrometheusType.Counter ? "counter" : "gauge")
+                .Append('\n');
             foreach (var (labels, value) in metric.Values)
                 text.Append(metric.Name).Append(labels).Append(' ').Append(FormatValue(value)).Append('\n');
         }
     }
 
-    /// <summary>Writes attributes as labels: <c>{name="value"}</c>, or nothing if there are none. If two names are written alike, the first counts.</summary>
+    /// <summary>
+    /// Writes attributes as labels: <c>{name="value"}</c>, or nothing if there are none. If two names are written alike, the first counts.
+    /// </summary>
     public static string Labels(ReadOnlySpan<KeyValuePair<string, object?>> attributes)
     {
         if (attributes.IsEmpty)
@@ -47,7 +53,9 @@ internal static class PrometheusText
     private static string EscapedLabel(string value) => EscapedHelp(value).Replace("\"", "\\\"", StringComparison.Ordinal);
 
     private static string EscapedHelp(string help) =>
-        help.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\r\n", "\n", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
+        help.Replace("\\", "\\\\", StringComparison.Ordinal)
+            .Replace("\r\n", "\n", StringComparison.Ordinal)
+            .Replace("\n", "\\n", StringComparison.Ordinal);
 
     private static string FormatValue(double value) => value switch
     {

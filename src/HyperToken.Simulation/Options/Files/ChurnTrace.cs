@@ -3,7 +3,8 @@ namespace HyperToken.Simulation.Options.Files;
 /// <summary>The absences of peers as a file lists them, in seconds from the start of the churn.</summary>
 internal sealed record ChurnTrace
 {
-    public const string Allowed = "a CSV file with the columns peer (a number from 0), leaves and returns (seconds; empty for never); or none";
+    public const string Allowed =
+        "a CSV file with the columns peer (a number from 0), leaves and returns (seconds; empty for never); or none";
 
     private const double LongestSeconds = 1e9;
     private static readonly TimeSpan Unit = TimeSpan.FromSeconds(1);
@@ -25,7 +26,8 @@ internal sealed record ChurnTrace
         var rows = table.Rows().Skip(1);
         var numbers = new CellNumbers(file, table.Separator, rows, columnIndexes);
         _absences = new List<Absence>(numbers.Rows);
-        _absences.AddRange(rows.Select(row => AbsenceIn(row.Line, row[columnIndexes[0]], row[columnIndexes[1]], row[columnIndexes[2]], numbers)));
+        _absences.AddRange(
+            rows.Select(row => AbsenceIn(row.Line, row[columnIndexes[0]], row[columnIndexes[1]], row[columnIndexes[2]], numbers)));
         _absences.Sort(Absence.Order);
         foreach (var (earlier, later) in _absences.Zip(_absences.Skip(1)))
         {

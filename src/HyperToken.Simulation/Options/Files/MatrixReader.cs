@@ -19,7 +19,8 @@ internal sealed class MatrixReader
     {
         (_file, _table) = (file, new CsvTable(file, MatrixLayout.IsFirstRow));
         (_names, _isHeaderAmbiguous) = MatrixLayout.Of(_table.FirstRow, _table.Rows().ElementAtOrDefault(1).Cells ?? []);
-        _numbers = new CellNumbers(file, _table.Separator, Rows, [.. Enumerable.Range(HeaderSize, _names?.Length ?? _table.FirstRow.Length)]);
+        _numbers = new CellNumbers(
+            file, _table.Separator, Rows, [.. Enumerable.Range(HeaderSize, _names?.Length ?? _table.FirstRow.Length)]);
     }
 
     public IEnumerable<string> Warnings => _table.Warnings.Concat(_numbers.Warnings).Concat(HeaderWarnings().Select(_file.Warning));

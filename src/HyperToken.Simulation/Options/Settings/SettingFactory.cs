@@ -121,7 +121,8 @@ internal sealed class SettingFactory(SettingGroup group)
         };
 
     /// <summary>Creates a setting for true or false.</summary>
-    public SimulationSetting Flag(string name, string description, Func<SimulationOptions, bool> get, Func<SimulationOptions, bool, SimulationOptions> set)
+    public SimulationSetting Flag(
+        string name, string description, Func<SimulationOptions, bool> get, Func<SimulationOptions, bool, SimulationOptions> set)
         => new(
             name,
             (options, text) => text switch { "true" => set(options, true), "false" => set(options, false), _ => null },

@@ -66,7 +66,8 @@ internal sealed class DecadeAxis : LogarithmicAxis
     private static readonly double[] Round = [1, 2, 5];
     private static readonly double[] Each = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
-    public override void GetTickValues(out IList<double> majorLabelValues, out IList<double> majorTickValues, out IList<double> minorTickValues)
+    public override void GetTickValues(
+        out IList<double> majorLabelValues, out IList<double> majorTickValues, out IList<double> minorTickValues)
     {
         var decades = Math.Log10(ActualMaximum / ActualMinimum);
         majorTickValues = Multiples(decades <= FewDecades ? Round : [1]);
@@ -78,7 +79,8 @@ internal sealed class DecadeAxis : LogarithmicAxis
     {
         var values = new List<double>();
         for (var power = (int)Math.Floor(Math.Log10(ActualMinimum)); power <= Math.Ceiling(Math.Log10(ActualMaximum)); power++)
-            values.AddRange(steps.Select(step => step * Math.Pow(10, power)).Where(value => value >= ActualMinimum && value <= ActualMaximum));
+            values.AddRange(
+                steps.Select(step => step * Math.Pow(10, power)).Where(value => value >= ActualMinimum && value <= ActualMaximum));
 
         return values;
     }

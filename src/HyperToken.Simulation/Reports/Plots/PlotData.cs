@@ -33,7 +33,8 @@ internal sealed class PlotData
 
         // Large networks are built warm by default, so one line may mix warm and protocol builds.
         _hasBuilds = results.GroupBy(result => result.Peers).Any(size => size.Select(result => result.Build).Distinct().Skip(1).Any());
-        Lines = [.. results.GroupBy(NameOf).Select(line => new PlotLine(line.Key, [.. line.GroupBy(PositionOf).OrderBy(point => point.Key)]))];
+        Lines =
+            [.. results.GroupBy(NameOf).Select(line => new PlotLine(line.Key, [.. line.GroupBy(PositionOf).OrderBy(point => point.Key)]))];
     }
 
     /// <summary>The lines in the order of the runs.</summary>

@@ -63,8 +63,11 @@ public static class ResultPlots
         if (data.Lines.Count == 0)
             return null;
 
-        var longest = data.Lines.SelectMany(line => line.Points).SelectMany(point => point).Max(result => result.LatencyCdf![^1].Milliseconds);
-        var plot = new LinePlot("Latency of delivery", $"share of the expected peers reached within a time, from publishing to the first copy{Averaged(data)}")
+        var longest = data.Lines.SelectMany(line => line.Points)
+            .SelectMany(point => point)
+            .Max(result => result.LatencyCdf![^1].Milliseconds);
+        var plot = new LinePlot(
+            "Latency of delivery", $"share of the expected peers reached within a time, from publishing to the first copy{Averaged(data)}")
             .Axes(new PlotAxis("milliseconds", 0, longest * 1.04), new PlotAxis("peers reached, %", 0, 102));
         foreach (var (number, line) in data.Lines.Index())
         {
@@ -72,7 +75,9 @@ public static class ResultPlots
             {
                 // The colour identifies the line, as in the other plots. If there is only one line, it identifies the point instead.
                 var (color, style) = data.Lines.Count > 1 ? (number, place) : (place, 0);
-                plot.Add(new PlotSeries($"{line.Name}, {data.NameOf(point)}", Average([.. point], longest)) { Color = color, Style = style }, markers: false);
+                plot.Add(
+                    new PlotSeries($"{line.Name}, {data.NameOf(point)}", Average([.. point], longest)) { Color = color, Style = style },
+                    markers: false);
             }
         }
 
@@ -101,7 +106,10 @@ public static class ResultPlots
         return plot;
 
         PlotPoint Point(IGrouping<double, SimulationResult> point) =>
-            new(point.Key, point.Average(result => figure(result)!.Value)) { Range = (point.Min(result => range(result).Min), point.Max(result => range(result).Max)) };
+            new(point.Key, point.Average(result => figure(result)!.Value))
+            {
+                Range = (point.Min(result => range(result).Min), point.Max(result => range(result).Max)),
+            };
     }
 
     private static string Averaged(PlotData data) => data.HasSeeds ? "; random seeds averaged" : "";
@@ -110,7 +118,11 @@ public static class ResultPlots
     private static List<PlotPoint> Average(IReadOnlyList<SimulationResult> seeds, double longest)
     {
         if (seeds is [var only])
-            return [new PlotPoint(only.LatencyCdf![0].Milliseconds, 0), .. only.LatencyCdf.Select(point => new PlotPoint(point.Milliseconds, point.Share * 100))];
+            return
+            [
+                new PlotPoint(only.LatencyCdf![0].Milliseconds, 0),
+                .. only.LatencyCdf.Select(point => new PlotPoint(point.Milliseconds, point.Share * 100)),
+            ];
 
         var last = seeds.Max(seed => seed.LatencyCdf![^1].Milliseconds);
         return

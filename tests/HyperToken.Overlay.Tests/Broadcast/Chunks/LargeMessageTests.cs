@@ -53,7 +53,8 @@ public sealed class LargeMessageTests
             Assert.DoesNotContain(to.Id, old);
         };
         var origin = Enumerable.Range(0, 60).First(index =>
-            !old.Contains(network.Nodes[index].Id) && old.Any(id => network.Nodes[index].Peer.Peer.Neighbours.Table.Contains(id)) == (k == 20));
+            !old.Contains(network.Nodes[index].Id)
+            && old.Any(id => network.Nodes[index].Peer.Peer.Neighbours.Table.Contains(id)) == (k == 20));
         Publish(network, origin);
 
         AssertDelivered(network, TimeSpan.FromSeconds(60));

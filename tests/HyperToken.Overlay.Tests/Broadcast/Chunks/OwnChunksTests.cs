@@ -70,7 +70,12 @@ public sealed class OwnChunksTests
         var film = new EnvelopeBody(Ids.Of(1), 1, 1, 0, "film", new byte[100_000]);
         var chunks = Overlay.Broadcast.Chunks.Chunk.Split(film, first: 1);
         foreach (var body in (EnvelopeBody[])[chunks[0], film, .. chunks[1..]])
-            _router.Receive(new Contact(Ids.Of(2)), new BroadcastFrame(new HopHeader(body.Id, BroadcastPlan.Repair, 0, 1), Envelope.Seal(body)), _neighbours, Instant.Zero, _output);
+            _router.Receive(
+                new Contact(Ids.Of(2)),
+                new BroadcastFrame(new HopHeader(body.Id, BroadcastPlan.Repair, 0, 1), Envelope.Seal(body)),
+                _neighbours,
+                Instant.Zero,
+                _output);
 
         Assert.Equal(film.Id, Assert.Single(_output.Delivered).Body.Id);
         Assert.Single(_output.Signals.OfType<PartReceived>());

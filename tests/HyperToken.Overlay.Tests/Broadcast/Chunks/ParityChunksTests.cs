@@ -87,7 +87,9 @@ public sealed class ParityChunksTests
         network.RunFor(TimeSpan.FromSeconds(60));
 
         Assert.InRange(parities, 1, 120);
-        Assert.All(network.Nodes.Where(node => node != origin), node => Assert.True(Assert.Single(node.Delivered).Payload.Span.SequenceEqual(film.Span)));
+        Assert.All(
+            network.Nodes.Where(node => node != origin),
+            node => Assert.True(Assert.Single(node.Delivered).Payload.Span.SequenceEqual(film.Span)));
     }
 
     private static EnvelopeBody Whole(RandomSource random, int chunks)

@@ -83,7 +83,9 @@ public sealed class PartialMessagesTests
     [Fact]
     public void A_message_that_was_given_up_should_not_begin_anew_and_push_out_others()
     {
-        var messages = Enumerable.Range(1, 4).Select(number => Chunk.Split(Whole(origin: 1) with { Sequence = (ulong)number }, 100 * (ulong)number)).ToArray();
+        var messages = Enumerable.Range(1, 4)
+            .Select(number => Chunk.Split(Whole(origin: 1) with { Sequence = (ulong)number }, 100 * (ulong)number))
+            .ToArray();
         foreach (var chunks in messages)
             _partial.Add(chunks[0], _now, _output);
 

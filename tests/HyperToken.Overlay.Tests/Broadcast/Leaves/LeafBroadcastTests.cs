@@ -118,7 +118,11 @@ public sealed class LeafBroadcastTests
     {
         BecomeSupernode();
         var body = new EnvelopeBody(Leaves[0].Id, 1, 1, _now.Micros, "t", new byte[1]);
-        Receive(Leaves[0], new BroadcastFrame(new HopHeader(body.Id, BroadcastPlan.Supernode, 60, 1, 256, WantsReach: true), Envelope.FromWire(Envelope.Seal(body).Bytes)));
+        Receive(
+            Leaves[0],
+            new BroadcastFrame(
+                new HopHeader(body.Id, BroadcastPlan.Supernode, 60, 1, 256, WantsReach: true),
+                Envelope.FromWire(Envelope.Seal(body).Bytes)));
         Assert.Equal(1u + 2u, Assert.Single(_output.TakeSent<AckFrame>()).Frame.Reached);
     }
 
@@ -282,7 +286,8 @@ public sealed class LeafBroadcastTests
         _now = end;
     }
 
-    private EnvelopeBody Body(ulong sequence = 1, PeerId? origin = null) => new(origin ?? Ids.Of(77), 1, sequence, _now.Micros, "line", new byte[10]);
+    private EnvelopeBody Body(ulong sequence = 1, PeerId? origin = null) =>
+        new(origin ?? Ids.Of(77), 1, sequence, _now.Micros, "line", new byte[10]);
 
     private static BroadcastFrame Payload(EnvelopeBody body, int height) =>
         new(new HopHeader(body.Id, BroadcastPlan.Supernode, 60, 1, (ushort)height), Envelope.FromWire(Envelope.Seal(body).Bytes));

@@ -49,9 +49,11 @@ public sealed class PackCodecTests
         var messages = Arbitrary(new RandomSource(seed));
         var pack = Messages.Envelope.Parser.ParseFrom(PackCodec.Encode(messages, proof: null));
 
-        Assert.Equal(messages.Select(message => message.Payload.ToArray()), pack.Pack.Messages.Select(message => message.Payload.ToByteArray()));
+        Assert.Equal(
+            messages.Select(message => message.Payload.ToArray()), pack.Pack.Messages.Select(message => message.Payload.ToByteArray()));
         Assert.Equal(messages.Select(Describe), Envelope.FromWire(pack.ToByteArray()).OpenAll().Select(Describe));
-        Assert.All(messages.Select(EnvelopeCodec.EncodeBody), body => Assert.Equal(Messages.Body.Parser.ParseFrom(body).ToByteArray(), body));
+        Assert.All(
+            messages.Select(EnvelopeCodec.EncodeBody), body => Assert.Equal(Messages.Body.Parser.ParseFrom(body).ToByteArray(), body));
     }
 
     [Theory]
@@ -97,9 +99,11 @@ public sealed class PackCodecTests
     }
 
     private static IEnumerable<EnvelopeBody> Unpack(Envelope envelope) =>
-        Pack.Unpack(new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope)).Select(frame => Assert.Single(frame.Envelope.OpenAll()));
+        Pack.Unpack(new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope)).Select(frame =>
+            Assert.Single(frame.Envelope.OpenAll()));
 
-    private static string Describe(EnvelopeBody message) => $"{message with { Payload = default }} {Convert.ToHexString(message.Payload.Span)}";
+    private static string Describe(EnvelopeBody message) =>
+        $"{message with { Payload = default }} {Convert.ToHexString(message.Payload.Span)}";
 
     private static EnvelopeBody[] Arbitrary(RandomSource random, int most = Pack.MaxMessages)
     {

@@ -34,7 +34,9 @@ public sealed class PackNetworkTests
         network.CanReach = static (_, _) => true;
         network.RunFor(TimeSpan.FromSeconds(90));
 
-        Assert.All(network.Nodes.SkipLast(1), node => Assert.Equal(Enumerable.Range(1, Messages), node.Delivered.Select(body => (int)body.Sequence).Order()));
+        Assert.All(
+            network.Nodes.SkipLast(1),
+            node => Assert.Equal(Enumerable.Range(1, Messages), node.Delivered.Select(body => (int)body.Sequence).Order()));
         Assert.InRange(frames, 1, Messages * network.Nodes.Count / 10);
     }
 }

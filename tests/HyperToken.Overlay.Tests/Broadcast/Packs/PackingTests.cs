@@ -130,7 +130,11 @@ public sealed class PackingTests : IDisposable
     [Fact]
     public void Packs_should_keep_the_distance_that_linger_asks_for()
     {
-        var settings = new PeerSettings { Strategy = RoutingStrategy.Naive, Broadcast = new BroadcastSettings { Linger = TimeSpan.FromMilliseconds(25) } };
+        var settings = new PeerSettings
+        {
+            Strategy = RoutingStrategy.Naive,
+            Broadcast = new BroadcastSettings { Linger = TimeSpan.FromMilliseconds(25) },
+        };
         using var peer = new SignedPeer("patient", settings);
         peer.Meet(_bob.Contact, _now);
         for (var i = 0; i <= 50; i++)

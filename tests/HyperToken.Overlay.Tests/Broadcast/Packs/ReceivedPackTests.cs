@@ -24,12 +24,14 @@ public sealed class ReceivedPackTests : IDisposable
     {
         _bob.Meet(_carol.Contact, Now);
         _bob.Peer.Receive(_carol.Contact, new PingFrame(1), Now);
-        EnvelopeBody[] messages = [.. Enumerable.Range(0, Messages).Select(i => new EnvelopeBody(_alice.Keys.Id, 1, (ulong)i + 1, 0, "line", new byte[i]))];
+        EnvelopeBody[] messages =
+            [.. Enumerable.Range(0, Messages).Select(i => new EnvelopeBody(_alice.Keys.Id, 1, (ulong)i + 1, 0, "line", new byte[i]))];
         var envelope = Envelope.Seal(messages, new MessageSigner(_alice.Keys).Prove(messages));
         _pack = new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, TimeToLive: 9, Hops: 1), envelope);
     }
 
-    private BroadcastFrame Forged => _pack with { Envelope = Envelope.FromWire((byte[])[.. _pack.Envelope.Bytes.Span[..^8], .. new byte[8]]) };
+    private BroadcastFrame Forged =>
+        _pack with { Envelope = Envelope.FromWire((byte[])[.. _pack.Envelope.Bytes.Span[..^8], .. new byte[8]]) };
 
     public void Dispose() => Array.ForEach([_alice, _bob, _carol], peer => peer.Dispose());
 
@@ -44,7 +46,8 @@ public sealed class ReceivedPackTests : IDisposable
         strict.Host.Sent.Clear();
         strict.Peer.Receive(_alice.Contact, _pack, Now);
         Assert.Equal(_pack.Header.Id, Assert.Single(strict.Host.TakeSent<AckFrame>()).Frame.Id);
-        Assert.All([.. singles, _pack], again => Assert.Equal(FrameVerdict.DuplicatePayload, strict.Peer.Receive(_carol.Contact, again, Now)));
+        Assert.All(
+            [.. singles, _pack], again => Assert.Equal(FrameVerdict.DuplicatePayload, strict.Peer.Receive(_carol.Contact, again, Now)));
         Assert.Equal(Enumerable.Range(0, Messages), strict.Host.Delivered.Select(delivered => delivered.Body.Payload.Length).Order());
         Assert.Equal(1, strict.Counters.SignatureChecks);
     }
@@ -76,10 +79,12 @@ public sealed class ReceivedPackTests : IDisposable
     [InlineData(false, true, SignaturePolicy.On, 1)]
     [InlineData(true, false, SignaturePolicy.On, 1)]
     [InlineData(true, true, SignaturePolicy.Required, 1)]
-    public void Only_the_origins_own_trusted_link_should_save_the_check(bool isTrusted, bool isFromOrigin, SignaturePolicy policy, int checks)
+    public void Only_the_origins_own_trusted_link_should_save_the_check(
+        bool isTrusted, bool isFromOrigin, SignaturePolicy policy, int checks)
     {
         using var receiver = new SignedPeer("receiver", new PeerSettings { Signatures = policy });
-        receiver.Peer.Peer.Receive((isFromOrigin ? _alice : _carol).Contact, _pack, isTrusted ? LinkTrust.Cluster : LinkTrust.None, Now, receiver.Host);
+        receiver.Peer.Peer.Receive(
+            (isFromOrigin ? _alice : _carol).Contact, _pack, isTrusted ? LinkTrust.Cluster : LinkTrust.None, Now, receiver.Host);
 
         Assert.Equal((Messages, checks), (receiver.Host.Delivered.Count, receiver.Counters.SignatureChecks));
     }
@@ -115,7 +120,8 @@ public sealed class ReceivedPackTests : IDisposable
         {
             EnvelopeBody[] messages = [new(_alice.Keys.Id, Incarnation: 2, (ulong)number, 0, "line", new byte[1])];
             var envelope = Envelope.Seal([messages[0] with { Type = "other" }], new MessageSigner(_alice.Keys).Prove(messages));
-            return _bob.Peer.Peer.Receive(_alice.Contact, new BroadcastFrame(_pack.Header with { Id = envelope.Id }, envelope), LinkTrust.Key, Now, _bob.Host);
+            return _bob.Peer.Peer.Receive(
+                _alice.Contact, new BroadcastFrame(_pack.Header with { Id = envelope.Id }, envelope), LinkTrust.Key, Now, _bob.Host);
         }).ToArray();
 
         var planted = Array.IndexOf(verdicts, FrameVerdict.Malformed);

@@ -25,7 +25,8 @@ public sealed class DigestBuilderTests
         }
 
         var streams = _builder.Build(window, 0, window.Count, TimeSpan.MaxValue, At(seconds));
-        var named = streams.SelectMany(stream => stream.Ranges.SelectMany(range => Sequences(range).Select(i => (stream.Stream, i)))).ToList();
+        var named = streams.SelectMany(stream => stream.Ranges.SelectMany(range => Sequences(range).Select(i => (stream.Stream, i))))
+            .ToList();
         Assert.Equal(names.Count, named.Count);
         Assert.Equal(names, named.ToHashSet());
 

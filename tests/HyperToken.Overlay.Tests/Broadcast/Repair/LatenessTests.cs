@@ -54,7 +54,9 @@ public sealed class LatenessTests : RepairTestKit
 
         Pass(TimeSpan.FromSeconds(1));
         _side.Exchange.OnDigest(Other, Digest(all), Turn);
-        Assert.Equal([new SequenceRange(4, (ulong)chunks.Length)], Assert.Single(Assert.Single(_output.TakeSent<FetchFrame>()).Frame.Streams).Ranges);
+        Assert.Equal(
+            [new SequenceRange(4, (ulong)chunks.Length)],
+            Assert.Single(Assert.Single(_output.TakeSent<FetchFrame>()).Frame.Streams).Ranges);
     }
 
     [Fact]

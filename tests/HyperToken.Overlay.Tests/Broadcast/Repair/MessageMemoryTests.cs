@@ -8,7 +8,8 @@ namespace HyperToken.Overlay.Tests.Broadcast.Repair;
 
 public sealed class MessageMemoryTests
 {
-    private static readonly RepairSettings Small = new() { MaxMessages = 20, MaxBytes = 1 << 20, MaxStreams = 5, MaxStreamGaps = 4, MaxGaps = 6 };
+    private static readonly RepairSettings Small =
+        new() { MaxMessages = 20, MaxBytes = 1 << 20, MaxStreams = 5, MaxStreamGaps = 4, MaxGaps = 6 };
     private readonly PeerCounters _counters = new();
 
     [Fact]
@@ -54,7 +55,9 @@ public sealed class MessageMemoryTests
         Assert.Equal(MemoryVerdict.Known, Hold(memory, Message(1, 1), 200, out _));
     }
 
-    /// <summary>A peer that has just started would take a message that seems older than itself for one from before its time, and never ask for it.</summary>
+    /// <summary>
+    /// A peer that has just started would take a message that seems older than itself for one from before its time, and never ask for it.
+    /// </summary>
     [Fact]
     public void A_message_should_not_seem_older_than_it_is_however_many_peers_pass_it_on_late()
     {
@@ -236,7 +239,8 @@ public sealed class MessageMemoryTests
     }
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 200, EndSize = 400)]
-    public void Nothing_should_be_taken_twice_within_the_retention_and_nothing_should_outgrow_its_limit((byte Origin, byte Sequence, byte Pause)[] steps)
+    public void Nothing_should_be_taken_twice_within_the_retention_and_nothing_should_outgrow_its_limit(
+        (byte Origin, byte Sequence, byte Pause)[] steps)
     {
         var memory = Memory(Small);
         var takenAt = new Dictionary<(int, int), int>();
@@ -252,7 +256,9 @@ public sealed class MessageMemoryTests
                 takenAt[key] = seconds;
             }
 
-            Assert.Equal(verdict == MemoryVerdict.New || (verdict == MemoryVerdict.Known && memory.Find(held?.Id ?? default) is not null), held is not null);
+            Assert.Equal(
+                verdict == MemoryVerdict.New || (verdict == MemoryVerdict.Known && memory.Find(held?.Id ?? default) is not null),
+                held is not null);
             Assert.InRange(memory.Count, 0, 20);
             Assert.InRange(memory.Streams, 1, 5);
             Assert.InRange(memory.Gaps, 0, 6);

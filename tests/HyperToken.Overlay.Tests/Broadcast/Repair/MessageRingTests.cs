@@ -30,7 +30,8 @@ public sealed class MessageRingTests
 
             Assert.Equal(model, Enumerable.Range(0, window.Count).Select(place => window[place]));
             Assert.All(model, message => Assert.Same(message, window.Find(message.Id)));
-            Assert.Null(window.Find(Envelopes[i + 1 < Envelopes.Length ? i + 1 : 0].Id) is { } found && !model.Contains(found) ? found : null);
+            Assert.Null(
+                window.Find(Envelopes[i + 1 < Envelopes.Length ? i + 1 : 0].Id) is { } found && !model.Contains(found) ? found : null);
             var since = new Instant(i / 4);
             Assert.Equal(model.Count(message => message.ReceivedAt < since), window.FirstSince(since));
         }

@@ -39,7 +39,8 @@ public sealed class RepairExchangeTests : RepairTestKit
         Pass(TimeSpan.FromSeconds(5));
         Hold(side, Message(1, 2));
         var told = Told(side, seconds: 14);
-        Assert.All(told.Where(digest => digest.At - startedAt < TimeSpan.FromSeconds(10)), digest => Assert.Equal(startedAt, Since(digest)));
+        Assert.All(
+            told.Where(digest => digest.At - startedAt < TimeSpan.FromSeconds(10)), digest => Assert.Equal(startedAt, Since(digest)));
         Assert.Contains(told, digest => digest.Frame.SpanMillis == 10_000);
     }
 
@@ -54,7 +55,9 @@ public sealed class RepairExchangeTests : RepairTestKit
         }
 
         // Mostly the newest messages, and from time to time all that are kept.
-        var told = Told(side, seconds: 15).Where(digest => digest.At > At(1002)).Select(digest => (digest.Frame.Streams[0].Ranges[0].First, Since(digest)));
+        var told = Told(side, seconds: 15)
+            .Where(digest => digest.At > At(1002))
+            .Select(digest => (digest.Frame.Streams[0].Ranges[0].First, Since(digest)));
         Assert.Equal(
             [(51UL, At(1000) + TimeSpan.FromMilliseconds(490)), (81UL, At(1000) + TimeSpan.FromMilliseconds(800))],
             told.Distinct().OrderBy(digest => digest.First).ToArray());
@@ -255,7 +258,8 @@ public sealed class RepairExchangeTests : RepairTestKit
     [Theory]
     [InlineData(16_000, true)]
     [InlineData(18_000, false)]
-    public void What_was_published_after_the_start_should_be_fetched_though_it_is_listed_with_what_came_long_before(uint newestAge, bool isFetched)
+    public void What_was_published_after_the_start_should_be_fetched_though_it_is_listed_with_what_came_long_before(
+        uint newestAge, bool isFetched)
     {
         var side = new Side();
         side.Exchange.OnStarted(_now);

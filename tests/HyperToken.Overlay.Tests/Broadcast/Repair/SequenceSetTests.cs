@@ -45,7 +45,9 @@ public sealed class SequenceSetTests
                 missing.Add(next);
         }
 
-        var expected = Enumerable.Range(1 + from, Math.Max(0, to - from)).Select(i => (ulong)i).Where(i => i > set.Floor && !set.Contains(i));
+        var expected = Enumerable.Range(1 + from, Math.Max(0, to - from))
+            .Select(i => (ulong)i)
+            .Where(i => i > set.Floor && !set.Contains(i));
         Assert.Equal(expected, missing);
     }
 

@@ -89,7 +89,8 @@ public sealed class SignedMessageTests : IDisposable
         var old = new EnvelopeBody(Ids.Of(1), 1, 1, 0, "line", default);
         Assert.Equal(FrameVerdict.NewPayload, PassOn(Frame(Envelope.Seal(old))));
 
-        using var strict = new SignedPeer("strict", new PeerSettings { Strategy = RoutingStrategy.Naive, Signatures = SignaturePolicy.Required });
+        using var strict = new SignedPeer(
+            "strict", new PeerSettings { Strategy = RoutingStrategy.Naive, Signatures = SignaturePolicy.Required });
         strict.Peer.Receive(_mallory.Contact, Frame(Envelope.Seal(old)), _now);
         Assert.Empty(strict.Host.Delivered);
     }
@@ -123,7 +124,8 @@ public sealed class SignedMessageTests : IDisposable
         PassOn(frames[0]);
 
         Assert.True(frames[1].Envelope.TryOpen(out var body));
-        Assert.Equal(FrameVerdict.Malformed, PassOn(Frame(Envelope.Seal(body with { Proof = body.Proof! with { Point = _mallory.Keys.Point } }))));
+        Assert.Equal(
+            FrameVerdict.Malformed, PassOn(Frame(Envelope.Seal(body with { Proof = body.Proof! with { Point = _mallory.Keys.Point } }))));
         Assert.Equal(FrameVerdict.NewPayload, PassOn(frames[1]));
     }
 
@@ -138,7 +140,9 @@ public sealed class SignedMessageTests : IDisposable
 
         // Peers of version 0.1 skip such a field, and this one refuses it.
         var odd = Envelope.FromWire((byte[])[.. frame.Envelope.Bytes.Span, 0x7B, 0x7C]);
-        Assert.All([changed, odd], envelope => Assert.Equal(FrameVerdict.DuplicatePayload, _bob.Peer.Receive(old, frame with { Envelope = envelope }, _now)));
+        Assert.All(
+            [changed, odd],
+            envelope => Assert.Equal(FrameVerdict.DuplicatePayload, _bob.Peer.Receive(old, frame with { Envelope = envelope }, _now)));
         Assert.Empty(_bob.Host.Delivered);
 
         _bob.Peer.Receive(old, frame, _now);

@@ -4,7 +4,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Signatures;
 
-/// <summary>However much a peer has said, nothing waits for company while nothing else is on its way. No time passes in these tests.</summary>
+/// <summary>
+/// However much a peer has said, nothing waits for company while nothing else is on its way. No time passes in these tests.
+/// </summary>
 public sealed class WaitingForSignatureTests : IDisposable
 {
     private const int Messages = 3 * MessageSigner.Burst;

@@ -92,7 +92,9 @@ public sealed class DelegateChoiceTests
         foreach (var contact in Contacts[1..])
             _scores.RecordFault(contact.Id, Instant.Zero);
 
-        Assert.Equal([Contacts[0].Id], Chosen([.. Contacts.Select((contact, i) => Candidate(contact, micros: i == 0 ? 20_000 : 1_000))], NoDial).Keys);
+        Assert.Equal(
+            [Contacts[0].Id],
+            Chosen([.. Contacts.Select((contact, i) => Candidate(contact, micros: i == 0 ? 20_000 : 1_000))], NoDial).Keys);
     }
 
     [Fact]
@@ -104,7 +106,8 @@ public sealed class DelegateChoiceTests
 
     private static Candidate[] ByDistance() => Contacts.Select((contact, i) => Candidate(contact, micros: 1_000 * (i + 1))).ToArray();
 
-    private Contact? Choose(Candidate[] candidates, TreeSettings settings) => DelegateChoice.Of(candidates, settings, new Turn(_neighbours, Instant.Zero, new RecordingOutput()), _random, _scores);
+    private Contact? Choose(Candidate[] candidates, TreeSettings settings) =>
+        DelegateChoice.Of(candidates, settings, new Turn(_neighbours, Instant.Zero, new RecordingOutput()), _random, _scores);
 
     private Dictionary<PeerId, int> Chosen(Candidate[] candidates, TreeSettings settings) =>
         Enumerable.Range(0, Draws).Select(_ => Choose(candidates, settings)!.Id).CountBy(id => id).ToDictionary();

@@ -216,12 +216,14 @@ public sealed class ResponseTimeoutsTests
     {
         Measure(10);
         for (var second = 1; second <= seconds; second++)
-            _timeouts.RecordRoundTrip(Contact, TimeSpan.FromMilliseconds(300), _neighbours.Table, Instant.Zero + TimeSpan.FromSeconds(second));
+            _timeouts.RecordRoundTrip(
+                Contact, TimeSpan.FromMilliseconds(300), _neighbours.Table, Instant.Zero + TimeSpan.FromSeconds(second));
 
         Assert.Equal(areLate, _timeouts.AreLate);
     }
 
-    private void Measure(int millis) => _timeouts.RecordRoundTrip(Contact, TimeSpan.FromMilliseconds(millis), _neighbours.Table, Instant.Zero);
+    private void Measure(int millis) =>
+        _timeouts.RecordRoundTrip(Contact, TimeSpan.FromMilliseconds(millis), _neighbours.Table, Instant.Zero);
 
     private void TableKnows(int millis)
     {

@@ -19,7 +19,10 @@ public sealed class SubtreeSplitTests
         var table = TreeTables.Random(seed, size * 4, suspectPercent: (int)(seed % 40));
         Divide(table, from: lowest, below: PeerId.Bits, fanOut);
 
-        var served = Tables.All(table).Select(entry => entry.Contact.Id).Where(id => table.Self.DistanceTo(id).BucketIndex >= lowest).ToList();
+        var served = Tables.All(table)
+            .Select(entry => entry.Contact.Id)
+            .Where(id => table.Self.DistanceTo(id).BucketIndex >= lowest)
+            .ToList();
         var held = Parts().SelectMany(part => Contacts(part)).ToList();
         Assert.Equal(served.ToHashSet(), held.ToHashSet());
         Assert.Equal(served.Count, held.Count);

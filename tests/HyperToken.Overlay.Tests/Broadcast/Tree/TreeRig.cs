@@ -16,7 +16,8 @@ internal sealed class TreeRig
 
     public TreeRig(IEnumerable<Contact> contacts, TreeSettings? tree = null, RepairSettings? repair = null)
     {
-        var settings = new BroadcastSettings { Tree = tree ?? new TreeSettings { PeersPerCheck = 0 }, Repair = repair ?? new RepairSettings() };
+        var settings =
+            new BroadcastSettings { Tree = tree ?? new TreeSettings { PeersPerCheck = 0 }, Repair = repair ?? new RepairSettings() };
         Neighbours = new PeerNeighbours(Tables.Snapshot(TreeTables.Self, contacts));
         foreach (var entry in Tables.All(Neighbours.Table))
             Neighbours.Opened(entry.Contact);
@@ -45,10 +46,17 @@ internal sealed class TreeRig
     }
 
     /// <summary>Creates a message from another peer.</summary>
-    public EnvelopeBody Body(PeerId origin, int payloadBytes = 10) => new(origin, 1, ++_sequence, Now.Micros, "line", new byte[payloadBytes]);
+    public EnvelopeBody Body(PeerId origin, int payloadBytes = 10) =>
+        new(origin, 1, ++_sequence, Now.Micros, "line", new byte[payloadBytes]);
 
     public ReceiveOutcome Receive(
-        Contact from, EnvelopeBody body, int height, BroadcastPlan plan = BroadcastPlan.Tree, byte timeToLive = 60, bool wantsReach = false, byte age = 0)
+        Contact from,
+        EnvelopeBody body,
+        int height,
+        BroadcastPlan plan = BroadcastPlan.Tree,
+        byte timeToLive = 60,
+        bool wantsReach = false,
+        byte age = 0)
     {
         // Under the repair plan, the time to live holds the age. It is that of a new message unless another one is given.
         var header = new HopHeader(

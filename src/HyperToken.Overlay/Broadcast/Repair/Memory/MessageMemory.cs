@@ -213,7 +213,8 @@ public sealed class MessageMemory
         }
 
         var first = messages[0];
-        _streams.OwnPosition = _streams.Find(first.Chunk is null ? envelope.Stream : StreamId.Of(first.Origin, Chunk.OtherStream(first.Incarnation)));
+        _streams.OwnPosition = _streams.Find(
+            first.Chunk is null ? envelope.Stream : StreamId.Of(first.Origin, Chunk.OtherStream(first.Incarnation)));
         return held!;
     }
 
@@ -367,7 +368,9 @@ public sealed class MessageMemory
         Bytes += message.Length;
         _archive?.OnAdded(message);
         message.Envelope.DropContent();
-        var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan ? MaxInFlood : _settings.MaxMessages;
+        var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan
+            ? MaxInFlood
+            : _settings.MaxMessages;
         while (_window.Count > 1 && (_window.Count > Math.Min(max, _settings.MaxMessages) || Bytes > _settings.MaxBytes))
         {
             _evictedUntil = _window[0].ReceivedAt;
@@ -385,21 +388,4 @@ public sealed class MessageMemory
         Bytes -= oldest.Length;
         _archive?.OnRemoved(oldest);
     }
-}
-
-/// <summary>The result of checking a message against a <see cref="MessageMemory"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MemoryVerdict
-{
-    /// <summary>The message is new. It is kept now and must be delivered.</summary>
-    New = 0,
-
-    /// <summary>The message was received before.</summary>
-    Known,
-
-    /// <summary>The message is so old that duplicates can no longer be detected. It must not be delivered.</summary>
-    TooOld,
-
-    /// <summary>The stream table is full. Messages of a new stream are rejected, because duplicates could not be detected.</summary>
-    NoRoom,
 }

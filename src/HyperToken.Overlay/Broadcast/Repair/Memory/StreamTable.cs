@@ -24,7 +24,9 @@ internal sealed class StreamTable(RepairSettings settings)
     /// <summary>The number of gaps over all streams. Callers that change a record must update it.</summary>
     public int Gaps { get; set; }
 
-    /// <summary>The position of the peer's own stream, or -1. It is never removed, so a log that starts later knows which messages are old.</summary>
+    /// <summary>
+    /// The position of the peer's own stream, or -1. It is never removed, so a log that starts later knows which messages are old.
+    /// </summary>
     public int OwnPosition { get; set; } = -1;
 
     public ref StreamRecord this[int position] => ref _records[position];

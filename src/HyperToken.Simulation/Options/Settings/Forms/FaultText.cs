@@ -94,24 +94,28 @@ internal static class SlowLinesText
 /// </summary>
 internal static class HostileText
 {
-    public const string Allowed = "P[@CONDUCT] with P 0 to 0.9 and CONDUCT one or more of drop, delay, claim, lie and crowd, joined by +; or none";
+    public const string Allowed =
+        "P[@CONDUCT] with P 0 to 0.9 and CONDUCT one or more of drop, delay, claim, lie and crowd, joined by +; or none";
     private static readonly NumberRange Shares = new(0, 0.9);
     private static readonly HostileConduct Usual = new HostileOptions(0).Conduct;
 
     public static HostileOptions? Read(string text) => text.Split('@') switch
     {
         [var share] when NumberText.Read(share) is { } part => new HostileOptions(part),
-        [var share, var conduct] when NumberText.Read(share) is { } part && ReadConduct(conduct) is { } what => new HostileOptions(part, what),
+        [var share, var conduct] when NumberText.Read(share) is { } part && ReadConduct(conduct) is { } what =>
+            new HostileOptions(part, what),
         _ => null,
     };
 
     public static string Write(HostileOptions hostile) =>
-        NumberText.Write(hostile.Share) + (hostile.Conduct == Usual ? "" : $"@{string.Join('+', Parts(hostile.Conduct).Select(EnumText.Write))}");
+        NumberText.Write(hostile.Share)
+        + (hostile.Conduct == Usual ? "" : $"@{string.Join('+', Parts(hostile.Conduct).Select(EnumText.Write))}");
 
     public static bool IsAllowed(HostileOptions hostile) =>
         Shares.Contains(hostile.Share) && hostile.Conduct != 0 && (hostile.Conduct & ~(Usual | HostileConduct.Crowd)) == 0;
 
-    private static IEnumerable<HostileConduct> Parts(HostileConduct conduct) => Enum.GetValues<HostileConduct>().Where(part => conduct.HasFlag(part));
+    private static IEnumerable<HostileConduct> Parts(HostileConduct conduct) =>
+        Enum.GetValues<HostileConduct>().Where(part => conduct.HasFlag(part));
 
     private static HostileConduct? ReadConduct(string text)
     {
@@ -132,7 +136,9 @@ internal static class HostileText
 internal static class WindowText
 {
     public static TimeWindow? Read(string text) =>
-        text.Split("..") is [var from, var to] && NumberText.ReadMilliseconds(from) is { } begin && NumberText.ReadMilliseconds(to) is { } end
+        text.Split("..") is [var from, var to]
+        && NumberText.ReadMilliseconds(from) is { } begin
+        && NumberText.ReadMilliseconds(to) is { } end
             ? new TimeWindow(begin, end)
             : null;
 

@@ -2,7 +2,9 @@ using HyperToken.Simulation.Options.Files;
 
 namespace HyperToken.Simulation.Options.Settings.Forms;
 
-/// <summary>Reads and writes latencies as <c>10..100</c>, <c>lognormal:40,0.5</c>, <c>regions</c> or <c>file:pings.csv</c>, in milliseconds.</summary>
+/// <summary>
+/// Reads and writes latencies as <c>10..100</c>, <c>lognormal:40,0.5</c>, <c>regions</c> or <c>file:pings.csv</c>, in milliseconds.
+/// </summary>
 internal static class LatencyText
 {
     public const string Allowed = "MIN..MAX of 1 to 60000 ms, lognormal:MEDIAN,SIGMA of 1 to 10000 ms and 0 to 2, regions, or file:PATH";

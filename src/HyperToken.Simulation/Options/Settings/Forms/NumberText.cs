@@ -18,7 +18,9 @@ internal static class NumberText
 
     /// <summary>Returns null also for times that are too long to represent.</summary>
     public static TimeSpan? ReadSeconds(string text) =>
-        (Read(text) ?? Units.ParseDuration(text)?.TotalSeconds) is { } seconds && Math.Abs(seconds) <= NumberRange.Seconds.Max ? TimeSpan.FromSeconds(seconds) : null;
+        (Read(text) ?? Units.ParseDuration(text)?.TotalSeconds) is { } seconds && Math.Abs(seconds) <= NumberRange.Seconds.Max
+            ? TimeSpan.FromSeconds(seconds)
+            : null;
 
     /// <summary>Returns null also for times that are too long to represent.</summary>
     public static TimeSpan? ReadMilliseconds(string text) =>

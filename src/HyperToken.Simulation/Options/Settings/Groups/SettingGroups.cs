@@ -146,7 +146,8 @@ internal static class BroadcastSettings
             "plan",
             "How broadcasts are forwarded: naive floods every link, epidemic gossips to --fan-out contacts, tree sends each peer "
                 + "one copy along a spanning tree, and supernode sends through the supernodes to their leaves",
-            $"naive on topology naive, {EnumText.Write(StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia))} on kademlia, supernode on supernode",
+            $"naive on topology naive, {EnumText.Write(StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia))} on kademlia, supernode "
+            + "on supernode",
             o => o.Plan,
             (o, plan) => o with { Plan = plan },
             plan => plan is BroadcastPlan.Naive or BroadcastPlan.Epidemic or BroadcastPlan.Tree or BroadcastPlan.Supernode),
@@ -194,7 +195,8 @@ internal static class BroadcastSettings
             new(1, 255),
             o => o.FanOut,
             (o, n) => o with { FanOut = (int?)n }),
-        make.Whole("ttl", "Maximum number of hops of a broadcast; always 64 under the tree plan", new(1, 255), o => o.TimeToLive, (o, n) => o with { TimeToLive = (int)n }),
+        make.Whole("ttl", "Maximum number of hops of a broadcast; always 64 under the tree plan", new(1, 255), o => o.TimeToLive, (o, n) =>
+            o with { TimeToLive = (int)n }),
     ];
 }
 
