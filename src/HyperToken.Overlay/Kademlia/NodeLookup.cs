@@ -256,7 +256,8 @@ public sealed class NodeLookup
     /// </summary>
     private int NextToQuery()
     {
-        if (Pace is not null && _inFlight < _alpha && _paths.FirstPending(IsUnqueried) is >= 0 and var onPath)
+        // The first queries go to the closest contacts. Each of them starts another path that liars would have to capture.
+        if (Pace is not null && Queries >= _settings.Alpha && _inFlight < _alpha && _paths.FirstPending(IsUnqueried) is >= 0 and var onPath)
             return onPath;
 
         // While a contact is silent, query the next closest as well, as a replacement in case the silent contact fails.
