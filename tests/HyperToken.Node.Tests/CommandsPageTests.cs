@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using HyperToken.Node.CommandLine;
 
 namespace HyperToken.Node.Tests;
 

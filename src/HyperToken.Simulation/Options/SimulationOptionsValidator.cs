@@ -143,8 +143,8 @@ public static class SimulationOptionsValidator
         {
             throw new SimulationOptionsException(
                 "duration",
-                FormattableString.Invariant(
-                    $"is '{duration.TotalSeconds}', and peers crash until {options.CrashWindow.To.TotalSeconds} s after the first broadcast"),
+                FormattableString.Invariant($"is '{duration.TotalSeconds}', and peers crash until {options.CrashWindow.To.TotalSeconds} s")
+                + " after the first broadcast",
                 "as long as crashWindow, or longer");
         }
     }

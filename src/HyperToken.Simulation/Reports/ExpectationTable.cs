@@ -136,8 +136,12 @@ internal static class DifferenceReasons
         "shorter p99: the tree plan picks a nearby contact for each subtree. The original design only estimated the figure.";
 
     /// <summary>Compares the expected latency with what a sum of link latencies can reach.</summary>
-    public static string LinksOf(SimulationResult result, double expectedP99) => FormattableString.Invariant(
-        $"p99 of {result.Topology.ToString().ToLowerInvariant()} with {result.Peers} peers: a copy makes {result.Hops!.Avg:0.0} hops. That many random links of 10 to 100 ms take {LinkSum.MeanOf(result.Hops.Avg):0} ms on average and {LinkSum.P99Of(result.Hops.Avg):0} ms at the 99th percentile. The expected {expectedP99:0} ms are enough for {LinkSum.LinksWithin(expectedP99):0.0} links.");
+    public static string LinksOf(SimulationResult result, double expectedP99) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"p99 of {result.Topology.ToString().ToLowerInvariant()} with {result.Peers} peers: a copy makes {result.Hops!.Avg:0.0} hops. That "
+        + $"many random links of 10 to 100 ms take {LinkSum.MeanOf(result.Hops.Avg):0} ms on average and "
+        + $"{LinkSum.P99Of(result.Hops.Avg):0} ms at the 99th percentile. "
+        + $"The expected {expectedP99:0} ms are enough for {LinkSum.LinksWithin(expectedP99):0.0} links.");
 }
 
 /// <summary>

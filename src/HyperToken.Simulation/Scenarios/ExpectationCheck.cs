@@ -63,8 +63,8 @@ public sealed class ExpectationCheck
         Checked++;
         if (other is null || value is null || value > other * (1 + comparison.Share))
             _broken.Add(
-                FormattableString.Invariant(
-                    $"{key.Case} ({Describe(key)}): {name} is {Text(value)} {how}, {Text(other)} in {comparison.Case}, at most {comparison.Share * 100:0.##} % more allowed"));
+                $"{key.Case} ({Describe(key)}): {name} is {Text(value)} {how}, {Text(other)} in {comparison.Case}, "
+                + FormattableString.Invariant($"at most {comparison.Share * 100:0.##} % more allowed"));
     }
 
     private static double? Average(ResultFigure figure, SimulationResult[] results) => results.Average(figure.Of);

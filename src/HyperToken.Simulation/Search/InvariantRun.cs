@@ -102,11 +102,11 @@ internal sealed class InvariantRun
                     && peer is { OpenTasks: 0, OpenBroadcasts: 0 }));
             return busy.Count == 0 || world.Loop.Now >= end;
         });
+        var tasks = TasksOf(busy.MinBy(peer => peer.Index));
         findings.Require(
             busy.Count == 0,
             "every lookup, broadcast, fetch and task ends",
-            $"{busy.Count} peers were never at rest for two minutes: {Findings.Names(busy)}. "
-            + $"The first has {TasksOf(busy.MinBy(peer => peer.Index))}");
+            $"{busy.Count} peers were never at rest for two minutes: {Findings.Names(busy)}. The first has {tasks}");
     }
 
     private static string TasksOf(SimulatedPeer? peer) => peer?.Local is not { } local

@@ -116,16 +116,14 @@ internal static class RandomScenario
         Add(scenario.K != 20, Text($"k {scenario.K}"));
         Add(scenario.Loss > 0, Text($"loss {scenario.Loss}"));
         Add(scenario.Stale > 0, Text($"stale {scenario.Stale}"));
-        Add(
-            scenario.Crash > 0,
-            Text(
-                $"crash {scenario.Crash} "
-                + $"{(scenario.CrashBefore ? "before" : Text($"at {scenario.CrashWindow.From.TotalSeconds}..{scenario.CrashWindow.To.TotalSeconds} s"))}"));
+        var crashWindow = Text($"at {scenario.CrashWindow.From.TotalSeconds}..{scenario.CrashWindow.To.TotalSeconds} s");
+        Add(scenario.Crash > 0, Text($"crash {scenario.Crash} {(scenario.CrashBefore ? "before" : crashWindow)}"));
         if (scenario.Partition is { } partition)
-            parts.Add(
-                Text(
-                    $"{(partition.IsOneWay ? "one-way " : "")}partition {partition.Share} at {partition.Start.TotalSeconds} s for "
-                    + $"{partition.Length.TotalSeconds} s"));
+        {
+            var kind = partition.IsOneWay ? "one-way partition" : "partition";
+            parts.Add(Text($"{kind} {partition.Share} at {partition.Start.TotalSeconds} s for {partition.Length.TotalSeconds} s"));
+        }
+
         if (scenario.Churn is { } churn)
             parts.Add(Text($"churn {churn.MeanSession.TotalSeconds} s up, {churn.MeanDowntime.TotalSeconds} s down, shape {churn.Shape}"));
         Add(scenario.MaxLinks is not null, Text($"at most {scenario.MaxLinks} links"));
