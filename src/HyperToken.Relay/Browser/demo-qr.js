@@ -9,14 +9,14 @@ const FORMAT = 0x77c4;
 /** Returns the rows of a QR code, in which true is dark. There are none for a text of more than 106 bytes. */
 export function qrCode(text) {
   const bytes = [...new TextEncoder().encode(text)];
-  const index = VERSIONS.findIndex(([room]) => bytes.length + 2 <= room);
+  const index = VERSIONS.findIndex(([capacity]) => bytes.length + 2 <= capacity);
   if (index < 0)
     return [];
 
   // The mode indicator has four bits, so the length and each data byte straddle two code words.
-  const [room, correction] = VERSIONS[index];
+  const [capacity, correction] = VERSIONS[index];
   const data = [bytes.length, ...bytes, 0].map((byte, i, all) => (all[i - 1] ?? 4) % 16 << 4 | byte >> 4);
-  for (let i = 0; data.length < room; i++)
+  for (let i = 0; data.length < capacity; i++)
     data.push(i % 2 ? 0x11 : 0xec);
 
   const rows = patterns(21 + 4 * index);
@@ -63,7 +63,9 @@ function reedSolomon(data, length) {
   for (let i = 0, root = 1; i < length; i++, root = multiply(root, 2))
     divisor = [...divisor, 0].map((factor, k, all) => factor ^ multiply(all[k - 1] ?? 0, root));
 
-  return data.reduce(([first, ...rest], word) => [...rest, 0].map((each, k) => each ^ multiply(divisor[k + 1], first ^ word)), Array(length).fill(0));
+  return data.reduce(
+    ([first, ...rest], word) => [...rest, 0].map((each, k) => each ^ multiply(divisor[k + 1], first ^ word)),
+    Array(length).fill(0));
 }
 
 /** Multiplies in the field of 256 elements. */

@@ -5,9 +5,10 @@ import { HyperToken } from "./hypertoken.js";
 const ANIMALS = [..."🦊🐙🦉🐳🦔🐝🦜🐢🦄🐸🐼🦩🐌🦋🐧🦖🦁🐨🦀🐬🦓🐞🦒🐘"];
 const PATHS = { direct: "directly", turn: "through a TURN server", relay: "through the relay" };
 
-// Coordinates start at the centre of the board. Every screen shows at least NEAR units in each direction. Points are clamped to LIMIT.
-const NEAR = 500;
-const LIMIT = 1500;
+// Coordinates start at the centre of the board. Every screen shows at least MIN_EXTENT units in each direction.
+// Points are clamped to MAX_EXTENT.
+const MIN_EXTENT = 500;
+const MAX_EXTENT = 1500;
 
 /** Omits characters that people confuse, such as O and 0. */
 const LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789";
@@ -24,17 +25,17 @@ const pen = canvas.getContext("2d");
 const saved = JSON.parse(sessionStorage.getItem(`hypertoken-demo ${room}`) ?? "{}");
 const me = { look: saved.look ?? 0, lines: saved.lines ?? [] };
 const others = new Map();
-let isConnected = false, isDrawing = false, isNew = false, places = [], scale = 1;
+let isConnected = false, isDrawing = false, isNew = false, positions = [], scale = 1;
 
 const client = new HyperToken(relay, { room });
 client.addEventListener("open", () => isConnected = true);
 client.addEventListener("away", () => isConnected = false);
 client.addEventListener("joined", ({ detail }) => {
   others.set(detail.id, { lines: [] });
-  meet(detail);
+  updateLook(detail);
   client.send(detail.id, "show", me.lines);
 });
-client.addEventListener("changed", ({ detail }) => meet(detail));
+client.addEventListener("changed", ({ detail }) => updateLook(detail));
 client.addEventListener("left", ({ detail }) => {
   others.get(detail.id)?.pointer?.remove();
   others.delete(detail.id);
@@ -60,7 +61,7 @@ const animalOf = ({ look }) => ANIMALS[look % ANIMALS.length] ?? "…";
 const colorOf = ({ look = 0 }) => `hsl(${20 + look * 137.5} 75% ${[46, 36, 56][Math.floor(look / 8) % 3]}%)`;
 
 /** If two visitors have chosen the same look concurrently, the one with the higher id chooses again. */
-function meet({ id, me: look }) {
+function updateLook({ id, me: look }) {
   others.get(id).look = Number.isInteger(look) && look >= 0 ? look : undefined;
   if (look === client.me && look !== null && id < client.id)
     chooseLook();
@@ -77,17 +78,17 @@ function chooseLook() {
   redraw();
 }
 
-const onBoard = ([x, y]) => [x, y].map(value => Math.max(-LIMIT, Math.min(LIMIT, Number(value) || 0)));
+const clampToBoard = ([x, y]) => [x, y].map(value => Math.max(-MAX_EXTENT, Math.min(MAX_EXTENT, Number(value) || 0)));
 
 /** The actions of an artist, whether local or remote. */
 const actions = {
   show(artist, lines) {
-    artist.lines = lines.map(line => line.map(onBoard));
+    artist.lines = lines.map(line => line.map(clampToBoard));
     redraw();
   },
 
-  move(artist, place) {
-    artist.at = onBoard(place);
+  move(artist, position) {
+    artist.at = clampToBoard(position);
     if (artist === me)
       return;
 
@@ -101,7 +102,7 @@ const actions = {
     if (stroke.isNew || artist.lines.length === 0)
       artist.lines.push([]);
 
-    const points = stroke.points.map(onBoard);
+    const points = stroke.points.map(clampToBoard);
     const line = artist.lines.at(-1);
     line.push(...points);
     if (!isDrawing && scaleFor(points) < scale)
@@ -119,10 +120,10 @@ const actions = {
   cheer(artist) {
     for (let i = 0; i < 12; i++) {
       const angle = Math.random() * 2 * Math.PI;
-      const one = add("div", animalOf(artist), "cheer");
-      one.style = `--x: ${Math.cos(angle) * 200}px; --y: ${Math.sin(angle) * 200}px; --turn: ${angle}rad`;
-      one.onanimationend = () => one.remove();
-      put(one, artist.at ?? [0, 0]);
+      const particle = add("div", animalOf(artist), "cheer");
+      particle.style = `--x: ${Math.cos(angle) * 200}px; --y: ${Math.sin(angle) * 200}px; --turn: ${angle}rad`;
+      particle.onanimationend = () => particle.remove();
+      put(particle, artist.at ?? [0, 0]);
     }
   },
 };
@@ -141,45 +142,45 @@ new ResizeObserver(redraw).observe(canvas);
 
 canvas.onpointerdown = event => {
   canvas.setPointerCapture(event.pointerId);
-  sendPlaces();
+  sendPositions();
   isDrawing = isNew = true;
-  follow(event);
+  trackPointer(event);
 };
-canvas.onpointermove = follow;
+canvas.onpointermove = trackPointer;
 canvas.onpointerup = canvas.onpointercancel = () => {
-  sendPlaces();
+  sendPositions();
   isDrawing = false;
   redraw();
 };
 
-function follow({ isPrimary, offsetX, offsetY }) {
+function trackPointer({ isPrimary, offsetX, offsetY }) {
   // A second finger would draw a line from the first.
   if (!isPrimary)
     return;
 
   // Batch the points of one animation frame.
-  if (places.length === 0)
-    requestAnimationFrame(sendPlaces);
+  if (positions.length === 0)
+    requestAnimationFrame(sendPositions);
 
-  places.push([offsetX - canvas.clientWidth / 2, offsetY - canvas.clientHeight / 2].map(value => Math.round(value / scale * 10) / 10));
+  positions.push([offsetX - canvas.clientWidth / 2, offsetY - canvas.clientHeight / 2].map(value => Math.round(value / scale * 10) / 10));
 }
 
-function sendPlaces() {
-  if (places.length === 0)
+function sendPositions() {
+  if (positions.length === 0)
     return;
 
   if (isDrawing)
-    act("draw", { isNew, points: places });
+    act("draw", { isNew, points: positions });
   else
-    act("move", places.at(-1));
+    act("move", positions.at(-1));
 
   isNew = false;
-  places = [];
+  positions = [];
 }
 
 /** Returns the pixels for each unit of the board at which this screen shows all the points. */
 function scaleFor(points) {
-  const reach = axis => points.reduce((most, point) => Math.max(most, Math.abs(point[axis])), NEAR);
+  const reach = axis => points.reduce((most, point) => Math.max(most, Math.abs(point[axis])), MIN_EXTENT);
   return Math.min(canvas.clientWidth / 2 / reach(0), canvas.clientHeight / 2 / reach(1));
 }
 

@@ -1,4 +1,6 @@
-import { HyperToken as Client, type AnyMessages, type AnyName, type Events, type Listener, type Message, type MessageOf, type Options } from "./hypertoken.js";
+import {
+  HyperToken as Client, type AnyMessages, type AnyName, type Events, type Listener, type Message, type MessageOf, type Options,
+} from "./hypertoken.js";
 
 export type * from "./hypertoken.js";
 

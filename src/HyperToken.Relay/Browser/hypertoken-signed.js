@@ -13,11 +13,11 @@ const MAX_KEYS = 100;
 const SIGNED = "hypertoken:signed";
 
 /** A signature is valid for ten minutes, so that a message cannot be replayed much later. */
-const VALID_FOR = 600_000;
+const SIGNATURE_LIFETIME = 600_000;
 const MAX_SEEN = 10_000;
 const MAX_ID = 100;
 const MAX_CHECKS = 10_000;
-const MAX_EARLY = 10_000;
+const MAX_PENDING = 10_000;
 
 /** In bytes. */
 const MAX_VALUE = 4096;
@@ -26,8 +26,8 @@ const MAX_VALUE = 4096;
 const MAX_REQUESTS = 8;
 
 // Times in milliseconds.
-const ANSWER_LIMIT = 40_000;
-const CLOSE_LIMIT = 1000;
+const RESPONSE_TIMEOUT = 40_000;
+const CLOSE_TIMEOUT = 1000;
 const CLOCK_TOLERANCE = 10_000;
 
 export class HyperToken extends Client {
@@ -37,11 +37,11 @@ export class HyperToken extends Client {
   // Signing is asynchronous. These chains keep calls in order, so that a message after a room change is signed for the new room.
   #lastCall = Promise.resolve();
   #lastChange = Promise.resolve();
-  #waiting = 0;
-  #changes = 0;
+  #pendingCalls = 0;
+  #pendingChanges = 0;
 
   #lastEvent = Promise.resolve();
-  #checks = 0;
+  #pendingChecks = 0;
   #seen = new Set();
 
   /** All ids by which others may know this client. */
@@ -70,11 +70,11 @@ export class HyperToken extends Client {
   }
 
   broadcast(type, payload, options) {
-    return this.#say(type, payload, () => this.room, signed => super.broadcast(type, signed, options));
+    return this.#signAndSend(type, payload, () => this.room, signed => super.broadcast(type, signed, options));
   }
 
   send(id, type, payload, options) {
-    return this.#say(type, payload, () => id, signed => super.send(id, type, signed, options));
+    return this.#signAndSend(type, payload, () => id, signed => super.send(id, type, signed, options));
   }
 
   createRoom() { return this.#changeRoom(() => super.createRoom()); }
@@ -88,11 +88,11 @@ export class HyperToken extends Client {
       super.close();
       this.#requests.end(new Error("This client was closed."));
     };
-    if (this.#waiting === 0)
+    if (this.#pendingCalls === 0)
       return close();
 
     // Wait for pending messages to be signed. The time-out covers the case that there is no connection.
-    this.#lastCall = Promise.race([this.#lastCall, new Promise(resolve => setTimeout(resolve, CLOSE_LIMIT))]).then(close);
+    this.#lastCall = Promise.race([this.#lastCall, new Promise(resolve => setTimeout(resolve, CLOSE_TIMEOUT))]).then(close);
   }
 
   async claim(key, value, until, author = this.#key) {
@@ -108,12 +108,12 @@ export class HyperToken extends Client {
 
     const signature = await sign(author, await signedBytes(claim));
     const texts = { value: toBase64(claim.value), publicKey: toBase64(publicKey), signature: toBase64(signature) };
-    return this.#askKeepers(hash, { type: "relay:claim", claim: { ...claim, ...texts } });
+    return this.#queryKeepers(hash, { type: "relay:claim", claim: { ...claim, ...texts } });
   }
 
   async findClaim(key) {
     const hash = await keyOf(key);
-    return this.#askKeepers(hash, { type: "relay:find", key: hash });
+    return this.#queryKeepers(hash, { type: "relay:find", key: hash });
   }
 
   addEventListener(type, ...listener) {
@@ -132,19 +132,19 @@ export class HyperToken extends Client {
 
     const { type, detail } = event;
     if (type === "relay" && detail.type === "relay:contradiction")
-      this.#heardContradiction(detail).catch(error => this.#emit("error", error));
+      this.#receiveContradiction(detail).catch(error => this.#emit("error", error));
     else if (type === "relay")
-      this.#requests.answered(detail);
+      this.#requests.handleResponse(detail);
     if (type === "open")
       this.#opened(detail);
 
     const check = type === "message" ? this.#check(detail) : null;
-    if (!check && this.#checks === 0)
+    if (!check && this.#pendingChecks === 0)
       return super.dispatchEvent(event);
 
-    this.#checks++;
+    this.#pendingChecks++;
     this.#lastEvent = Promise.all([check, this.#lastEvent]).then(() => {
-      this.#checks--;
+      this.#pendingChecks--;
       super.dispatchEvent(event);
     });
     return true;
@@ -155,17 +155,17 @@ export class HyperToken extends Client {
       return change();
 
     const done = this.#lastCall.then(change);
-    this.#changes++;
-    this.#lastChange = this.#follow(done).then(() => { this.#changes--; });
+    this.#pendingChanges++;
+    this.#lastChange = this.#enqueue(done).then(() => { this.#pendingChanges--; });
     return done;
   }
 
-  #say(type, payload = null, findReceiver, say) {
+  #signAndSend(type, payload = null, findReceiver, send) {
     if (!this.#key)
-      return say(payload);
+      return send(payload);
 
     // Bound the queue, because there may never be a connection.
-    if (this.#changes > 0 && this.#waiting > MAX_EARLY) {
+    if (this.#pendingChanges > 0 && this.#pendingCalls > MAX_PENDING) {
       const failed = Promise.reject(new Error("Too much waits for the room."));
       failed.catch(error => this.#emit("error", error));
       return failed;
@@ -180,8 +180,8 @@ export class HyperToken extends Client {
 
     const signed = text === undefined ? payload : this.#lastChange.then(() => this.#sign({ type, to: findReceiver() }, text));
     const ready = this.#lastCall.then(() => signed);
-    const done = ready.then(say);
-    this.#follow(ready);
+    const done = ready.then(send);
+    this.#enqueue(ready);
 
     // Callers may ignore this promise. The client also reports failures as events.
     done.catch(() => { });
@@ -189,9 +189,9 @@ export class HyperToken extends Client {
   }
 
   /** Lets the next call wait for this one. */
-  #follow(call) {
-    const end = () => { this.#waiting--; };
-    this.#waiting++;
+  #enqueue(call) {
+    const end = () => { this.#pendingCalls--; };
+    this.#pendingCalls++;
     return this.#lastCall = call.then(end, end);
   }
 
@@ -215,11 +215,11 @@ export class HyperToken extends Client {
     }
 
     const { type, to, at, id } = signed;
-    const isMeant = type === message.type && (message.isBroadcast ? to === this.room : this.#ids.has(to));
+    const matchesContext = type === message.type && (message.isBroadcast ? to === this.room : this.#ids.has(to));
 
     // Signed fields are still untrusted. Converting an object to a string may throw, and long ids would fill the memory.
-    const isProper = typeof at === "number" && typeof id === "string" && id.length <= MAX_ID;
-    if (!isMeant || !isProper || !(Math.abs(Date.now() - at) < VALID_FOR) || this.#checks >= MAX_CHECKS)
+    const isWellFormed = typeof at === "number" && typeof id === "string" && id.length <= MAX_ID;
+    if (!matchesContext || !isWellFormed || !(Math.abs(Date.now() - at) < SIGNATURE_LIFETIME) || this.#pendingChecks >= MAX_CHECKS)
       return null;
 
     return verify(envelope, messageBytes(envelope[SIGNED])).then(author => {
@@ -236,7 +236,7 @@ export class HyperToken extends Client {
 
   #opened({ id, address }) {
     this.#ids.add(id).add(address);
-    this.#requests.repeat();
+    this.#requests.resendAll();
     if (this.#hasListener && !this.#isSubscribing)
       this.#subscribe();
   }
@@ -248,17 +248,17 @@ export class HyperToken extends Client {
       .finally(() => { this.#isSubscribing = false; });
   }
 
-  async #askKeepers(key, message) {
+  async #queryKeepers(key, message) {
     const { keepers, answers, refusal = null, claims } = await this.#requests.ask(message);
-    const opened = await openClaims(claims, key);
-    return { claims: opened, keepers, answers, refusal, isConflict: opened.length > 1 };
+    const verified = await verifyClaims(claims, key);
+    return { claims: verified, keepers, answers, refusal, isConflict: verified.length > 1 };
   }
 
-  async #heardContradiction({ claims }) {
+  async #receiveContradiction({ claims }) {
     const key = claims?.[0]?.key;
-    const opened = await openClaims(claims, key);
-    if (opened.length === 2)
-      this.#emit("contradiction", { key, claims: opened });
+    const verified = await verifyClaims(claims, key);
+    if (verified.length === 2)
+      this.#emit("contradiction", { key, claims: verified });
   }
 
   #emit(type, detail) { this.dispatchEvent(new CustomEvent(type, { detail })); }
@@ -271,14 +271,14 @@ export const createKey = () => crypto.subtle.generateKey(CURVE, false, ["sign", 
 export async function loadKey(name = "hypertoken") {
   const opening = indexedDB.open("hypertoken", 1);
   opening.onupgradeneeded = () => opening.result.createObjectStore("keys");
-  const database = await finished(opening);
+  const database = await toPromise(opening);
   try {
     // Create the key first, because the transaction would commit during the wait.
     const fresh = await createKey();
     const keys = database.transaction("keys", "readwrite").objectStore("keys");
-    const key = await finished(keys.get(name));
+    const key = await toPromise(keys.get(name));
     if (!key) {
-      await finished(keys.put(fresh, name));
+      await toPromise(keys.put(fresh, name));
 
       // Otherwise the browser may evict the key when storage is low. It may prompt the user, so do not await the result.
       navigator.storage?.persist?.().catch(() => { });
@@ -299,72 +299,72 @@ export const keyOf = async key => toHex(await hash(toBytes(key)));
 /** Sends requests to the relay, and correlates the responses. Retries after a reconnection, or if the relay was busy. */
 class Requests {
   #send;
-  #open = new Map();
-  #last = 0;
+  #pending = new Map();
+  #lastId = 0;
 
   constructor(send) { this.#send = send; }
 
   ask(message) {
     return new Promise((resolve, reject) => {
-      const request = ++this.#last;
-      this.#open.set(request, { message: { ...message, request }, resolve, reject, isSent: false, timer: null });
+      const request = ++this.#lastId;
+      this.#pending.set(request, { message: { ...message, request }, resolve, reject, isSent: false, timer: null });
       this.#sendNext();
     });
   }
 
-  answered({ request, error, retryAfter, ...answer }) {
-    const asked = this.#open.get(request);
-    if (!asked)
+  handleResponse({ request, error, retryAfter, ...response }) {
+    const pending = this.#pending.get(request);
+    if (!pending)
       return;
 
-    clearTimeout(asked.timer);
+    clearTimeout(pending.timer);
     if (retryAfter) {
-      asked.timer = setTimeout(() => this.#repeat(asked), retryAfter);
+      pending.timer = setTimeout(() => this.#resend(pending), retryAfter);
       return;
     }
 
-    this.#open.delete(request);
-    error === undefined ? asked.resolve(answer) : asked.reject(new Error(error));
+    this.#pending.delete(request);
+    error === undefined ? pending.resolve(response) : pending.reject(new Error(error));
     this.#sendNext();
   }
 
   /** Resends the requests that were sent on the lost connection. All other requests are still queued. */
-  repeat() { [...this.#open.values()].filter(({ timer }) => timer).forEach(asked => this.#repeat(asked)); }
+  resendAll() { [...this.#pending.values()].filter(({ timer }) => timer).forEach(pending => this.#resend(pending)); }
 
   end(error) {
-    this.#open.forEach(({ timer, reject }) => {
+    this.#pending.forEach(({ timer, reject }) => {
       clearTimeout(timer);
       reject(error);
     });
-    this.#open.clear();
+    this.#pending.clear();
   }
 
-  #repeat(asked) {
-    clearTimeout(asked.timer);
-    asked.timer = null;
-    asked.isSent = false;
+  #resend(pending) {
+    clearTimeout(pending.timer);
+    pending.timer = null;
+    pending.isSent = false;
     this.#sendNext();
   }
 
   #sendNext() {
-    for (const asked of [...this.#open.values()].slice(0, MAX_REQUESTS).filter(({ isSent }) => !isSent)) {
-      const { message } = asked;
-      const fail = error => this.answered({ request: message.request, error });
-      asked.isSent = true;
+    for (const pending of [...this.#pending.values()].slice(0, MAX_REQUESTS).filter(({ isSent }) => !isSent)) {
+      const { message } = pending;
+      const fail = error => this.handleResponse({ request: message.request, error });
+      pending.isSent = true;
       this.#send(message).then(
-        () => { asked.timer = setTimeout(fail, ANSWER_LIMIT, "The relay does not answer."); },
+        () => { pending.timer = setTimeout(fail, RESPONSE_TIMEOUT, "The relay does not answer."); },
         error => fail(error.message));
     }
   }
 }
 
 /** Relays are untrusted, so the page verifies the claims itself. It omits claims that have expired by its own clock. */
-async function openClaims(claims, key) {
+async function verifyClaims(claims, key) {
   try {
-    const opened = await Promise.all(claims.map(claim => openClaim(claim, key)));
-    const statements = new Set(opened.map(({ author, bytes }) => `${author} ${bytes}`));
-    if (opened.length <= 2 && statements.size === opened.length)
-      return opened.filter(({ until }) => until > Date.now() - CLOCK_TOLERANCE);
+    const verified = await Promise.all(claims.map(claim => verifyClaim(claim, key)));
+    const statements = new Set(verified.map(({ author, bytes }) => `${author} ${bytes}`));
+    if (verified.length <= 2 && statements.size === verified.length)
+      return verified.filter(({ until }) => until > Date.now() - CLOCK_TOLERANCE);
   } catch {
     // Fall through to the same error as for a duplicate claim.
   }
@@ -372,7 +372,7 @@ async function openClaims(claims, key) {
   throw new Error("The relay has sent a wrong claim.");
 }
 
-async function openClaim(claim, key) {
+async function verifyClaim(claim, key) {
   const { until } = claim;
   const bytes = fromBase64(claim.value);
   const author = await verify(claim, await signedBytes({ key, value: bytes, until, publicKey: fromBase64(claim.publicKey) }));
@@ -446,7 +446,7 @@ const toBase64 = bytes => btoa(String.fromCharCode(...bytes));
 
 const fromBase64 = text => Uint8Array.from(atob(text), letter => letter.charCodeAt(0));
 
-const finished = request => new Promise((resolve, reject) => {
+const toPromise = request => new Promise((resolve, reject) => {
   request.onsuccess = () => resolve(request.result);
   request.onerror = () => reject(request.error);
 });

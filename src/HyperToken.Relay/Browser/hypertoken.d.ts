@@ -82,7 +82,8 @@ export type MessageOf<Messages> = { [Type in keyof Messages & string]: Message<T
 export type RequestOf<Messages> = { [Type in keyof Messages & string]: Request<Type, Messages[Type]> }[keyof Messages & string];
 
 /** The arguments after the type of a message. The payload can be left out if it may be null. */
-export type Content<Payload, Options> = null extends Payload ? [payload?: Payload, options?: Options] : [payload: Payload, options?: Options];
+export type Content<Payload, Options> =
+  null extends Payload ? [payload?: Payload, options?: Options] : [payload: Payload, options?: Options];
 
 export interface Progress {
     /** How many bytes have arrived; with several receivers, at the slowest of them. */

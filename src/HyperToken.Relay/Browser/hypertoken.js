@@ -2,7 +2,7 @@
 // this file and those in client/ into the one that relays serve, so no two of them may declare the same name.
 //
 // A Client has a Peer for each other client. A Link carries the messages for one peer, over a data Channel or through relays.
-// Speech numbers the broadcasts, and the Hearing of each receiver orders them. The Outbox is the RelayConnection's send queue.
+// The SendLog numbers the broadcasts, and each receiver's ReorderBuffer orders them. The Outbox is the RelayConnection's send queue.
 // The KeptRoom applies the relay's updates about the room. For the *members* on its list, these replace peer-to-peer updates.
 //
 // To *greet* a peer is to open the link, and to say which broadcasts are for it. Both are then *friends*, and recognize each other
@@ -68,7 +68,8 @@ export class HyperToken extends EventTarget {
   openRoom(options) {
     const { signal } = this.#client.closing;
     signal.throwIfAborted();
-    const other = Reflect.construct(this.constructor, [this.#address, { ...this.#options, room: null, exactRoom: null, me: this.me, ...options }]);
+    const other = Reflect.construct(
+      this.constructor, [this.#address, { ...this.#options, room: null, exactRoom: null, me: this.me, ...options }]);
     signal.addEventListener("abort", () => other.close(), other.#client.closing);
     return other;
   }

@@ -1,15 +1,15 @@
 import { payloadOf, withUser } from "./payloads.js";
-import { MAX_EARLY, PATIENCE } from "./shared.js";
+import { MAX_PENDING, DEFAULT_TIMEOUT } from "./shared.js";
 
 /** In characters of JSON. */
-const MAX_KEPT = 2 << 20;
-const GAP_PAUSE = 500;
+const MAX_RETAINED = 2 << 20;
+const GAP_TIMEOUT = 500;
 
 /** Numbers this client's broadcasts, and retains the recent ones for redelivery. */
-export class Speech {
+export class SendLog {
   last = 0;
 
-  #kept = [];
+  #retained = [];
   #size = 0;
 
   /** The retained broadcasts that were sent to a relay, and the last number posted. Excludes those sent only over direct connections. */
@@ -21,11 +21,11 @@ export class Speech {
 
   add(text) {
     const item = `${text.slice(0, -1)},"broadcast":[${this.stream},${++this.last}]}`;
-    this.#kept.push(item);
+    this.#retained.push(item);
     this.#size += item.length;
-    if (this.#size > MAX_KEPT) {
-      this.#size -= this.#kept.splice(0, Math.ceil(this.#kept.length / 2)).join("").length;
-      this.#posts = this.#posts.filter(({ number }) => number > this.last - this.#kept.length);
+    if (this.#size > MAX_RETAINED) {
+      this.#size -= this.#retained.splice(0, Math.ceil(this.#retained.length / 2)).join("").length;
+      this.#posts = this.#posts.filter(({ number }) => number > this.last - this.#retained.length);
     }
 
     return item;
@@ -35,7 +35,7 @@ export class Speech {
   post(entries) {
     const first = this.#lastPosted;
     for (const { text, number } of entries) {
-      if (number > this.last - this.#kept.length)
+      if (number > this.last - this.#retained.length)
         this.#posts.push({ text, number, previous: this.#lastPosted, at: Date.now() });
 
       this.#lastPosted = number;
@@ -45,17 +45,18 @@ export class Speech {
   }
 
   /** Returns the posts that a new relay lacks. A relay that does not know this client gets the posts from around the disconnection. */
-  takeUnheard(heard, lostAt) {
-    const first = this.#posts.findIndex(({ number, at }) => heard === undefined ? at > lostAt - PATIENCE : number > heard);
-    const unheard = first < 0 ? [] : this.#posts.splice(first);
-    this.#lastPosted = unheard[0]?.previous ?? this.#lastPosted;
-    return unheard;
+  takeUndelivered(lastReceived, lostAt) {
+    const first = this.#posts.findIndex(({ number, at }) =>
+      lastReceived === undefined ? at > lostAt - DEFAULT_TIMEOUT : number > lastReceived);
+    const undelivered = first < 0 ? [] : this.#posts.splice(first);
+    this.#lastPosted = undelivered[0]?.previous ?? this.#lastPosted;
+    return undelivered;
   }
 
   repeat(number) {
-    const oldest = this.last + 1 - this.#kept.length;
+    const oldest = this.last + 1 - this.#retained.length;
     const first = Math.min(Math.max(number, oldest), this.last + 1);
-    return [JSON.stringify({ start: [this.stream, first] }), ...this.#kept.slice(first - oldest)];
+    return [JSON.stringify({ start: [this.stream, first] }), ...this.#retained.slice(first - oldest)];
   }
 }
 
@@ -65,7 +66,7 @@ export class Author {
   address;
   client = 0;
   peer = null;
-  hearing = new Hearing(this);
+  reorderBuffer = new ReorderBuffer(this);
 
   #owner;
   #newest = 0;
@@ -76,54 +77,54 @@ export class Author {
   }
 
   /** Whether the author can be asked to resend missing broadcasts. Otherwise the relay is the only source. */
-  get canRepeat() { return this.peer?.isHere && this.peer.link && !this.#owner.isChecked; }
+  get canResend() { return this.peer?.isPresent && this.peer.link && !this.#owner.requiresAuth; }
 
-  /** Direct and relayed broadcasts must share one Hearing, so that they are ordered and deduplicated together. */
+  /** Direct and relayed broadcasts must share one ReorderBuffer, so that they are ordered and deduplicated together. */
   attach(peer) {
-    if (this.peer !== peer && peer.hearing.hasBegun)
-      this.hearing = peer.hearing;
+    if (this.peer !== peer && peer.reorderBuffer.hasBegun)
+      this.reorderBuffer = peer.reorderBuffer;
 
     this.peer = peer;
-    peer.hearing = this.hearing;
-    this.hearing.speaker = this;
+    peer.reorderBuffer = this.reorderBuffer;
+    this.reorderBuffer.publisher = this;
   }
 
-  hearUnnumbered(message) {
+  receiveUnnumbered(message) {
     const isBroadcast = !message.targetPeerId;
     const item = isBroadcast ? message : message.payload;
     if (item.newest <= this.#newest || /^(hypertoken:|webrtc-)/.test(item.type))
       return;
 
     this.#newest = item.newest ?? this.#newest;
-    this.tell("message", { type: item.type, payload: payloadOf(item), isBroadcast });
+    this.emitEvent("message", { type: item.type, payload: payloadOf(item), isBroadcast });
   }
 
-  tell(type, detail) { this.#owner.emit(type, withUser({ ...detail, from: this.id }, this.user)); }
+  emitEvent(type, detail) { this.#owner.emit(type, withUser({ ...detail, from: this.id }, this.user)); }
 
   push(item) { this.peer?.push(item); }
 }
 
 /** Puts the broadcasts of one client in order, and asks for those that are missing. */
-export class Hearing {
+export class ReorderBuffer {
   /** The peer's room; undefined until the peer has announced it. */
   room;
 
   #stream = 0;
   #next = 0;
-  #early = new Map();
+  #buffered = new Map();
   #gapAt = 0;
-  #asked = 0;
+  #requestedFrom = 0;
 
   /** The number of the last delivered broadcast from before the announced start. Infinity once a later broadcast has arrived. */
-  #before = Infinity;
+  #lastBeforeStart = Infinity;
 
-  /** The speaker is a Peer or an Author. */
-  constructor(speaker) { this.speaker = speaker; }
+  /** The publisher is a Peer or an Author. */
+  constructor(publisher) { this.publisher = publisher; }
 
   get hasBegun() { return this.#stream > 0; }
 
   start([stream, first, last], room) {
-    this.#follow(stream, first);
+    this.#switchStream(stream, first);
     if (stream < this.#stream)
       return;
 
@@ -133,77 +134,77 @@ export class Hearing {
     else
       this.room = room;
     if (this.#next <= last)
-      this.#ask();
+      this.#requestResend();
   }
 
-  take(item) {
+  ingest(item) {
     const [stream, number] = item.broadcast;
     if (!Number.isSafeInteger(number))
       throw new TypeError("A broadcast has no number.");
 
-    this.#follow(stream, number);
+    this.#switchStream(stream, number);
     if (stream < this.#stream)
       return;
 
     // The peer may have broadcast this before it knew of this client.
     if (number < this.#next)
-      return number > this.#before && (this.#before = number) && this.#tell(item);
+      return number > this.#lastBeforeStart && (this.#lastBeforeStart = number) && this.#emitMessage(item);
 
-    this.#before = Infinity;
-    this.#early.set(number, item);
+    this.#lastBeforeStart = Infinity;
+    this.#buffered.set(number, item);
     this.#deliver();
-    while (this.#early.size > (this.speaker.canRepeat ? MAX_EARLY : 0))
-      this.#skipTo(Math.min(...this.#early.keys()));
+    while (this.#buffered.size > (this.publisher.canResend ? MAX_PENDING : 0))
+      this.#skipTo(Math.min(...this.#buffered.keys()));
   }
 
   /** The relay no longer has the broadcasts up to this one. */
-  lose([stream, last]) {
-    this.#follow(stream, last);
-    this.#before = Infinity;
+  handleLoss([stream, last]) {
+    this.#switchStream(stream, last);
+    this.#lastBeforeStart = Infinity;
     if (stream === this.#stream && this.#next <= last)
-      this.speaker.canRepeat ? this.#ask() : this.#skipTo(last + 1);
+      this.publisher.canResend ? this.#requestResend() : this.#skipTo(last + 1);
   }
 
   tick(now) {
-    if (this.#gapAt && now - this.#gapAt > GAP_PAUSE && this.#asked !== this.#next)
-      this.#ask();
+    if (this.#gapAt && now - this.#gapAt > GAP_TIMEOUT && this.#requestedFrom !== this.#next)
+      this.#requestResend();
   }
 
-  #ask() {
-    this.#asked = this.#next;
-    this.speaker.push(JSON.stringify({ want: [this.#stream, this.#next] }));
+  #requestResend() {
+    this.#requestedFrom = this.#next;
+    this.publisher.push(JSON.stringify({ want: [this.#stream, this.#next] }));
   }
 
-  #follow(stream, first) {
+  #switchStream(stream, first) {
     if (stream <= this.#stream)
       return;
 
     this.#stream = stream;
     this.#next = first;
-    this.#before = 0;
-    this.#early.clear();
+    this.#lastBeforeStart = 0;
+    this.#buffered.clear();
   }
 
   #skipTo(number) {
     let count = 0;
-    for (const next of [...this.#early.keys(), number].filter(next => next <= number).sort((a, b) => a - b)) {
+    for (const next of [...this.#buffered.keys(), number].filter(next => next <= number).sort((a, b) => a - b)) {
       count += Math.max(0, next - this.#next);
       this.#next = Math.max(this.#next, next);
       this.#deliver();
     }
 
     if (count > 0)
-      this.speaker.tell("missed", { count });
+      this.publisher.emitEvent("missed", { count });
   }
 
-  #tell(item) { this.speaker.tell("message", { type: item.type, payload: payloadOf(item), isBroadcast: true }); }
+  #emitMessage(item) { this.publisher.emitEvent("message", { type: item.type, payload: payloadOf(item), isBroadcast: true }); }
 
   #deliver() {
-    for (let item; (item = this.#early.get(this.#next)); this.#next++) {
-      this.#early.delete(this.#next);
-      this.#tell(item);
+    for (let item; (item = this.#buffered.get(this.#next)); this.#next++) {
+      this.#buffered.delete(this.#next);
+      this.#emitMessage(item);
     }
 
-    this.#gapAt = this.#early.size > 0 ? this.#gapAt || Date.now() : 0;
+    this.#gapAt = this.#buffered.size > 0 ? this.#gapAt || Date.now() : 0;
   }
 }

@@ -1,6 +1,6 @@
-import { MAX_FLYING, MAX_PIECE } from "./shared.js";
+import { MAX_IN_FLIGHT, MAX_PIECE } from "./shared.js";
 
-const PATH_PAUSE = 5000;
+const PATH_POLL_INTERVAL = 5000;
 
 /** A WebRTC connection with two data channels: one reliable, and one unreliable and unordered. */
 export class Channel {
@@ -11,7 +11,7 @@ export class Channel {
   #connection;
   #data;
   #lossy;
-  #wantRoom = [];
+  #capacityWaiters = [];
 
   constructor(client, peer) {
     this.#peer = peer;
@@ -20,33 +20,33 @@ export class Channel {
     connection.onconnectionstatechange = () => /disconnected|failed/.test(connection.connectionState) && this.close();
 
     const data = this.#data = connection.createDataChannel("hypertoken:link", { negotiated: true, id: 0 });
-    data.bufferedAmountLowThreshold = MAX_FLYING / 8;
+    data.bufferedAmountLowThreshold = MAX_IN_FLIGHT / 8;
     data.binaryType = "arraybuffer";
     data.onbufferedamountlow = () => {
       peer.flush();
-      this.#reportRoom();
+      this.#releaseWaiters();
     };
     data.onmessage = ({ data: content }) =>
-      client.guard(peer.id, () => typeof content === "string" ? peer.receive(JSON.parse(content)) : peer.files.takeBinary(content));
+      client.guard(peer.id, () => typeof content === "string" ? peer.receive(JSON.parse(content)) : peer.files.ingestBinary(content));
     data.onclose = () => this.close();
     data.onopen = () => this.#attempt(() => this.#findPath());
-    if (!peer.isCurrent)
+    if (!peer.isUpToDate)
       return;
 
     this.#lossy = connection.createDataChannel("hypertoken:newest", { negotiated: true, id: 1, ordered: false, maxRetransmits: 0 });
-    this.#lossy.onmessage = message => client.guard(peer.id, () => peer.hearNewest(JSON.parse(message.data)));
+    this.#lossy.onmessage = message => client.guard(peer.id, () => peer.receiveNewest(JSON.parse(message.data)));
   }
 
   get isOpen() { return this.path !== null; }
 
-  get hasRoom() { return this.#data.bufferedAmount < MAX_FLYING / 4; }
+  get hasCapacity() { return this.#data.bufferedAmount < MAX_IN_FLIGHT / 4; }
 
   send(text) { this.#data.send(text); }
 
   /** Waits for buffer capacity. The bytes are dropped if the channel has closed. */
   async sendBinary(bytes) {
-    while (this.#isInUse && !this.hasRoom)
-      await new Promise(resolve => this.#wantRoom.push(resolve));
+    while (this.#isInUse && !this.hasCapacity)
+      await new Promise(resolve => this.#capacityWaiters.push(resolve));
 
     if (this.#isInUse && this.#data.readyState === "open")
       this.#data.send(bytes);
@@ -63,7 +63,7 @@ export class Channel {
     return true;
   }
 
-  offer() { this.#attempt(() => this.#describe("offer")); }
+  offer() { this.#attempt(() => this.#sendDescription("offer")); }
 
   signal({ offer, answer, candidate }) {
     this.#attempt(async () => {
@@ -73,7 +73,7 @@ export class Channel {
       // A signal with neither offer nor answer means that the peer has closed the channel. This call then fails, and closes this end.
       await this.#connection.setRemoteDescription(offer ?? answer);
       if (offer)
-        await this.#describe("answer");
+        await this.#sendDescription("answer");
     });
   }
 
@@ -87,16 +87,16 @@ export class Channel {
 
     this.#connection.close();
     this.#peer.closed(this.isOpen && !isSilent);
-    this.#reportRoom();
+    this.#releaseWaiters();
   }
 
   get #isInUse() { return this.#peer.channel === this; }
 
-  #reportRoom() { this.#wantRoom.splice(0).forEach(resolve => resolve()); }
+  #releaseWaiters() { this.#capacityWaiters.splice(0).forEach(resolve => resolve()); }
 
   #attempt(action) { action().catch(() => this.close()); }
 
-  async #describe(kind) {
+  async #sendDescription(kind) {
     await this.#connection.setLocalDescription();
     this.#peer.post({ type: `webrtc-${kind}`, [kind]: this.#connection.localDescription });
   }
@@ -117,7 +117,7 @@ export class Channel {
     const isTurn = ({ candidateType, address, port }) =>
       candidateType === "relay" || this.#connection.remoteDescription.sdp.includes(` ${address} ${port} typ relay`);
     const path = ends.some(isTurn) ? "turn" : "direct";
-    setTimeout(() => this.#attempt(() => this.#findPath()), PATH_PAUSE);
+    setTimeout(() => this.#attempt(() => this.#findPath()), PATH_POLL_INTERVAL);
     if (path !== this.path) {
       this.path = path;
       this.#peer.changePath();

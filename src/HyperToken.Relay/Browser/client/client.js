@@ -1,4 +1,4 @@
-import { Speech } from "./broadcasts.js";
+import { SendLog } from "./broadcasts.js";
 import { sendFile } from "./file-sender.js";
 import { KeptRoom } from "./kept-room.js";
 import { Outbox } from "./outbox.js";
@@ -7,23 +7,23 @@ import { PeerList } from "./peer-list.js";
 import { Presence } from "./presence.js";
 import { RelayConnection } from "./relay-connection.js";
 import { Rooms } from "./rooms.js";
-import { PATIENCE, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
+import { DEFAULT_TIMEOUT, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
 import { SharedState } from "./state.js";
 
 /** Message types that are reserved for relays. */
 const RESERVED = /^(welcome|p2p|(peer|room|relay|hypertoken):.*)$/;
 const MESSAGE_EVENTS = ["message", "request", "progress", "missed"];
 const MAX_BROADCAST = 5 << 20;
-const REPORT_PAUSE = 30_000;
+const REPORT_INTERVAL = 30_000;
 
 /** After this many milliseconds without a relay, the other clients have seen this client leave. */
-const ABSENCE = 30_000;
+const ABSENCE_THRESHOLD = 30_000;
 
 /** Implements the public API, and dispatches the relay's messages to the client's components. */
 export class Client {
   id = null;
   room = null;
-  speech = new Speech(1);
+  sendLog = new SendLog(1);
   welcome = {};
 
   /** The client's id at its current relay. It changes with the relay, whereas `id` stays. */
@@ -39,8 +39,8 @@ export class Client {
   #wantsDirect;
   #emit;
   #heldEvents = null;
-  #eager = new Set();
-  #isFlushing = false;
+  #peersToFlush = new Set();
+  #isFlushScheduled = false;
   #isLinksTurn = false;
   #lastError;
   #lastNewest = 0;
@@ -64,15 +64,15 @@ export class Client {
     // The back/forward cache keeps a page's connections open, so other clients would still see the page in the room.
     const on = (type, listener) => globalThis.addEventListener?.(type, listener, this.closing);
     on("pagehide", ({ persisted }) => persisted ? this.#sayGoodbye({ room: this.room, mayReturn: true }) : this.close());
-    on("pageshow", ({ persisted }) => persisted && this.#return());
+    on("pageshow", ({ persisted }) => persisted && this.#resume());
     for (const type of ["online", "offline", "visibilitychange"])
       on(type, () => this.#relay.checkNow());
   }
 
   /** Whether the relay authorizes clients. If so, no traffic may bypass it. */
-  get isChecked() { return this.welcome.isChecked === true; }
+  get requiresAuth() { return this.welcome.isChecked === true; }
 
-  get canBeDirect() { return this.#wantsDirect && !this.isChecked; }
+  get canBeDirect() { return this.#wantsDirect && !this.requiresAuth; }
 
   /** Sends the pending messages, then the goodbyes. */
   close() {
@@ -113,12 +113,12 @@ export class Client {
       await this.post(toPeer(peer?.address ?? id, text), { replaces: `${id} ${type}` });
   }
 
-  async request(id, type, payload = null, { timeout = PATIENCE } = {}) {
+  async request(id, type, payload = null, { timeout = DEFAULT_TIMEOUT } = {}) {
     const peer = this.#receiver(id);
-    if (!peer?.isCurrent)
+    if (!peer?.isUpToDate)
       throw new Error(`${id} takes no requests.`);
 
-    return payloadOf(await peer.questions.ask({ type, payload }, timeout));
+    return payloadOf(await peer.pendingRequests.ask({ type, payload }, timeout));
   }
 
   async broadcast(type, payload = null, options) {
@@ -140,12 +140,12 @@ export class Client {
     if (!written)
       return sendFile(this, this.#receiversOfFiles(), type, payload, { ...options, isBroadcast: true });
 
-    const { speech, peers: { audience } } = this;
-    const text = textFor(audience, written, message);
-    const item = options?.newestOnly ? null : speech.add(text);
-    const direct = audience.filter(peer => item ? peer.tellDirectly(item) : peer.channel?.sendNewest(text)).map(peer => peer.address);
-    const order = item ? { speech, number: speech.last } : { replaces: `${speech.stream} ${type}` };
-    if (!this.room || direct.length === 0 || direct.length < Math.max(audience.length, this.kept.size - 1))
+    const { sendLog, peers: { recipients } } = this;
+    const text = textFor(recipients, written, message);
+    const item = options?.newestOnly ? null : sendLog.add(text);
+    const direct = recipients.filter(peer => item ? peer.sendDirectly(item) : peer.channel?.sendNewest(text)).map(peer => peer.address);
+    const order = item ? { sendLog, number: sendLog.last } : { replaces: `${sendLog.stream} ${type}` };
+    if (!this.room || direct.length === 0 || direct.length < Math.max(recipients.length, this.kept.size - 1))
       await this.post(item ?? text, { direct: JSON.stringify(direct), ...order });
   }
 
@@ -158,9 +158,9 @@ export class Client {
   }
 
   /** Pages add listeners or clear their screen when the promise for a room resolves. So hold the room's first messages until then. */
-  async holdMessagesUntil(arrived) {
+  async holdMessagesUntil(synced) {
     const held = this.#heldEvents = this.#heldEvents?.splice(0) ?? [];
-    await arrived;
+    await synced;
     await new Promise(resolve => setTimeout(resolve));
     if (this.#heldEvents === held)
       this.#heldEvents = null;
@@ -179,20 +179,20 @@ export class Client {
     return this.outbox.add({ text, ...more });
   }
 
-  wake(peer) {
-    this.#eager.add(peer);
+  scheduleSend(peer) {
+    this.#peersToFlush.add(peer);
     this.flushSoon();
   }
 
   /** Flushes in a microtask, so that messages from one synchronous run are batched. */
   flushSoon() {
-    if (this.#isFlushing)
+    if (this.#isFlushScheduled)
       return;
 
-    this.#isFlushing = true;
+    this.#isFlushScheduled = true;
     queueMicrotask(() => {
-      this.#isFlushing = false;
-      [...this.#eager].filter(peer => peer.flush()).forEach(peer => this.#eager.delete(peer));
+      this.#isFlushScheduled = false;
+      [...this.#peersToFlush].filter(peer => peer.flush()).forEach(peer => this.#peersToFlush.delete(peer));
       this.#relay.flush();
     });
   }
@@ -203,8 +203,8 @@ export class Client {
     return this.#isLinksTurn && this.#nextFrame() || this.#nextEntry() || this.#nextFrame();
   }
 
-  /** Handles the relay's welcome. `silence` is the time since the last message from any relay. */
-  opened(welcome, silence) {
+  /** Handles the relay's welcome. `downtime` is the time since the last message from any relay. */
+  opened(welcome, downtime) {
     const hasMoved = this.address !== null && this.address !== welcome.peerId;
     this.welcome = welcome;
     this.address = welcome.peerId;
@@ -212,10 +212,10 @@ export class Client {
     // Friends will recognize this client at its new address, and so will a relay that keeps its room.
     if (this.peers.friends.length === 0 && !(this.kept.isActive && welcome.key))
       [this.id, this.kept.key] = [this.address, welcome.key];
-    if (hasMoved && silence > ABSENCE)
-      this.presence.resign();
+    if (hasMoved && downtime > ABSENCE_THRESHOLD)
+      this.presence.resetRank();
 
-    this.rooms.opened(Date.now() - silence);
+    this.rooms.opened(Date.now() - downtime);
     this.peers.reconnect(hasMoved);
     this.emit("open", { id: this.id, address: this.address });
     this.flushSoon();
@@ -229,7 +229,7 @@ export class Client {
     if (fromPeerId === this.address && type === "p2p" && payload?.type === "hypertoken:echo")
       this.rooms.echoed();
     else if (fromPeerId)
-      this.guard(fromPeerId, () => this.peers.heard(message));
+      this.guard(fromPeerId, () => this.peers.receiveRelayed(message));
     else if (/^(peer|room):/.test(type))
       this.kept.received(message) || this.rooms.received(message);
     else if (type === "relay:ice")
@@ -265,11 +265,11 @@ export class Client {
       throw new Error("A client without the member list cannot broadcast files.");
 
     list.all.forEach(({ id }) => this.kept.peerOf(id));
-    return this.peers.audience.filter(peer => peer.version);
+    return this.peers.recipients.filter(peer => peer.version);
   }
 
   #sayGoodbye(bye) {
-    this.#eager.clear();
+    this.#peersToFlush.clear();
     const texts = [];
     for (let next; this.#relay.isOpen && (next = this.next());)
       texts.push(...next);
@@ -281,8 +281,8 @@ export class Client {
     this.peers.all.forEach(peer => peer.channel?.close({ isSilent: true }));
   }
 
-  #return() {
-    this.presence.resign();
+  #resume() {
+    this.presence.resetRank();
     this.#relay.reopen();
   }
 
@@ -291,11 +291,11 @@ export class Client {
     if (this.kept.isActive && this.rooms.isOutside)
       return undefined;
 
-    for (const peer of this.#eager) {
-      this.#eager.delete(peer);
+    for (const peer of this.#peersToFlush) {
+      this.#peersToFlush.delete(peer);
       const frame = peer.next(RELAY_FRAME);
       if (frame) {
-        this.#eager.add(peer);
+        this.#peersToFlush.add(peer);
 
         // Without the member list, only the relay knows where a member is now.
         return [toPeer(peer.isMember && !this.kept.list.isWanted ? peer.id : peer.address, frame)];
@@ -305,11 +305,11 @@ export class Client {
 
   #nextEntry() {
     // Messages behind a room request are for the new room, so they wait for the response.
-    if (this.rooms.isAsking)
+    if (this.rooms.hasPendingRequest)
       return undefined;
 
     // Clients without this module cannot read batched broadcasts. In the lobby, such clients may be at any relay.
-    const entry = this.outbox.next(this.room && this.peers.audience.every(peer => peer.version), this.kept.isActive);
+    const entry = this.outbox.next(this.room && this.peers.recipients.every(peer => peer.version), this.kept.isActive);
     return entry?.request ? this.rooms.ask(entry.request) : entry && [entry.write?.() ?? entry.text];
   }
 
@@ -322,7 +322,7 @@ export class Client {
     this.state.fetch();
     this.presence.update();
     this.#relay.check();
-    if (Math.abs(now - this.#reportedAt) < REPORT_PAUSE || !this.#relay.isOpen || !("rateLimit" in this.welcome))
+    if (Math.abs(now - this.#reportedAt) < REPORT_INTERVAL || !this.#relay.isOpen || !("rateLimit" in this.welcome))
       return;
 
     // The relay counts paths, and gives out new passwords for TURN servers.

@@ -1,15 +1,15 @@
-import { ignore, PATIENCE, randomText, VERSION } from "./shared.js";
+import { ignore, DEFAULT_TIMEOUT, randomText, VERSION } from "./shared.js";
 
 const MAX_RELAYS = 16;
 
 // Times in milliseconds.
-const FIRST_PAUSE = 500;
-const MAX_PAUSE = 30_000;
-const HEAD_START = 1000;
+const MIN_BACK_OFF = 500;
+const MAX_BACK_OFF = 30_000;
+const ATTEMPT_DELAY = 1000;
 
 /** After a failure, the next relay may be busy with all clients of the first. Dialling a third as well would double that work. */
-const BUSY_HEAD_START = 4000;
-const ATTEMPT_LIMIT = 20_000;
+const BUSY_ATTEMPT_DELAY = 4000;
+const CONNECT_TIMEOUT = 20_000;
 
 /**
  * Finds a relay that responds. Each round starts with the last relay, which has this client's session. Then come the configured relays, and
@@ -17,28 +17,28 @@ const ATTEMPT_LIMIT = 20_000;
  */
 export class Dialer {
   #client;
-  #findToken;
+  #tokenProvider;
   #token;
   #round = 0;
   #Socket;
   #onWelcome;
   #relays = [];
-  #last = null;
+  #lastRelay = null;
   #untried = [];
   #failures = 0;
-  #pause = FIRST_PAUSE;
+  #backOff = MIN_BACK_OFF;
   #timer;
 
   constructor(addresses, { token, WebSocket = globalThis.WebSocket }, client, onWelcome) {
     this.#client = client;
-    [this.#findToken, this.#token] = typeof token === "function" ? [token] : [null, token];
+    [this.#tokenProvider, this.#token] = typeof token === "function" ? [token] : [null, token];
     this.#Socket = WebSocket;
     this.#onWelcome = onWelcome;
     addresses.forEach(address => this.#add(address, true));
   }
 
   /** Adds the addresses that a relay has advertised. An HTTPS page can use unencrypted addresses only at localhost. */
-  learn(addresses) {
+  addAdvertised(addresses) {
     const usable = globalThis.location?.protocol === "https:" ? /^wss:|^ws:\/\/(localhost|127\.0\.0\.1)[:/]/ : /^wss?:/;
     addresses.filter(address => usable.test(address)).forEach(address => this.#add(address, false));
   }
@@ -46,22 +46,22 @@ export class Dialer {
   /** Dials at once, and cancels pending attempts, which may have begun on a network that is gone. */
   dialNow() {
     this.stop();
-    this.forgive();
+    this.resetBackOff();
     this.#beginRound();
   }
 
   dialSoon() {
-    this.#after(this.#pause * (0.5 + Math.random()), () => this.#beginRound());
-    this.#pause = Math.min(this.#pause * 2, MAX_PAUSE);
+    this.#schedule(this.#backOff * (0.5 + Math.random()), () => this.#beginRound());
+    this.#backOff = Math.min(this.#backOff * 2, MAX_BACK_OFF);
   }
 
   /** Resets the back-off. */
-  forgive() { this.#pause = FIRST_PAUSE; }
+  resetBackOff() { this.#backOff = MIN_BACK_OFF; }
 
   stop() {
     this.#round++;
     clearTimeout(this.#timer);
-    this.#relays.forEach(relay => this.#end(relay)?.close(1000));
+    this.#relays.forEach(relay => this.#endAttempt(relay)?.close(1000));
   }
 
   /** Each relay gets a different session, because knowing a session is enough to impersonate the client. */
@@ -80,27 +80,27 @@ export class Dialer {
     // The most recently advertised relays are the most likely to be alive.
     const given = this.#relays.filter(relay => relay.isGiven).length;
     this.#relays.splice(given, 0, { href, url, isGiven });
-    this.#relays.splice(given + MAX_RELAYS).forEach(relay => this.#end(relay)?.close(1000));
+    this.#relays.splice(given + MAX_RELAYS).forEach(relay => this.#endAttempt(relay)?.close(1000));
   }
 
   /** Tokens expire, so a page may give a function that returns a new one. */
   async #beginRound() {
     const round = ++this.#round;
-    if (this.#findToken) {
-      this.#after(ATTEMPT_LIMIT, () => this.#beginRound());
-      this.#token = await Promise.resolve().then(this.#findToken).catch(error => this.#client.emit("error", error));
+    if (this.#tokenProvider) {
+      this.#schedule(CONNECT_TIMEOUT, () => this.#beginRound());
+      this.#token = await Promise.resolve().then(this.#tokenProvider).catch(error => this.#client.emit("error", error));
       if (round !== this.#round)
         return;
     }
 
-    this.#untried = [...new Set([this.#last, ...this.#relays])].filter(relay => this.#relays.includes(relay) && !relay.socket);
+    this.#untried = [...new Set([this.#lastRelay, ...this.#relays])].filter(relay => this.#relays.includes(relay) && !relay.socket);
     this.#tryNext();
   }
 
-  #tryNext(headStart = HEAD_START) {
+  #tryNext(delay = ATTEMPT_DELAY) {
     const relay = this.#untried.shift();
     if (this.#untried.length > 0)
-      this.#after(this.#last ? headStart : PATIENCE, () => this.#tryNext());
+      this.#schedule(this.#lastRelay ? delay : DEFAULT_TIMEOUT, () => this.#tryNext());
     else
       this.dialSoon();
 
@@ -119,13 +119,13 @@ export class Dialer {
         throw new Error('There is no WebSocket. In Node.js 20, pass that of the package "ws" as the option WebSocket.');
 
       const socket = relay.socket = new this.#Socket(relay.url.href);
-      relay.timer = setTimeout(() => this.#failed(relay), ATTEMPT_LIMIT);
+      relay.timer = setTimeout(() => this.#failed(relay), CONNECT_TIMEOUT);
       socket.onerror = ignore;
       socket.onclose = ({ reason }) => this.#failed(relay, reason);
       socket.onmessage = ({ data }) => {
-        this.#end(relay);
+        this.#endAttempt(relay);
         this.stop();
-        this.#last = relay;
+        this.#lastRelay = relay;
         this.#failures = 0;
         this.#onWelcome(socket, JSON.parse(data));
       };
@@ -136,30 +136,31 @@ export class Dialer {
   }
 
   #failed(relay, reason) {
-    this.#end(relay)?.close(1000);
+    this.#endAttempt(relay)?.close(1000);
     if (this.#client.closing.signal.aborted)
       return;
 
     if (this.#untried.length > 0)
-      this.#tryNext(BUSY_HEAD_START);
+      this.#tryNext(BUSY_ATTEMPT_DELAY);
     if (reason)
       this.#client.emit("error", new Error(reason));
     else if (++this.#failures === this.#relays.length + 1)
-      this.#explain(this.#last ?? this.#relays[0], relay);
+      this.#reportFailure(this.#lastRelay ?? this.#relays[0], relay);
   }
 
   /** Browsers do not say why a WebSocket has failed, but they do for a plain request. */
-  async #explain(usual, last) {
-    const answer = await fetch(usual.url.href.replace("ws", "http"), { signal: AbortSignal.timeout(PATIENCE / 5) }).catch(ignore);
+  async #reportFailure(preferred, last) {
+    const response = await fetch(preferred.url.href.replace("ws", "http"), { signal: AbortSignal.timeout(DEFAULT_TIMEOUT / 5) })
+      .catch(ignore);
     if (this.#failures > 0 && !this.#client.closing.signal.aborted) {
-      this.#client.emit("error", new Error(answer && answer.status === 401
-        ? `The relay at ${usual.href.replace(/\?.*/, "")} wants a token, and this client has none or a wrong one.`
+      this.#client.emit("error", new Error(response && response.status === 401
+        ? `The relay at ${preferred.href.replace(/\?.*/, "")} wants a token, and this client has none or a wrong one.`
         : `No relay answers. The last was ${last.href}.`));
     }
   }
 
   /** Stops watching an attempt, and returns its socket. */
-  #end(relay) {
+  #endAttempt(relay) {
     const { socket, timer } = relay;
     clearTimeout(timer);
     relay.socket = null;
@@ -169,8 +170,8 @@ export class Dialer {
     return socket;
   }
 
-  #after(pause, action) {
+  #schedule(delay, action) {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(action, pause);
+    this.#timer = setTimeout(action, delay);
   }
 }

@@ -1,60 +1,60 @@
 import { fromBase64 } from "./shared.js";
 
 /** The limit in bytes for one file, and for all files that one peer sends concurrently. */
-export const MAX_FILES = 256 << 20;
+export const MAX_FILE_BYTES = 256 << 20;
 
-const MAX_EARLY_PARTS = 1000;
+const MAX_PENDING_PARTS = 1000;
 
 /** After this many milliseconds without a part, the missing parts count as lost. */
-const PART_LIMIT = 3000;
+const PART_TIMEOUT = 3000;
 
 /** Reassembles the files from one peer. */
 export class FileReceiver {
   #peer;
-  #open = new Map();
-  #heardAt = 0;
+  #transfers = new Map();
+  #lastActivityAt = 0;
 
   constructor(peer) { this.#peer = peer; }
 
   /** Handles a file's header, one of its parts, or its cancellation. */
-  take({ file: id, part = "", at, isOver = false, ...head }) {
+  ingest({ file: id, part = "", at, isOver = false, ...header }) {
     if (isOver)
       return this.#close(id);
 
-    if (head.type !== undefined) {
-      const open = [...this.#open.values()].reduce((sum, { size }) => sum + size, head.size);
-      if (!(open <= MAX_FILES))
-        return this.#peer.tell("missed", { count: 1 });
+    if (header.type !== undefined) {
+      const open = [...this.#transfers.values()].reduce((sum, { size }) => sum + size, header.size);
+      if (!(open <= MAX_FILE_BYTES))
+        return this.#peer.emitEvent("missed", { count: 1 });
 
-      this.#open.set(id, { ...head, bytes: new Uint8Array(head.size), received: 0, ends: new Map(), asked: [] });
+      this.#transfers.set(id, { ...header, bytes: new Uint8Array(header.size), received: 0, ends: new Map(), waiters: [] });
     }
 
     this.#add(id, at, fromBase64(part));
   }
 
-  takeBinary(buffer) {
-    const head = new DataView(buffer);
-    this.#add(head.getUint32(0), head.getUint32(4), new Uint8Array(buffer, 8));
+  ingestBinary(buffer) {
+    const header = new DataView(buffer);
+    this.#add(header.getUint32(0), header.getUint32(4), new Uint8Array(buffer, 8));
   }
 
   /** Returns the number of contiguous bytes received, once it reaches `upTo` or parts stop arriving. */
-  reached(id, upTo) {
-    const file = this.#open.get(id);
-    this.#heardAt = Date.now();
-    return !file || file.received >= upTo || file.asked.length === MAX_EARLY_PARTS
-      ? file?.received ?? MAX_FILES
-      : new Promise(resolve => file.asked.push({ upTo, resolve }));
+  waitForBytes(id, upTo) {
+    const file = this.#transfers.get(id);
+    this.#lastActivityAt = Date.now();
+    return !file || file.received >= upTo || file.waiters.length === MAX_PENDING_PARTS
+      ? file?.received ?? MAX_FILE_BYTES
+      : new Promise(resolve => file.waiters.push({ upTo, resolve }));
   }
 
   tick(now) {
-    if (Math.abs(now - this.#heardAt) > PART_LIMIT)
-      this.#open.forEach(file => this.#answer(file, Infinity));
+    if (Math.abs(now - this.#lastActivityAt) > PART_TIMEOUT)
+      this.#transfers.forEach(file => this.#respond(file, Infinity));
   }
 
   /** Older clients send their parts in order, and do not say where each begins. */
   #add(id, start, part) {
-    const file = this.#open.get(id);
-    if (!file || start > file.received && file.ends.size === MAX_EARLY_PARTS)
+    const file = this.#transfers.get(id);
+    if (!file || start > file.received && file.ends.size === MAX_PENDING_PARTS)
       return;
 
     const { type, name, mime, size, bytes, ends, isBroadcast } = file;
@@ -66,25 +66,25 @@ export class FileReceiver {
         file.received = Math.max(file.received, end);
     }
 
-    this.#heardAt = Date.now();
-    this.#peer.tell("progress", { type, received: file.received, size });
-    this.#answer(file, file.received);
+    this.#lastActivityAt = Date.now();
+    this.#peer.emitEvent("progress", { type, received: file.received, size });
+    this.#respond(file, file.received);
     if (file.received < size)
       return;
 
     this.#close(id);
     const content = mime === undefined ? bytes.buffer
       : name === undefined ? new Blob([bytes], { type: mime }) : new File([bytes], name, { type: mime });
-    this.#peer.tell("message", { type, payload: content, isBroadcast });
+    this.#peer.emitEvent("message", { type, payload: content, isBroadcast });
   }
 
-  #answer(file, upTo) {
-    file.asked.filter(question => question.upTo <= upTo).forEach(({ resolve }) => resolve(file.received));
-    file.asked = file.asked.filter(question => question.upTo > upTo);
+  #respond(file, upTo) {
+    file.waiters.filter(request => request.upTo <= upTo).forEach(({ resolve }) => resolve(file.received));
+    file.waiters = file.waiters.filter(request => request.upTo > upTo);
   }
 
   #close(id) {
-    this.#open.get(id)?.asked.forEach(({ resolve }) => resolve(MAX_FILES));
-    this.#open.delete(id);
+    this.#transfers.get(id)?.waiters.forEach(({ resolve }) => resolve(MAX_FILE_BYTES));
+    this.#transfers.delete(id);
   }
 }

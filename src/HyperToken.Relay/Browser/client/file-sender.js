@@ -1,5 +1,5 @@
-import { MAX_FILES } from "./file-receiver.js";
-import { ignore, quiet, toBase64 } from "./shared.js";
+import { MAX_FILE_BYTES } from "./file-receiver.js";
+import { ignore, markHandled, toBase64 } from "./shared.js";
 
 // Sizes in bytes. A file is read and confirmed in chunks. A chunk is sent in parts, whose size depends on the path.
 const CHUNK = 1_200_000;
@@ -18,23 +18,23 @@ let lastFile = 0;
 export async function sendFile(client, peers, type, content, { isBroadcast, onProgress }) {
   const blob = content instanceof Blob ? content : new Blob([content]);
   const { size } = blob;
-  if (size > MAX_FILES)
-    throw new RangeError(`A file can have ${MAX_FILES >> 20} MiB.`);
+  if (size > MAX_FILE_BYTES)
+    throw new RangeError(`A file can have ${MAX_FILE_BYTES >> 20} MiB.`);
 
   const file = ++lastFile;
-  const { speech } = client;
+  const { sendLog } = client;
   const sent = new Map(peers.map(peer => [peer, 0]));
-  const current = peers.filter(peer => peer.isCurrent);
+  const current = peers.filter(peer => peer.isUpToDate);
   const sharing = client.room && current.length > 1 ? current : [];
-  const read = at => quiet(blob.slice(at, at + CHUNK).arrayBuffer());
+  const read = at => markHandled(blob.slice(at, at + CHUNK).arrayBuffer());
 
   // Push to the link itself, which keeps the item even for a dormant peer.
-  const abort = peer => sent.delete(peer) && peer.link?.push(JSON.stringify({ file, isOver: true })) && client.wake(peer);
+  const abort = peer => sent.delete(peer) && peer.link?.push(JSON.stringify({ file, isOver: true })) && client.scheduleSend(peer);
 
   // A receiver that leaves does not fail a broadcast.
-  const forEachPeer = send => quiet(Promise.all([...sent.keys()].map(peer => send(peer).catch(error => {
+  const forEachPeer = send => markHandled(Promise.all([...sent.keys()].map(peer => send(peer).catch(error => {
     abort(peer);
-    if (!isBroadcast || peer.isHere)
+    if (!isBroadcast || peer.isPresent)
       throw error;
   }))));
 
@@ -52,7 +52,7 @@ export async function sendFile(client, peers, type, content, { isBroadcast, onPr
     for (let at = 0; at < size && sent.size > 0; at += CHUNK) {
       const chunk = { file, at, bytes: new Uint8Array(await next) };
       next = read(at + CHUNK);
-      const sharers = sharing.filter(peer => sent.has(peer) && client.speech === speech);
+      const sharers = sharing.filter(peer => sent.has(peer) && client.sendLog === sendLog);
       if (sharers.length > 0)
         await shareChunk(client, sharers, chunk);
 
@@ -76,7 +76,7 @@ function* partsOf({ at, bytes }, length, from = at) {
 /** Lists all other clients as reached directly, so that relays skip them. */
 async function shareChunk(client, sharers, chunk) {
   for (const { at, part } of partsOf(chunk, RELAY_PART)) {
-    const others = client.peers.audience.filter(peer => !sharers.includes(peer)).map(peer => peer.address);
+    const others = client.peers.recipients.filter(peer => !sharers.includes(peer)).map(peer => peer.address);
     const text = JSON.stringify({ type: "hypertoken:file", payload: { file: chunk.file, at, part: toBase64(part) } });
     if (!client.rooms.isChanging)
       await client.post(text, { direct: JSON.stringify(others) }).catch(ignore);
@@ -85,13 +85,13 @@ async function shareChunk(client, sharers, chunk) {
 
 async function sendChunk(peer, chunk, isShared, progress) {
   const { file, at, bytes } = chunk;
-  const isDirect = !isShared && peer.isCurrent && peer.channel?.isOpen;
+  const isDirect = !isShared && peer.isUpToDate && peer.channel?.isOpen;
   if (isDirect)
-    await inTurn(peer, () => sendBinary(peer.channel, chunk));
+    await enqueue(peer, () => sendBinary(peer.channel, chunk));
 
-  const received = isShared || isDirect ? (await peer.questions.ask({ file, upTo: at + bytes.length })).payload : at;
+  const received = isShared || isDirect ? (await peer.pendingRequests.ask({ file, upTo: at + bytes.length })).payload : at;
   if (!(received >= at + bytes.length)) {
-    await inTurn(peer, () => Promise.all([...partsOf(chunk, LINK_PART, received)].map(({ at: start, part }) =>
+    await enqueue(peer, () => Promise.all([...partsOf(chunk, LINK_PART, received)].map(({ at: start, part }) =>
       peer.push(JSON.stringify({ file, at: start, part: toBase64(part) }))
         .then(() => isShared || isDirect || progress(start + part.length)))));
   }
@@ -102,17 +102,17 @@ async function sendChunk(peer, chunk, isShared, progress) {
 async function sendBinary(channel, chunk) {
   for (const { at, part } of partsOf(chunk, BINARY_PART)) {
     const message = new Uint8Array(8 + part.length);
-    const head = new DataView(message.buffer);
-    head.setUint32(0, chunk.file);
-    head.setUint32(4, at);
+    const header = new DataView(message.buffer);
+    header.setUint32(0, chunk.file);
+    header.setUint32(4, at);
     message.set(part, 8);
     await channel?.sendBinary(message);
   }
 }
 
 /** Interleaves files chunk by chunk. This bounds the queue, and a small file does not wait for a large one. */
-function inTurn(peer, send) {
-  const sent = peer.fileTurn.then(send);
-  peer.fileTurn = sent.catch(ignore);
+function enqueue(peer, send) {
+  const sent = peer.fileQueue.then(send);
+  peer.fileQueue = sent.catch(ignore);
   return sent;
 }

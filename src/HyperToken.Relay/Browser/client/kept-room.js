@@ -22,15 +22,15 @@ export class KeptRoom {
 
   #client;
   #keepState;
-  #entries = 0;
+  #joinCount = 0;
   #positions = null;
   #authors = new Map();
   #snapshot = [];
   #unsent = new Set();
 
   /** The profile that the relay has, and the profile in the pending room request. */
-  #told;
-  #asked;
+  #publishedProfile;
+  #requestedProfile;
 
   constructor(client, { memberList = true, keepState = 0 }) {
     if (!(keepState >= 0 && keepState < 2 ** 40))
@@ -43,19 +43,19 @@ export class KeptRoom {
 
   /** Returns the `member` field for a room request, or undefined if the relay does not keep rooms. */
   describe(isSameRoom) {
-    const { id, presence, speech, welcome } = this.#client;
+    const { id, presence, sendLog, welcome } = this.#client;
     const [me, rank] = [presence.me, isSameRoom ? presence.rank : null];
     this.#snapshot = [];
-    this.#asked = me;
+    this.#requestedProfile = me;
     return this.key && welcome.key && {
-      id, key: this.key, entry: ++this.#entries, stay: speech.stream + Number(!isSameRoom), me, rank,
+      id, key: this.key, entry: ++this.#joinCount, stay: sendLog.stream + Number(!isSameRoom), me, rank,
       memberList: this.list.isWanted, keepState: this.#keepState, at: isSameRoom ? this.#positions : null,
     };
   }
 
-  /** Handles the response to a room request. `heardAt` is the time of the last message on the previous connection. */
-  enter(answer, heardAt) {
-    const { member, members } = answer;
+  /** Handles the response to a room request. `lostAt` is the time of the last message on the previous connection. */
+  enter(response, lostAt) {
+    const { member, members } = response;
     if (!member)
       return this.isActive && this.leave();
 
@@ -64,13 +64,13 @@ export class KeptRoom {
     this.isActive = true;
     this.access = Object.freeze({ user, mayPublish, mayWrite });
     this.rank = rank;
-    this.#told = JSON.stringify({ me: this.#asked, rank });
+    this.#publishedProfile = JSON.stringify({ me: this.#requestedProfile, rank });
     this.#positions ??= {};
     if (hasLeft)
-      client.presence.resign();
+      client.presence.resetRank();
 
-    this.#takeHead(answer);
-    client.outbox.putBack(client.speech, heard, heardAt);
+    this.#applyHeader(response);
+    client.outbox.requeue(client.sendLog, heard, lostAt);
     client.state.compare(this.#snapshot.splice(0));
     this.list.replace(members, hasLeft, heard === undefined && !hasLeft);
     this.publish();
@@ -94,12 +94,12 @@ export class KeptRoom {
     if (type === "room:state") {
       this.#snapshot = entries;
     } else if (type === "room:news") {
-      this.#takeHead(message);
-      items.forEach(item => client.guard(item.from ?? item.id, () => this.#take(item)));
+      this.#applyHeader(message);
+      items.forEach(item => client.guard(item.from ?? item.id, () => this.#applyItem(item)));
     } else if (type === "room:letter") {
-      client.guard(message.from, () => this.#pass(this.authorOf(message.from, message.user), message.message));
+      client.guard(message.from, () => this.#dispatch(this.authorOf(message.from, message.user), message.message));
     } else if (type === "room:refused") {
-      client.state.takeBack(message.refused, entries);
+      client.state.rollBack(message.refused, entries);
       client.emit("error", new Error(message.message));
     } else {
       return false;
@@ -112,8 +112,8 @@ export class KeptRoom {
   publish() {
     const { presence } = this.#client;
     const profile = () => JSON.stringify({ me: presence.me, rank: presence.rank ?? this.rank });
-    if (this.isActive && profile() !== this.#told)
-      this.#post("me", () => profile() !== this.#told && (this.#told = profile()));
+    if (this.isActive && profile() !== this.#publishedProfile)
+      this.#post("me", () => profile() !== this.#publishedProfile && (this.#publishedProfile = profile()));
   }
 
   /** Sends a key's value to the relay. All keys that are written while the entry is queued share one message. */
@@ -156,7 +156,7 @@ export class KeptRoom {
     this.#client.post("", { replaces: `room:${type}`, write: () => complete(this.isActive && write()) });
   }
 
-  #takeHead({ at = {}, size, host }) {
+  #applyHeader({ at = {}, size, host }) {
     for (const [stream, position] of Object.entries(at))
       this.#positions[stream] = Math.max(this.#positions[stream] ?? 0, position);
 
@@ -167,11 +167,11 @@ export class KeptRoom {
     }
   }
 
-  #take(item) {
+  #applyItem(item) {
     const { id, left, from, user, entries, message, post } = item;
     const client = this.#client;
     if (entries)
-      return client.state.takeFromRelay(entries, from, user, this.list.find(from)?.client === 0);
+      return client.state.mergeFromRelay(entries, from, user, this.list.find(from)?.client === 0);
     if ((id ?? left ?? from) === client.id)
       return;
     if (id)
@@ -181,30 +181,30 @@ export class KeptRoom {
 
     const author = this.authorOf(from, user);
     if (!message)
-      return author.hearing.lose(post);
+      return author.reorderBuffer.handleLoss(post);
 
     // Server code numbers only its posts.
     const broadcasts = message.type === "hypertoken:broadcasts" ? message.payload : [message];
     author.address = message.fromPeerId;
     author.client = post && !broadcasts[0].broadcast ? 0 : VERSION;
     if (post)
-      broadcasts.forEach(each => author.hearing.take(each.broadcast ? each : { ...each, broadcast: post }));
+      broadcasts.forEach(each => author.reorderBuffer.ingest(each.broadcast ? each : { ...each, broadcast: post }));
     else if (author.peer?.link)
-      this.#pass(author, message);
+      this.#dispatch(author, message);
     else
-      author.hearUnnumbered(message);
+      author.receiveUnnumbered(message);
   }
 
   /** Dispatches a member's message. A Peer is involved only if the member uses a link. */
-  #pass(author, message) {
+  #dispatch(author, message) {
     const { peers } = this.#client;
     author.address = message.fromPeerId;
     const isLink = message.payload?.type === "hypertoken:link";
     author.client ||= isLink ? VERSION : 0;
     const peer = (isLink || author.peer?.link) && peers.identify(this.list.find(author.id) ?? author, author);
     if (peer)
-      peers.heard({ ...message, fromPeerId: peer.address });
+      peers.receiveRelayed({ ...message, fromPeerId: peer.address });
     else
-      author.hearUnnumbered(message);
+      author.receiveUnnumbered(message);
   }
 }

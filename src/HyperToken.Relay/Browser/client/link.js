@@ -1,31 +1,31 @@
-import { MAX_FLYING, MAX_PIECE, MAX_WAITING, quiet } from "./shared.js";
+import { MAX_IN_FLIGHT, MAX_PIECE, MAX_BACKLOG, markHandled } from "./shared.js";
 
 // How many milliseconds a link waits for an acknowledgement.
-const FIRST_PATIENCE = 1900;
-const MAX_PATIENCE = 30_000;
+const MIN_ACK_TIMEOUT = 1900;
+const MAX_ACK_TIMEOUT = 30_000;
 
 /** A reliable, ordered stream of items to one peer. It retransmits unacknowledged items. */
 export class Link {
   static #count = 0;
 
   roundTrip;
-  answeredAt = 0;
-  owes = false;
+  acknowledgedAt = 0;
+  needsAck = false;
 
   #hello;
   #items = [];
   #first;
   #sent = 0;
-  #flying = 0;
+  #inFlight = 0;
   #size = 0;
-  #silentSince = 0;
-  #patience = FIRST_PATIENCE;
+  #waitingSince = 0;
+  #ackTimeout = MIN_ACK_TIMEOUT;
 
-  #theirs = 0;
-  #got = 0;
-  #lag = 0;
+  #remoteNumber = 0;
+  #received = 0;
+  #clockOffset = 0;
   #pieces = [];
-  #asksAgain = false;
+  #requestsResend = false;
 
   constructor(hello) {
     this.#hello = JSON.stringify({ hello });
@@ -37,83 +37,83 @@ export class Link {
   get isIdle() { return this.#items.length === 0; }
 
   /** Whether the backlog is small enough to keep for a peer that may never return. */
-  get isLight() { return this.#size < MAX_FLYING; }
+  get hasSmallBacklog() { return this.#size < MAX_IN_FLIGHT; }
 
   /** Returns undefined if the queue is full. */
   push(text) {
-    if (this.#size + text.length > MAX_WAITING)
+    if (this.#size + text.length > MAX_BACKLOG)
       return undefined;
 
     const texts = text.length > MAX_PIECE ? [...text.match(/[^]{1,32768}/g), ""].map(piece => JSON.stringify({ piece })) : [text];
     this.#items.push(...texts.map(text => ({ text })));
     this.#size += texts.join("").length;
-    return quiet(new Promise((resolve, reject) => Object.assign(this.#items.at(-1), { resolve, reject })));
+    return markHandled(new Promise((resolve, reject) => Object.assign(this.#items.at(-1), { resolve, reject })));
   }
 
-  next(limit, maxFlying = MAX_FLYING) {
+  next(limit, maxInFlight = MAX_IN_FLIGHT) {
     const at = Date.now();
     const first = this.#first + this.#sent;
     const texts = [];
-    for (let size = 0; size < limit && this.#flying < maxFlying && this.hasMore; this.#sent++) {
+    for (let size = 0; size < limit && this.#inFlight < maxInFlight && this.hasMore; this.#sent++) {
       const { text } = this.#items[this.#sent];
       texts.push(text);
       size += text.length;
-      this.#flying += text.length;
+      this.#inFlight += text.length;
     }
 
-    if (texts.length === 0 && !this.owes && !this.#asksAgain)
+    if (texts.length === 0 && !this.needsAck && !this.#requestsResend)
       return null;
 
-    const ack = [this.#theirs, this.#got, at + this.#lag];
-    const more = this.hasMore || this.#patience > FIRST_PATIENCE;
-    const head = { type: "hypertoken:link", link: this.number, at, ack, again: this.#asksAgain, more, first };
-    this.owes = this.#asksAgain = false;
+    const ack = [this.#remoteNumber, this.#received, at + this.#clockOffset];
+    const more = this.hasMore || this.#ackTimeout > MIN_ACK_TIMEOUT;
+    const head = { type: "hypertoken:link", link: this.number, at, ack, again: this.#requestsResend, more, first };
+    this.needsAck = this.#requestsResend = false;
     return `${JSON.stringify(head).slice(0, -1)},"items":[${texts}]}`;
   }
 
-  take({ link, at, ack: [ours, got, time], again, first, items }) {
-    if (!(link >= this.#theirs))
+  ingest({ link, at, ack: [localNumber, received, time], again, first, items }) {
+    if (!(link >= this.#remoteNumber))
       return [];
 
-    const known = ours === this.number ? got : 0;
-    if (link > this.#theirs) {
-      this.#theirs = link;
-      this.#got = 0;
+    const acknowledged = localNumber === this.number ? received : 0;
+    if (link > this.#remoteNumber) {
+      this.#remoteNumber = link;
+      this.#received = 0;
       this.#pieces = [];
 
       // The peer has forgotten this link, and needs a greeting.
-      if (known < this.#first - 1)
+      if (acknowledged < this.#first - 1)
         this.#begin();
     }
 
-    this.#settle(known);
-    this.#lag = at - Date.now();
-    this.owes ||= items.length > 0;
-    if (ours)
+    this.#handleAck(acknowledged);
+    this.#clockOffset = at - Date.now();
+    this.needsAck ||= items.length > 0;
+    if (localNumber)
       this.roundTrip = Math.max(0, Date.now() - time);
     if (again)
       this.repeat();
-    if (first > this.#got + 1)
+    if (first > this.#received + 1)
       return [];
 
-    const fresh = items.slice(this.#got + 1 - first);
-    this.#got += fresh.length;
-    return fresh.flatMap(item => this.#join(item));
+    const fresh = items.slice(this.#received + 1 - first);
+    this.#received += fresh.length;
+    return fresh.flatMap(item => this.#reassemble(item));
   }
 
-  repeat(asksAgain = false) {
-    this.#sent = this.#flying = 0;
-    this.#asksAgain ||= asksAgain;
+  repeat(requestsResend = false) {
+    this.#sent = this.#inFlight = 0;
+    this.#requestsResend ||= requestsResend;
   }
 
   /** The time-out starts at the first call that finds items in flight, because a busy page sees acknowledgements late. */
-  isStuck(now) {
-    this.#silentSince = this.#sent === 0 ? 0 : this.#silentSince || now;
-    if (this.#sent === 0 || Math.abs(now - this.#silentSince) < this.#patience)
+  hasTimedOut(now) {
+    this.#waitingSince = this.#sent === 0 ? 0 : this.#waitingSince || now;
+    if (this.#sent === 0 || Math.abs(now - this.#waitingSince) < this.#ackTimeout)
       return false;
 
-    this.#silentSince = 0;
-    this.#patience = Math.min(this.#patience * 2, MAX_PATIENCE);
+    this.#waitingSince = 0;
+    this.#ackTimeout = Math.min(this.#ackTimeout * 2, MAX_ACK_TIMEOUT);
     return true;
   }
 
@@ -127,28 +127,28 @@ export class Link {
     this.repeat();
   }
 
-  #settle(got) {
-    const taken = this.#items.splice(0, Math.max(0, got - this.#first + 1));
-    if (taken.length === 0)
+  #handleAck(received) {
+    const acknowledged = this.#items.splice(0, Math.max(0, received - this.#first + 1));
+    if (acknowledged.length === 0)
       return;
 
-    taken.forEach(({ text, resolve }, i) => {
+    acknowledged.forEach(({ text, resolve }, i) => {
       this.#size -= text.length;
-      this.#flying -= i < this.#sent ? text.length : 0;
+      this.#inFlight -= i < this.#sent ? text.length : 0;
       resolve?.();
     });
-    this.#first += taken.length;
-    this.#sent = Math.max(0, this.#sent - taken.length);
-    this.#silentSince = 0;
-    this.#patience = FIRST_PATIENCE;
-    this.answeredAt = Date.now();
+    this.#first += acknowledged.length;
+    this.#sent = Math.max(0, this.#sent - acknowledged.length);
+    this.#waitingSince = 0;
+    this.#ackTimeout = MIN_ACK_TIMEOUT;
+    this.acknowledgedAt = Date.now();
   }
 
-  #join(item) {
+  #reassemble(item) {
     if (item.piece === undefined)
       return [item];
 
-    if (this.#pieces.push(item.piece) > 2 * MAX_WAITING / MAX_PIECE)
+    if (this.#pieces.push(item.piece) > 2 * MAX_BACKLOG / MAX_PIECE)
       throw new RangeError("A message is too long.");
 
     return item.piece ? [] : [JSON.parse(this.#pieces.splice(0).join(""))];

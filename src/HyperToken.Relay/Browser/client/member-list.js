@@ -1,5 +1,5 @@
 import { readFrozen, withUser } from "./payloads.js";
-import { PATIENCE, SMALL_GROUP } from "./shared.js";
+import { DEFAULT_TIMEOUT, SMALL_GROUP } from "./shared.js";
 
 /**
  * The members that the relay has listed. There may be thousands, so they are plain records. A member has a Peer only in a small room, or
@@ -46,16 +46,16 @@ export class MemberList {
     members.forEach(member => this.put(member));
   }
 
-  put({ id, address = id, client: version, rank, user, isMute = false, me: said = null }) {
+  put({ id, address = id, client: version, rank, user, isMute = false, me: profile = null }) {
     const client = this.#client;
     const known = this.#members.get(id);
-    const peer = client.peers.known(id, address);
+    const peer = client.peers.lookUp(id, address);
     const wasAnnounced = known ?? (peer?.id === id && peer.member.isAnnounced && peer.member);
-    const text = JSON.stringify(said);
+    const text = JSON.stringify(profile);
     const hasChanged = wasAnnounced && text !== JSON.stringify(wasAnnounced.me);
     const me = wasAnnounced && !hasChanged ? wasAnnounced.me : readFrozen(text);
     this.#missing.delete(known);
-    this.#members.set(id, { id, address, client: version, rank, user, isMute, me, since: known?.since ?? client.speech.last + 1 });
+    this.#members.set(id, { id, address, client: version, rank, user, isMute, me, since: known?.since ?? client.sendLog.last + 1 });
     if (peer || client.kept.size <= SMALL_GROUP + 1)
       client.kept.peerOf(id);
     if (!wasAnnounced || hasChanged)
@@ -68,13 +68,13 @@ export class MemberList {
     if (!member)
       return;
 
-    const peer = client.peers.known(id);
+    const peer = client.peers.lookUp(id);
     this.#members.delete(id);
     this.#missing.delete(member);
     client.presence.updateSoon();
 
     // A peer that has stopped being a member has moved to a relay that keeps no rooms.
-    if (!peer?.isHere)
+    if (!peer?.isPresent)
       client.emit("left", { id });
     else if (peer.isMember)
       client.peers.memberLeft(peer, isLost);
@@ -87,10 +87,10 @@ export class MemberList {
     this.#missing.clear();
     peers.all.forEach(peer => peer.isMember = false);
     if (!closing.signal.aborted)
-      members.forEach(({ id }) => peers.known(id)?.isHere || this.#client.emit("left", { id }));
+      members.forEach(({ id }) => peers.lookUp(id)?.isPresent || this.#client.emit("left", { id }));
   }
 
-  tick(now) { this.#missing.forEach((since, { id }) => Math.abs(now - since) > PATIENCE && this.remove(id, true)); }
+  tick(now) { this.#missing.forEach((since, { id }) => Math.abs(now - since) > DEFAULT_TIMEOUT && this.remove(id, true)); }
 
   /** The member has seen this client leave and rejoin. Pages introduce themselves on `joined`, so raise the same events here. */
   #announceAgain({ id, me, user }) {

@@ -1,4 +1,4 @@
-import { failure, MAX_WAITING, quiet, RELAY_FRAME } from "./shared.js";
+import { rejected, MAX_BACKLOG, markHandled, RELAY_FRAME } from "./shared.js";
 
 /** The queue of messages for the relay. */
 export class Outbox {
@@ -16,29 +16,29 @@ export class Outbox {
       return Object.assign(older, entry).sent;
     }
 
-    if (entry.text && this.#size + entry.text.length > MAX_WAITING)
-      return failure(new Error("Too much waits for the relay."));
+    if (entry.text && this.#size + entry.text.length > MAX_BACKLOG)
+      return rejected(new Error("Too much waits for the relay."));
 
     this.#size += entry.text.length;
     this.#entries.push(entry);
-    return entry.sent = quiet(new Promise((resolve, reject) => Object.assign(entry, { resolve, reject })));
+    return entry.sent = markHandled(new Promise((resolve, reject) => Object.assign(entry, { resolve, reject })));
   }
 
   addFirst(request) { this.#entries.unshift({ text: "", request }); }
 
   /** Puts the broadcasts that a new relay lacks at the front of the queue. */
-  putBack(speech, heard, lostAt) {
-    const entries = speech.takeUnheard(heard, lostAt).map(({ text, number }) => ({ text, number, speech, direct: "[]" }));
+  requeue(sendLog, lastReceived, lostAt) {
+    const entries = sendLog.takeUndelivered(lastReceived, lostAt).map(({ text, number }) => ({ text, number, sendLog, direct: "[]" }));
     entries.forEach(({ text }) => this.#size += text.length);
     this.#entries = [...entries, ...this.#entries];
   }
 
   /** A numbered broadcast becomes a post if the relay keeps the room. */
-  next(canPack, isKept) {
+  next(canBatch, isKept) {
     const direct = this.#entries[0]?.direct;
-    const fits = entry => entry?.speech && entry.direct === direct;
+    const fits = entry => entry?.sendLog && entry.direct === direct;
     let count = 1;
-    for (let size = 0; canPack && fits(this.#entries[0]) && size < RELAY_FRAME && fits(this.#entries[count]); count++)
+    for (let size = 0; canBatch && fits(this.#entries[0]) && size < RELAY_FRAME && fits(this.#entries[count]); count++)
       size += this.#entries[count].text.length;
 
     const entries = this.#entries.splice(0, count);
@@ -51,7 +51,7 @@ export class Outbox {
       return entries[0];
 
     const message = count > 1 ? `{"type":"hypertoken:broadcasts","payload":[${texts}]` : texts[0].slice(0, -1);
-    const post = isKept && entries[0].speech ? `,"room:post":[${entries[0].speech.post(entries)}]` : "";
+    const post = isKept && entries[0].sendLog ? `,"room:post":[${entries[0].sendLog.post(entries)}]` : "";
     return { text: `${message},"directPeerIds":${direct}${post}}` };
   }
 

@@ -24,7 +24,7 @@ export function writeMessage(message) {
 
 /** Serializes a message so that all receivers can read it. If any is not a current client, binary data becomes plain JSON. */
 export const textFor = (peers, text, message) =>
-  text.endsWith(',"hasBytes":true}') && !peers.every(peer => peer?.isCurrent) ? JSON.stringify(message) : text;
+  text.endsWith(',"hasBytes":true}') && !peers.every(peer => peer?.isUpToDate) ? JSON.stringify(message) : text;
 
 export const payloadOf = ({ payload, hasBytes }) => hasBytes ? JSON.parse(JSON.stringify(payload), readBytes) : payload;
 

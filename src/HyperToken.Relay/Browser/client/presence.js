@@ -1,26 +1,26 @@
 import { readFrozen, withUser } from "./payloads.js";
-import { PATIENCE, SMALL_GROUP, stampAfter, VERSION } from "./shared.js";
+import { DEFAULT_TIMEOUT, SMALL_GROUP, stampAfter, VERSION } from "./shared.js";
 
 const MAX_ME = 16 << 10;
 
 // A new client's time-outs in milliseconds: for the responses of all members, and for the first response.
-const ANSWERS_LIMIT = 2000;
-const FIRST_ANSWER_LIMIT = 5000;
+const ALL_RESPONSES_TIMEOUT = 2000;
+const FIRST_RESPONSE_TIMEOUT = 5000;
 
 /** Publishes this client's profile to the room, and determines whether it is the oldest member, the host. Greetings carry the profile. */
 export class Presence {
   isHost = false;
 
   /** Resolves when the members have responded, and the client has the room's state. */
-  arrived = Promise.resolve();
+  synced = Promise.resolve();
 
   #client;
   #me = null;
 
   /** The lowest rank in a room is the host's. A newcomer has none until it knows those of the others. */
   #rank = null;
-  #arrival = null;
-  #isDue = false;
+  #sync = null;
+  #isUpdateScheduled = false;
   #count = 1;
   #hosts = "";
 
@@ -48,10 +48,10 @@ export class Presence {
   get profile() { return { me: this.#me, rank: this.#rank, isHost: this.isHost, digest: this.#client.state.digest }; }
 
   /** Whether this client has a profile or state to share. It then greets every member, even in a large room. */
-  get hasNews() { return this.#client.room && (this.#me !== null || !this.#client.state.isEmpty); }
+  get hasDataToShare() { return this.#client.room && (this.#me !== null || !this.#client.state.isEmpty); }
 
-  /** Makes the client the youngest at its next arrival. The others have seen it leave, and may have a new host. */
-  resign() {
+  /** Makes the client the youngest when it next enters a room. The others have seen it leave, and may have a new host. */
+  resetRank() {
     this.#rank = null;
     this.end();
     this.updateSoon();
@@ -59,7 +59,7 @@ export class Presence {
 
   /** Takes the youngest rank at once, because a member reports that it has seen this client leave. */
   becomeYoungest() {
-    if (this.#rank === null || this.#rank > Date.now() - PATIENCE)
+    if (this.#rank === null || this.#rank > Date.now() - DEFAULT_TIMEOUT)
       return;
 
     this.#rank = stampAfter(this.#rank);
@@ -71,24 +71,24 @@ export class Presence {
    * Requests profiles from all members of a small room, or from two members of a large room. In a small room it also waits for the members
    * on the relay's list, so that all of them know this client when it is ready.
    */
-  arrive() {
+  beginSync() {
     if (this.#rank !== null)
       return;
 
     const members = this.#members;
     const asked = members.length > SMALL_GROUP ? members.sort(() => Math.random() - 0.5).slice(0, this.#client.room ? 2 : 0) : members;
-    members.forEach(({ member }) => member.wasBefore = true);
+    members.forEach(({ member }) => member.joinedEarlier = true);
     if (this.#client.kept.size <= SMALL_GROUP + 1)
-      asked.push(...this.#client.peers.audience.filter(peer => peer.isMember && peer.link));
+      asked.push(...this.#client.peers.recipients.filter(peer => peer.isMember && peer.link));
 
     this.end();
-    this.arrived = new Promise(resolve => this.#arrival = { resolve, asked, since: Date.now() });
+    this.synced = new Promise(resolve => this.#sync = { resolve, asked, since: Date.now() });
     asked.filter(peer => !peer.held).forEach(peer => peer.greet());
     this.update();
   }
 
   /** Republishes the digest, because a departed member's last writes may have reached only some members. */
-  parted() {
+  peerLeft() {
     if (!this.#client.state.isEmpty)
       queueMicrotask(() => this.#publish());
 
@@ -96,17 +96,17 @@ export class Presence {
   }
 
   updateSoon() {
-    if (!this.#isDue)
+    if (!this.#isUpdateScheduled)
       queueMicrotask(() => this.update());
 
-    this.#isDue = true;
+    this.#isUpdateScheduled = true;
   }
 
   update() {
-    this.#isDue = false;
+    this.#isUpdateScheduled = false;
     const { closing, id, kept, peers } = this.#client;
-    const hasArrived = this.#arrival && this.#isAnswered();
-    if (hasArrived) {
+    const hasSynced = this.#sync && this.#isSyncComplete();
+    if (hasSynced) {
       const highest = Math.max(0, ...this.#members.map(({ member }) => member.rank));
       this.#rank = kept.isActive && kept.rank > highest ? kept.rank : stampAfter(highest);
       this.end();
@@ -114,7 +114,7 @@ export class Presence {
 
     const wasHost = this.isHost;
     this.isHost = this.#rank !== null && this.#isOldest(this.#rank, id) && (!kept.isActive || kept.list.oldest?.id === id);
-    if (hasArrived || this.isHost !== wasHost)
+    if (hasSynced || this.isHost !== wasHost)
       this.#publish();
     if (closing.signal.aborted)
       return;
@@ -131,29 +131,29 @@ export class Presence {
   }
 
   end() {
-    this.#arrival?.resolve();
-    this.#arrival = null;
+    this.#sync?.resolve();
+    this.#sync = null;
   }
 
   /** The peers that exchange profiles directly, because no relay keeps the room for them. */
-  get #members() { return this.#client.peers.audience.filter(peer => peer.isCurrent && !peer.isMember); }
+  get #members() { return this.#client.peers.recipients.filter(peer => peer.isUpToDate && !peer.isMember); }
 
   #isOldest(rank, id) { return !this.#members.some(peer => peer.member.isOlderThan(rank, peer.id < id)); }
 
-  #isAnswered() {
-    const { asked, since } = this.#arrival;
-    const here = asked.filter(peer => peer.isHere && !peer.leftAt);
-    const answers = here.filter(({ member }) => member.heardAt >= since).length;
+  #isSyncComplete() {
+    const { asked, since } = this.#sync;
+    const present = asked.filter(peer => peer.isPresent && !peer.leftAt);
+    const responses = present.filter(({ member }) => member.lastSeenAt >= since).length;
     const waited = Date.now() - since;
-    return this.#client.state.isAwaited
-      ? waited > PATIENCE
-      : answers === here.length || waited > (answers > 0 ? ANSWERS_LIMIT : FIRST_ANSWER_LIMIT);
+    return this.#client.state.isLoading
+      ? waited > DEFAULT_TIMEOUT
+      : responses === present.length || waited > (responses > 0 ? ALL_RESPONSES_TIMEOUT : FIRST_RESPONSE_TIMEOUT);
   }
 
   #publish() {
     this.#client.kept.publish();
     const members = this.#members.filter(peer => !peer.held);
-    const receivers = members.filter(peer => peer.link || members.length <= SMALL_GROUP || this.hasNews);
+    const receivers = members.filter(peer => peer.link || members.length <= SMALL_GROUP || this.hasDataToShare);
     const item = receivers.length > 0 && JSON.stringify({ profile: this.profile, room: this.#client.room });
     receivers.forEach(peer => peer.push(item));
   }
@@ -167,14 +167,14 @@ export class Member {
 
   /** The digest of the peer's state. It is reset once this client has compared or fetched that state. */
   digest = 0;
-  heardAt = -Infinity;
-  wasBefore = false;
+  lastSeenAt = -Infinity;
+  joinedEarlier = false;
   isAnnounced = false;
 
   #client;
   #peer;
   #room;
-  #waiting = null;
+  #heldEvents = null;
   #joinedAt = 0;
 
   constructor(client, peer) {
@@ -183,10 +183,10 @@ export class Member {
   }
 
   /** Without a rank to compare, the relay's list says who was there first. */
-  isOlderThan(rank, winsTie) { return this.rank === null ? this.wasBefore : this.rank < rank || this.rank === rank && winsTie; }
+  isOlderThan(rank, winsTie) { return this.rank === null ? this.joinedEarlier : this.rank < rank || this.rank === rank && winsTie; }
 
   /** Applies a profile, which may arrive before this client has entered the room. */
-  hear({ me = null, rank, isHost, digest }, room) {
+  receiveProfile({ me = null, rank, isHost, digest }, room) {
     const text = JSON.stringify(me);
     const hasChanged = text.length <= MAX_ME && text !== JSON.stringify(this.me);
     this.me = hasChanged ? readFrozen(text) : this.me;
@@ -194,10 +194,10 @@ export class Member {
     this.isHost = isHost === true;
     this.digest = digest;
     this.#room = room;
-    this.heardAt = room === this.#client.room ? Date.now() : Infinity;
-    if (this.#waiting)
+    this.lastSeenAt = room === this.#client.room ? Date.now() : Infinity;
+    if (this.#heldEvents)
       this.#announce();
-    else if (hasChanged && this.isAnnounced && this.#isTold)
+    else if (hasChanged && this.isAnnounced && this.#raisesEvents)
       this.emit("changed", { id: this.#peer.id, me: this.me });
 
     this.#client.state.fetch();
@@ -205,8 +205,8 @@ export class Member {
   }
 
   /** A member's profile comes from the relay, so its greeting says only that it knows this client. */
-  hearGreeting() {
-    this.heardAt = Date.now();
+  receiveGreeting() {
+    this.lastSeenAt = Date.now();
     this.#client.presence.updateSoon();
   }
 
@@ -215,26 +215,26 @@ export class Member {
     if (this.#room !== this.#client.room)
       this.#forgetRoom();
     if (this.#peer.version > VERSION && willGreet && !this.#peer.isMember && this.#room === undefined)
-      this.#waiting ??= [];
+      this.#heldEvents ??= [];
     else
       this.#announce();
   }
 
   /** A peer that may return keeps its `me`. It will have another rank. */
   leave(mayReturn) {
-    if (this.#waiting)
+    if (this.#heldEvents)
       this.#announce();
 
     this.#forgetRoom();
     this.#room = mayReturn ? this.#client.room : undefined;
-    this.wasBefore = this.isAnnounced = false;
-    if (this.#isTold)
+    this.joinedEarlier = this.isAnnounced = false;
+    if (this.#raisesEvents)
       this.emit("left", { id: this.#peer.id });
   }
 
   /** The peer has seen this client leave and rejoin. Pages introduce themselves on `joined`, so raise the same events here. */
   rejoin() {
-    if (!this.isAnnounced || !this.#isTold)
+    if (!this.isAnnounced || !this.#raisesEvents)
       return;
 
     this.emit("left", { id: this.#peer.id });
@@ -242,31 +242,31 @@ export class Member {
   }
 
   emit(type, detail) {
-    if (this.#waiting)
-      this.#waiting.push([type, detail]);
+    if (this.#heldEvents)
+      this.#heldEvents.push([type, detail]);
     else
       this.#client.emit(type, detail);
   }
 
   tick(now) {
-    if (this.#waiting && now - this.#joinedAt > FIRST_ANSWER_LIMIT)
+    if (this.#heldEvents && now - this.#joinedAt > FIRST_RESPONSE_TIMEOUT)
       this.#announce();
   }
 
   /** Whether this object raises `joined` and `left`. Otherwise the MemberList raises them, or the page wants no list. */
-  get #isTold() {
+  get #raisesEvents() {
     const { list } = this.#client.kept;
     return list.isWanted && !list.find(this.#peer.id);
   }
 
   #announce() {
-    const waiting = this.#waiting ?? [];
-    this.#waiting = null;
+    const heldEvents = this.#heldEvents ?? [];
+    this.#heldEvents = null;
     this.isAnnounced = true;
-    if (this.#isTold)
+    if (this.#raisesEvents)
       this.emit("joined", withUser({ id: this.#peer.id, me: this.me }, this.#peer.user));
 
-    waiting.forEach(([type, detail]) => this.emit(type, detail));
+    heldEvents.forEach(([type, detail]) => this.emit(type, detail));
     this.#client.presence.updateSoon();
   }
 
@@ -275,6 +275,6 @@ export class Member {
     this.rank = null;
     this.isHost = false;
     this.digest = 0;
-    this.heardAt = -Infinity;
+    this.lastSeenAt = -Infinity;
   }
 }

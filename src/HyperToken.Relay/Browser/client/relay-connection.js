@@ -1,8 +1,8 @@
 import { Dialer } from "./dialer.js";
-import { ECHO, MAX_FLYING, PATIENCE, toPeer } from "./shared.js";
+import { ECHO, MAX_IN_FLIGHT, DEFAULT_TIMEOUT, toPeer } from "./shared.js";
 
 /** The echo time-out in milliseconds after the network or the page's visibility has changed. */
-const QUICK_ECHO_LIMIT = 2000;
+const QUICK_ECHO_TIMEOUT = 2000;
 
 /** The WebSocket to a relay. It observes the relay's rate limit, and reconnects after a failure. */
 export class RelayConnection {
@@ -11,15 +11,15 @@ export class RelayConnection {
   #socket = null;
   #peerId = null;
   #openedAt = 0;
-  #heardAt = Date.now();
+  #lastReceivedAt = Date.now();
   #interval = 0;
   #burst = 0;
-  #freeAt = -Infinity;
+  #nextSendAt = -Infinity;
   #flushTimer = null;
   #echoTimer = null;
 
   /** The messages to send before closing. Null unless the client has said goodbye. */
-  #lastWords = null;
+  #finalMessages = null;
 
   constructor(addresses, options, client) {
     this.#client = client;
@@ -31,13 +31,13 @@ export class RelayConnection {
 
   flush() {
     while (this.isOpen) {
-      const pause = this.#socket.bufferedAmount > MAX_FLYING ? 50 : this.#freeAt - performance.now();
-      if (pause > 0) {
-        this.#flushTimer ??= setTimeout(() => { this.#flushTimer = null; this.flush(); }, pause);
+      const delay = this.#socket.bufferedAmount > MAX_IN_FLIGHT ? 50 : this.#nextSendAt - performance.now();
+      if (delay > 0) {
+        this.#flushTimer ??= setTimeout(() => { this.#flushTimer = null; this.flush(); }, delay);
         return;
       }
 
-      const texts = this.#lastWords?.splice(0, 1) ?? this.#client.next();
+      const texts = this.#finalMessages?.splice(0, 1) ?? this.#client.next();
       if (!texts)
         return;
 
@@ -50,22 +50,22 @@ export class RelayConnection {
 
   close(texts) {
     this.#dialer.stop();
-    this.#lastWords = texts;
+    this.#finalMessages = texts;
     if (!this.isOpen)
       return;
 
     this.#socket.onmessage = this.#socket.onclose = null;
-    this.#heard();
+    this.#recordActivity();
 
     // A page that is unloading cannot wait for the rate limit.
-    this.#freeAt = -Infinity;
+    this.#nextSendAt = -Infinity;
     this.flush();
   }
 
   /** Connects again after a goodbye. */
   reopen() {
     this.#drop(1000);
-    this.#lastWords = null;
+    this.#finalMessages = null;
     this.#client.emit("away");
     this.#dialer.dialNow();
   }
@@ -73,72 +73,72 @@ export class RelayConnection {
   /** Browsers may not notice a dead connection, so this asks for an echo after a silence. */
   check() {
     const now = Date.now();
-    if (this.isOpen && now - this.#openedAt > PATIENCE)
-      this.#dialer.forgive();
-    if (this.isOpen && !this.#lastWords && !this.#echoTimer && Math.abs(now - this.#heardAt) > PATIENCE)
-      this.#askForEcho(PATIENCE);
+    if (this.isOpen && now - this.#openedAt > DEFAULT_TIMEOUT)
+      this.#dialer.resetBackOff();
+    if (this.isOpen && !this.#finalMessages && !this.#echoTimer && Math.abs(now - this.#lastReceivedAt) > DEFAULT_TIMEOUT)
+      this.#requestEcho(DEFAULT_TIMEOUT);
   }
 
   /** Probes or dials at once, after an event that may have broken or restored connectivity. */
   checkNow() {
-    if (this.#lastWords)
+    if (this.#finalMessages)
       return;
 
     if (this.isOpen)
-      this.#askForEcho(QUICK_ECHO_LIMIT);
+      this.#requestEcho(QUICK_ECHO_TIMEOUT);
     else
       this.#dialer.dialNow();
   }
 
-  #askForEcho(limit) {
+  #requestEcho(timeout) {
     clearTimeout(this.#echoTimer);
-    this.#echoTimer = setTimeout(() => this.#lost("", true), limit);
+    this.#echoTimer = setTimeout(() => this.#disconnected("", true), timeout);
     this.#send(toPeer(this.#peerId, ECHO));
   }
 
   #send(text) {
-    this.#freeAt = Math.max(this.#freeAt, performance.now() - this.#burst * this.#interval) + this.#interval;
+    this.#nextSendAt = Math.max(this.#nextSendAt, performance.now() - this.#burst * this.#interval) + this.#interval;
     this.#socket.send(text);
   }
 
   #opened(socket, welcome) {
     const { peerId, rateLimit = { maxMessages: 100, windowMs: 1000 }, relays = [] } = welcome;
-    const silence = Date.now() - this.#heardAt;
+    const downtime = Date.now() - this.#lastReceivedAt;
     socket.onmessage = ({ data }) => this.#received(JSON.parse(data));
-    socket.onclose = ({ reason }) => this.#lost(reason, false);
+    socket.onclose = ({ reason }) => this.#disconnected(reason, false);
     this.#socket = socket;
     this.#peerId = peerId;
-    this.#openedAt = this.#heardAt = Date.now();
+    this.#openedAt = this.#lastReceivedAt = Date.now();
 
     // A third is a reserve, as the network may bunch messages.
     this.#interval = rateLimit ? rateLimit.windowMs / rateLimit.maxMessages * 1.5 : 0;
     this.#burst = rateLimit ? Math.min(16, Math.max(0, rateLimit.maxMessages / 3 - 2)) : 0;
-    this.#freeAt = -Infinity;
-    this.#client.opened(welcome, silence);
-    this.#dialer.learn(relays);
+    this.#nextSendAt = -Infinity;
+    this.#client.opened(welcome, downtime);
+    this.#dialer.addAdvertised(relays);
   }
 
   #received(message) {
-    this.#heard();
+    this.#recordActivity();
     if (message.type === "relay:relays" && !message.fromPeerId)
-      this.#dialer.learn(message.relays);
+      this.#dialer.addAdvertised(message.relays);
     else
       this.#client.received(message);
   }
 
-  #heard() {
+  #recordActivity() {
     clearTimeout(this.#echoTimer);
     this.#echoTimer = null;
-    this.#heardAt = Date.now();
+    this.#lastReceivedAt = Date.now();
   }
 
   /** A closing relay loses all its clients at once, so they back off with jitter. After a time-out, redial at once. */
-  #lost(reason, wasSilent) {
+  #disconnected(reason, hasTimedOut) {
     this.#drop(4000);
-    if (this.#lastWords)
+    if (this.#finalMessages)
       return;
 
-    if (wasSilent)
+    if (hasTimedOut)
       this.#dialer.dialNow();
     else
       this.#dialer.dialSoon();

@@ -1,17 +1,17 @@
-import { Speech } from "./broadcasts.js";
-import { ECHO, ignore, MAX_EARLY, PATIENCE, toPeer } from "./shared.js";
+import { SendLog } from "./broadcasts.js";
+import { ECHO, ignore, MAX_PENDING, DEFAULT_TIMEOUT, toPeer } from "./shared.js";
 
 const MAX_CODE = 64;
 
 /** Sends room requests to the relay, one at a time, and handles its join and leave notices. */
 export class Rooms {
   #client;
-  #wanted;
+  #initialRoom;
   #exactName;
   #lostAt = 0;
   #entered;
   #change;
-  #early = 0;
+  #waitingCount = 0;
   #request = null;
 
   /** While a request is pending: the versions of the members that the relay has listed, by address. */
@@ -26,25 +26,25 @@ export class Rooms {
       throw new TypeError("Name either room or exactRoom.");
 
     this.#client = client;
-    this.#wanted = (room ?? exactRoom) === null ? null : toCode(room ?? exactRoom, exactRoom !== null);
+    this.#initialRoom = (room ?? exactRoom) === null ? null : toCode(room ?? exactRoom, exactRoom !== null);
     this.#exactName = exactRoom;
-    this.ready = this.#during(new Promise((resolve, reject) => this.#entered = { resolve, reject }));
+    this.ready = this.#trackChange(new Promise((resolve, reject) => this.#entered = { resolve, reject }));
   }
 
-  get isAsking() { return this.#request !== null; }
+  get hasPendingRequest() { return this.#request !== null; }
 
   get isChanging() { return this.#change !== null; }
 
   /** The room that a new connection enters, if any. */
-  get next() { return this.#client.room ?? this.#wanted; }
+  get next() { return this.#client.room ?? this.#initialRoom; }
 
-  change(type, code, options) { return this.#during(this.#queue(this.#change, type, code, options)); }
+  change(type, code, options) { return this.#trackChange(this.#queue(this.#change, type, code, options)); }
 
   waitForChange() {
-    if (this.#early === MAX_EARLY)
+    if (this.#waitingCount === MAX_PENDING)
       throw new Error("Too much waits for the room.");
 
-    this.#early++;
+    this.#waitingCount++;
     return this.#change;
   }
 
@@ -56,22 +56,22 @@ export class Rooms {
     this.#members = new Map();
     this.isOutside = Boolean(room) && (this.isOutside || !this.#ownAddresses.has(address));
     this.#ownAddresses.add(address);
-    if (this.#request?.isWish)
+    if (this.#request?.isManual)
       outbox.addFirst(this.#request);
 
     this.#request = null;
-    const [resolve, reject] = [this.#entered.resolve, error => this.#lost(error)];
+    const [resolve, reject] = [this.#entered.resolve, error => this.#joinFailed(error)];
     outbox.addFirst({ type: room && "room:join", room, name: this.#exactName, create: true, resolve, reject });
   }
 
   // The relay lists the members before its response. The echo marks where that list begins.
 
   ask(request) {
-    request.askedAt = Date.now();
+    request.sentAt = Date.now();
     this.#request = request;
-    const { address, kept, room: present } = this.#client;
+    const { address, kept, room: current } = this.#client;
     const { type, room, name, create } = request;
-    const member = type && type !== "room:leave" ? kept.describe(room?.trim().toUpperCase() === present) : undefined;
+    const member = type && type !== "room:leave" ? kept.describe(room?.trim().toUpperCase() === current) : undefined;
     const more = member && { member, name: name?.normalize() };
     return [toPeer(address, ECHO), type && JSON.stringify({ type, payload: { roomCode: room }, create, ...more })];
   }
@@ -81,7 +81,7 @@ export class Rooms {
       this.#request.isNext = true;
       this.#members = new Map();
     } else if (this.#request) {
-      this.#answered({});
+      this.#handleResponse({});
     }
   }
 
@@ -92,19 +92,19 @@ export class Rooms {
       if (this.#members)
         this.#members.set(peerId, version);
       else
-        peers.meet(peers.at(peerId, version));
+        peers.addToRoom(peers.at(peerId, version));
     } else if (type === "peer:left") {
       this.#members?.delete(peerId);
       peers.left(peerId);
     } else if (type.startsWith("room:") && this.#request?.isNext) {
-      this.#answered(message);
+      this.#handleResponse(message);
     }
   }
 
   /** Times out the page's own requests only. The automatic request after a new connection keeps waiting. */
   tick(now) {
-    if (this.#request?.isWish && now - this.#request.askedAt > PATIENCE)
-      this.#answered({ type: "room:error" });
+    if (this.#request?.isManual && now - this.#request.sentAt > DEFAULT_TIMEOUT)
+      this.#handleResponse({ type: "room:error" });
   }
 
   end(error) {
@@ -116,14 +116,14 @@ export class Rooms {
     const room = code && toCode(code, exact);
     await before?.catch(ignore);
     this.#client.closing.signal.throwIfAborted();
-    const request = { isWish: true, type, room, name: exact ? code : null, create };
+    const request = { isManual: true, type, room, name: exact ? code : null, create };
     return new Promise((resolve, reject) => this.#client.post("", { request: { ...request, resolve, reject } }));
   }
 
   /** Broadcasts wait until the client is in the room. The page also waits until it knows the members and the state. */
-  #during(change) {
+  #trackChange(change) {
     const done = () => {
-      this.#early = 0;
+      this.#waitingCount = 0;
       if (this.#change === change)
         this.#change = null;
     };
@@ -131,14 +131,14 @@ export class Rooms {
     change.then(done, done);
     return this.#client.report(change.then(async room => {
       if (room)
-        await this.#client.presence.arrived;
+        await this.#client.presence.synced;
 
       return room;
     }));
   }
 
-  #answered(answer) {
-    const { type = "", roomCode = null, message = "" } = answer;
+  #handleResponse(response) {
+    const { type = "", roomCode = null, message = "" } = response;
     const request = this.#request;
     const members = this.#members;
     this.#request = this.#members = null;
@@ -150,36 +150,36 @@ export class Rooms {
       return request.reject(new Error(message ? `${message}: ${request.room}` : "The relay does not answer."));
 
     this.#exactName = request.name;
-    this.#enter(roomCode, members, answer);
+    this.#enter(roomCode, members, response);
     if (roomCode && this.isChanging)
-      this.#client.holdMessagesUntil(this.#client.presence.arrived);
+      this.#client.holdMessagesUntil(this.#client.presence.synced);
 
     request.resolve(roomCode);
   }
 
-  #enter(room, members, answer) {
+  #enter(room, members, response) {
     const client = this.#client;
     if (room !== client.room) {
       // Keep state that the page wrote before entering its first room: it is meant for that room.
-      if (!this.#wanted)
+      if (!this.#initialRoom)
         client.state.clear();
 
-      client.presence.resign();
+      client.presence.resetRank();
       client.kept.leave();
       client.peers.leaveRoom(room);
       client.room = room;
-      client.speech = new Speech(client.speech.stream + 1);
+      client.sendLog = new SendLog(client.sendLog.stream + 1);
     }
 
-    this.#wanted = null;
-    client.kept.enter(answer, this.#lostAt);
+    this.#initialRoom = null;
+    client.kept.enter(response, this.#lostAt);
     this.#lostAt = 0;
-    client.peers.gather(members);
-    client.presence.arrive();
+    client.peers.applyClientList(members);
+    client.presence.beginSync();
   }
 
   /** Drops the queued messages, because they were meant for the room and must not reach the lobby. */
-  #lost(error) {
+  #joinFailed(error) {
     this.#client.outbox.clear(error);
     this.#enter(null, new Map(), {});
     this.#entered.reject(error);

@@ -5,16 +5,16 @@ export const VERSION = 2;
 
 /** In larger groups, links are opened on demand. */
 export const SMALL_GROUP = 16;
-export const MAX_EARLY = 10_000;
+export const MAX_PENDING = 10_000;
 
 // Sizes in characters of JSON.
-export const MAX_WAITING = 16 << 20;
-export const MAX_FLYING = 1 << 20;
+export const MAX_BACKLOG = 16 << 20;
+export const MAX_IN_FLIGHT = 1 << 20;
 export const RELAY_FRAME = 256 << 10;
 export const MAX_PIECE = 32 << 10;
 
 // Times in milliseconds.
-export const PATIENCE = 10_000;
+export const DEFAULT_TIMEOUT = 10_000;
 
 export const ECHO = '{"type":"hypertoken:echo"}';
 
@@ -45,9 +45,9 @@ export const stampAfter = stamp => Math.max(Date.now(), Math.floor(stamp) + 1) +
 export const ignore = () => { };
 
 /** Prevents an unhandled rejection, because callers may ignore the promise. */
-export function quiet(promise) {
+export function markHandled(promise) {
   promise.catch(ignore);
   return promise;
 }
 
-export const failure = error => quiet(Promise.reject(error));
+export const rejected = error => markHandled(Promise.reject(error));

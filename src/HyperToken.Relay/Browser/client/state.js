@@ -1,5 +1,5 @@
 import { readFrozen, withUser } from "./payloads.js";
-import { PATIENCE, stampAfter } from "./shared.js";
+import { DEFAULT_TIMEOUT, stampAfter } from "./shared.js";
 
 const MAX_STATE = 256 << 10;
 const MAX_DELETED = 1000;
@@ -33,7 +33,7 @@ export class SharedState {
   get digest() { return [...this.#entries.values()].reduce((sum, [stamp]) => sum + Math.round(stamp % 2 ** 20 * 4096) + 1, 0); }
 
   /** Whether the first snapshot of this room is being fetched. */
-  get isAwaited() { return this.#fetching !== null && !this.#hasFetched; }
+  get isLoading() { return this.#fetching !== null && !this.#hasFetched; }
 
   get all() { return [...this.#entries].map(([key, entry]) => [key, ...entry]); }
 
@@ -53,12 +53,12 @@ export class SharedState {
 
   /** Merges a peer's writes. If they arrive before this client sees the peer in its room, the peer's state is fetched later. */
   merge(peer, writes, room) {
-    if (room !== this.#client.room || !peer.isHere) {
+    if (room !== this.#client.room || !peer.isPresent) {
       peer.member.digest = -1;
       return;
     }
 
-    for (const [key, stamp, text] of this.#client.isChecked ? [] : writes) {
+    for (const [key, stamp, text] of this.#client.requiresAuth ? [] : writes) {
       // Members that write at the same time can exceed the limit together.
       const isValid = typeof key === "string" && Number.isFinite(stamp) && this.#sizeWith(key, text) <= 2 * MAX_STATE;
       if (!isValid || !isNewer(stamp, text, this.#entries.get(key)))
@@ -71,31 +71,31 @@ export class SharedState {
   }
 
   /** Server code has no links, so pages forward its writes to the peers that get no writes from a relay. */
-  takeFromRelay(entries, from = null, user, isServer = false) {
+  mergeFromRelay(entries, from = null, user, isServer = false) {
     for (const [key, stamp, text] of entries) {
       if (isNewer(stamp, text, this.#entries.get(key)))
         this.#set(key, stamp, text, from, user);
     }
 
     if (isServer)
-      this.#tell(entries, peer => !peer.isMember);
+      this.#sendToPeers(entries, peer => !peer.isMember);
   }
 
   /** Merges the relay's snapshot, and sends the entries that it lacks. A read-only client rolls those entries back instead. */
   compare(entries) {
     const { kept } = this.#client;
-    const theirs = new Map(entries.map(([key, ...entry]) => [key, entry]));
-    const own = this.all.filter(([key, stamp, text]) => isNewer(stamp, text, theirs.get(key)));
+    const remote = new Map(entries.map(([key, ...entry]) => [key, entry]));
+    const own = this.all.filter(([key, stamp, text]) => isNewer(stamp, text, remote.get(key)));
     if (kept.access.mayWrite)
       own.forEach(([key]) => kept.write(key));
     else
-      this.takeBack(own, entries);
+      this.rollBack(own, entries);
 
-    this.takeFromRelay(entries);
+    this.mergeFromRelay(entries);
   }
 
   /** Undoes writes that the relay has refused, unless they are overwritten already. */
-  takeBack(refused, valid) {
+  rollBack(refused, valid) {
     const entries = new Map(valid.map(([key, ...entry]) => [key, entry]));
     for (const [key, stamp] of refused) {
       if (this.#entries.get(key)?.[0] !== stamp)
@@ -111,7 +111,7 @@ export class SharedState {
   /** Fetches from one member at a time, because the other digests usually match after the first response. */
   fetch() {
     const { peers, presence, room } = this.#client;
-    const members = this.#fetching || this.#client.isChecked ? [] : peers.audience.filter(({ member }) => member.digest);
+    const members = this.#fetching || this.#client.requiresAuth ? [] : peers.recipients.filter(({ member }) => member.digest);
     const digest = members.length > 0 && this.digest;
     members.filter(({ member }) => member.digest === digest).forEach(({ member }) => member.digest = 0);
     const peer = members.find(({ member }) => member.digest);
@@ -119,7 +119,7 @@ export class SharedState {
       return;
 
     peer.member.digest = 0;
-    const fetching = this.#fetching = peer.questions.ask({ wantsState: room }, PATIENCE).then(({ payload }) => {
+    const fetching = this.#fetching = peer.pendingRequests.ask({ wantsState: room }, DEFAULT_TIMEOUT).then(({ payload }) => {
       this.merge(peer, payload, room);
       this.#hasFetched ||= room === this.#client.room;
       return true;
@@ -130,7 +130,7 @@ export class SharedState {
       // After a failure, the next tick asks again.
       if (hasSucceeded)
         this.fetch();
-      else if (peer.isHere)
+      else if (peer.isPresent)
         peer.member.digest ||= -1;
     });
   }
@@ -146,15 +146,15 @@ export class SharedState {
       throw new RangeError(`The state of a room can have ${MAX_STATE} characters of JSON.`);
 
     const stamp = stampAfter(this.#lastStamp);
-    this.#tell([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
+    this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
     kept.write(key);
     this.#set(key, stamp, text, id, kept.access.user);
     return true;
   }
 
-  #tell(state, needsIt) {
+  #sendToPeers(state, isRecipient) {
     const { peers, room } = this.#client;
-    const receivers = peers.audience.filter(peer => peer.isCurrent && !peer.held && (room || peer.link) && needsIt(peer));
+    const receivers = peers.recipients.filter(peer => peer.isUpToDate && !peer.held && (room || peer.link) && isRecipient(peer));
     const item = receivers.length > 0 && JSON.stringify({ state, room });
     receivers.forEach(peer => peer.push(item));
   }

@@ -2,7 +2,7 @@
 const MAX_HELD = 16 << 20;
 
 /** A keep-alive. The client ignores its content, but takes it as proof that the relay is alive. */
-const SIGN_OF_LIFE = "{}";
+const KEEP_ALIVE = "{}";
 
 /** Keeps the relay's messages in order. Messages behind a missing payload wait until the parent or the relay delivers it. */
 export class Inbox {
@@ -25,7 +25,7 @@ export class Inbox {
     this.#held += text.length;
     this.#deliver();
     if (this.#entries.length > 0)
-      this.#toClient(SIGN_OF_LIFE);
+      this.#toClient(KEEP_ALIVE);
   }
 
   /** Reserves a position for a payload, which will also be forwarded on these links. */

@@ -2,7 +2,7 @@
 const MIN_SAMPLE = 256 << 10;
 
 /** In milliseconds. */
-const SAMPLE_PAUSE = 5000;
+const SAMPLE_INTERVAL = 5000;
 
 /** Measures one link with WebRTC's statistics. */
 export class Meter {
@@ -23,7 +23,7 @@ export class Meter {
   #firstPair;
 
   /** Only an idle link has delivered all the bytes that the statistics count as sent. */
-  get wantsSample() { return this.#inFlight === 0 && performance.now() - this.#sampledAt > SAMPLE_PAUSE; }
+  get wantsSample() { return this.#inFlight === 0 && performance.now() - this.#sampledAt > SAMPLE_INTERVAL; }
 
   noteSent() {
     this.hasSent = true;
@@ -55,9 +55,9 @@ export class Meter {
     if (this.#firstPair?.id !== pair.id)
       this.#firstPair = pair;
 
-    const asked = pair.requestsSent - this.#firstPair.requestsSent;
-    const answered = pair.responsesReceived - this.#firstPair.responsesReceived;
-    this.loss = asked - answered > 1 ? (asked - answered - 1) / asked : 0;
+    const requests = pair.requestsSent - this.#firstPair.requestsSent;
+    const responses = pair.responsesReceived - this.#firstPair.responsesReceived;
+    this.loss = requests - responses > 1 ? (requests - responses - 1) / requests : 0;
   }
 
   /** Subtracts one round trip for each busy period. Queueing inflates round trips, so at most half of the time is subtracted. */

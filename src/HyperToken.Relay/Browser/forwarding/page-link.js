@@ -14,7 +14,7 @@ export class PageLink {
   #id;
   #reporter;
   #connection = null;
-  #isDescribed = false;
+  #hasRemoteDescription = false;
 
   constructor(id, reporter) {
     this.#id = id;
@@ -24,15 +24,15 @@ export class PageLink {
   open(iceServers, makesOffer, receive) {
     this.attempt(async () => {
       const connection = this.#connection = new RTCPeerConnection({ iceServers });
-      connection.onicecandidate = ({ candidate }) => candidate && this.#tell("signal", JSON.stringify({ candidate }));
+      connection.onicecandidate = ({ candidate }) => candidate && this.#report("signal", JSON.stringify({ candidate }));
       connection.onconnectionstatechange = () => connection.connectionState === "failed" && this.fail("closed", "ICE has failed.");
       this.channel = connection.createDataChannel("hypertoken:forwarding", { negotiated: true, id: 0 });
       this.channel.binaryType = "arraybuffer";
-      this.channel.onopen = () => this.#tell("open");
+      this.channel.onopen = () => this.#report("open");
       this.channel.onclose = () => this.fail("closed", "The data channel has closed.");
       this.channel.onmessage = ({ data }) => this.attempt(() => receive(data));
       if (makesOffer)
-        await this.#describe();
+        await this.#sendDescription();
     });
   }
 
@@ -43,13 +43,13 @@ export class PageLink {
         return this.#connection.addIceCandidate(candidate);
 
       // Each further description or media section would make this page gather and report more candidates.
-      if (this.#isDescribed || description.sdp.match(/^m=\w*/gm).join() !== "m=application")
+      if (this.#hasRemoteDescription || description.sdp.match(/^m=\w*/gm).join() !== "m=application")
         throw new Error("The other end wants more than a data channel.");
 
-      this.#isDescribed = true;
+      this.#hasRemoteDescription = true;
       await this.#connection.setRemoteDescription(description);
       if (description.type === "offer")
-        await this.#describe();
+        await this.#sendDescription();
     });
   }
 
@@ -60,7 +60,7 @@ export class PageLink {
     this.attempt(async () => {
       await this.meter.sample(this.#connection);
       if (!this.isClosed)
-        this.#reporter.tellStatistics();
+        this.#reporter.addStatistics();
     });
   }
 
@@ -75,7 +75,7 @@ export class PageLink {
   }
 
   fail(kind, cause) {
-    this.#tell(kind, cause);
+    this.#report(kind, cause);
     this.close();
   }
 
@@ -84,13 +84,13 @@ export class PageLink {
     this.#connection?.close();
   }
 
-  async #describe() {
+  async #sendDescription() {
     await this.#connection.setLocalDescription();
-    this.#tell("signal", JSON.stringify({ description: this.#connection.localDescription }));
+    this.#report("signal", JSON.stringify({ description: this.#connection.localDescription }));
   }
 
-  #tell(kind, text) {
+  #report(kind, text) {
     if (!this.isClosed)
-      this.#reporter.tell(this.#id, kind, text);
+      this.#reporter.addEvent(this.#id, kind, text);
   }
 }

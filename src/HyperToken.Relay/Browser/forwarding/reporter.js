@@ -1,11 +1,11 @@
 /** In milliseconds. The relay reserves part of the client's rate limit for ten reports a second. */
-const REPORT_PAUSE = 100;
+const REPORT_INTERVAL = 100;
 
 /** Gathers confirmations, events and measurements into reports for the relay. */
 export class Reporter {
   #toRelay;
   #links;
-  #got = 0;
+  #confirmed = 0;
   #events = [];
   #stats;
   #sentAt = -Infinity;
@@ -17,17 +17,17 @@ export class Reporter {
   }
 
   confirm(number) {
-    this.#got = number;
+    this.#confirmed = number;
     this.#sendSoon();
   }
 
-  tell(link, kind, text = "") {
+  addEvent(link, kind, text = "") {
     this.#events.push([link, kind, text]);
     this.#sendSoon();
   }
 
   /** A page sends on all links at once, so their rates add up. Those that are not measured yet count as the average. */
-  tellStatistics() {
+  addStatistics() {
     const meters = [...this.#links.values()].map(link => link.meter);
     const sending = meters.filter(meter => meter.hasSent);
     const rates = sending.map(meter => meter.rate).filter(Number.isFinite);
@@ -41,14 +41,14 @@ export class Reporter {
   /** Browsers throttle the timers of hidden pages, so a report that is due is sent without a timer. */
   #sendSoon() {
     clearTimeout(this.#timer);
-    const pause = this.#sentAt + REPORT_PAUSE - performance.now();
-    if (pause > 0) {
-      this.#timer = setTimeout(() => this.#sendSoon(), Math.ceil(pause));
+    const delay = this.#sentAt + REPORT_INTERVAL - performance.now();
+    if (delay > 0) {
+      this.#timer = setTimeout(() => this.#sendSoon(), Math.ceil(delay));
       return;
     }
 
     this.#sentAt = performance.now();
-    this.#toRelay(JSON.stringify({ type: "relay:forwarding", got: this.#got, events: this.#events.splice(0), stats: this.#stats }));
+    this.#toRelay(JSON.stringify({ type: "relay:forwarding", got: this.#confirmed, events: this.#events.splice(0), stats: this.#stats }));
     this.#stats = undefined;
   }
 }

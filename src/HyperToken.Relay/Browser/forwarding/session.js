@@ -29,7 +29,7 @@ export class Session {
 
     // Other clients can send this type, too, but the relay then adds their id.
     if (notice && !notice.fromPeerId)
-      this.#follow(notice);
+      this.#handleNotice(notice);
     else if (announced)
       this.#inbox.addCopy(announced.copy, announced.to, text);
     else
@@ -47,7 +47,7 @@ export class Session {
     this.#inbox.end();
   }
 
-  #follow(notice) {
+  #handleNotice(notice) {
     if (notice.expect) {
       this.#inbox.reserve(notice.expect, notice.to);
       this.#uplink.expect(notice.expect, notice.length, notice.hash);

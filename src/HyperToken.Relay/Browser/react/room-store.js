@@ -1,7 +1,7 @@
 import { HyperToken } from "../hypertoken.js";
 
 /** Events within this many milliseconds cause one render, and one read of `client.peers`, which builds a Map. */
-const PAUSE = 16;
+const BATCH_INTERVAL = 16;
 
 const EMPTY = { client: null, peers: new Map(), isHost: false, memberCount: undefined, state: Object.freeze({}), error: null };
 
@@ -38,7 +38,7 @@ export class RoomStore {
     if (!this.#client)
       return;
 
-    this.#addListenersOfPage();
+    this.#addPageListeners();
     try {
       if (hasNewMe)
         this.#client.me = options.me ?? null;
@@ -50,11 +50,11 @@ export class RoomStore {
 
   /** Returns the function that disconnects. StrictMode, and an Activity that is shown again, then connect once more. */
   connect(address) {
-    this.#show({ ...EMPTY, connection: "connecting" });
+    this.#setView({ ...EMPTY, connection: "connecting" });
     try {
-      this.#client = new HyperToken(address, this.#optionsOfClient());
-      this.#follow(this.#client);
-      this.#addListenersOfPage();
+      this.#client = new HyperToken(address, this.#clientOptions());
+      this.#observe(this.#client);
+      this.#addPageListeners();
     } catch (error) {
       this.#end("closed", error);
     }
@@ -63,7 +63,7 @@ export class RoomStore {
   }
 
   /** Wraps functions such as `token`, so that each reconnection calls the version from the latest render. */
-  #optionsOfClient() {
+  #clientOptions() {
     const { me, settings } = this.#options;
     const options = { ...settings, me };
     for (const name of Object.keys(settings).filter(name => name !== "WebSocket" && typeof settings[name] === "function"))
@@ -73,20 +73,20 @@ export class RoomStore {
   }
 
   /** Adding the same listener again has no effect. */
-  #addListenersOfPage() { Object.keys(this.#options.on ?? {}).forEach(type => this.#client.addEventListener(type, this.#tellPage)); }
+  #addPageListeners() { Object.keys(this.#options.on ?? {}).forEach(type => this.#client.addEventListener(type, this.#notifyPage)); }
 
-  #tellPage = ({ target, type, detail }) => {
+  #notifyPage = ({ target, type, detail }) => {
     if (target === this.#client)
       this.#options.on?.[type]?.(detail, target);
   };
 
-  #follow(client) {
-    const on = (type, note) => client.addEventListener(type, ({ detail }) => {
+  #observe(client) {
+    const on = (type, handle) => client.addEventListener(type, ({ detail }) => {
       if (client !== this.#client)
         return;
 
-      this.#timer ??= setTimeout(() => this.#publish(), PAUSE);
-      note?.(detail);
+      this.#timer ??= setTimeout(() => this.#publish(), BATCH_INTERVAL);
+      handle?.(detail);
     });
     ["joined", "left", "changed", "path", "host", "hypertoken:host"].forEach(type => on(type, () => this.#arePeersStale = true));
     on("memberCount");
@@ -123,14 +123,14 @@ export class RoomStore {
     this.#client = this.#timer = this.#error = null;
     this.#isReady = this.#isAway = this.#wasInRoom = false;
     client?.close();
-    this.#show({ ...EMPTY, connection, error });
+    this.#setView({ ...EMPTY, connection, error });
   }
 
   #publish() {
     clearTimeout(this.#timer);
     this.#timer = null;
     if (!this.#isReady)
-      return this.#show({ ...this.#view, error: this.#error });
+      return this.#setView({ ...this.#view, error: this.#error });
 
     const client = this.#client;
     const { isHost, memberCount } = client;
@@ -138,10 +138,10 @@ export class RoomStore {
     const state = this.#isStateStale ? Object.freeze({ ...client.state }) : this.#view.state;
     this.#wasInRoom = client.room !== null;
     this.#arePeersStale = this.#isStateStale = false;
-    this.#show({ client, peers, isHost, memberCount, state, error: this.#error, connection: this.#isAway ? "away" : "open" });
+    this.#setView({ client, peers, isHost, memberCount, state, error: this.#error, connection: this.#isAway ? "away" : "open" });
   }
 
-  #show(view) {
+  #setView(view) {
     if (haveSameFields(view, this.#view))
       return;
 

@@ -1,25 +1,25 @@
 import { writeMessage } from "./payloads.js";
 
 /** The pending requests to one peer, from the page or from the client itself. */
-export class Questions {
+export class PendingRequests {
   #peer;
-  #open = new Map();
-  #last = 0;
+  #pending = new Map();
+  #lastId = 0;
 
   constructor(peer) { this.#peer = peer; }
 
   /** Resolves with the response. Without a time-out, it waits until the peer leaves. */
   ask(item, timeout) {
-    const ask = ++this.#last;
+    const ask = ++this.#lastId;
     let timer;
     return new Promise((resolve, reject) => {
-      this.#open.set(ask, { resolve, reject });
+      this.#pending.set(ask, { resolve, reject });
       this.#peer.push(writeMessage({ ask, ...item })).catch(reject);
       if (timeout < 2 ** 31)
         timer = setTimeout(() => reject(new Error(`${this.#peer.id} has not answered in time.`)), timeout);
     }).finally(() => {
       clearTimeout(timer);
-      this.#open.delete(ask);
+      this.#pending.delete(ask);
     });
   }
 
@@ -35,13 +35,13 @@ export class Questions {
     this.#peer.push(text);
   }
 
-  answered(item) {
-    const question = this.#open.get(item.answer);
+  handleResponse(item) {
+    const request = this.#pending.get(item.answer);
     if ("error" in item)
-      question?.reject(new Error(String(item.error)));
+      request?.reject(new Error(String(item.error)));
     else
-      question?.resolve(item);
+      request?.resolve(item);
   }
 
-  fail(error) { this.#open.forEach(({ reject }) => reject(error)); }
+  fail(error) { this.#pending.forEach(({ reject }) => reject(error)); }
 }
