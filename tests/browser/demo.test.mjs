@@ -8,7 +8,8 @@ const PIXELS = 3, BORDER = 4;
 function read(rows) {
     const size = (rows.length + 2 * BORDER) * PIXELS;
     const moduleAt = pixel => Math.floor(pixel / PIXELS) - BORDER;
-    const image = new Uint8ClampedArray(4 * size * size).map((_, i) => rows[moduleAt((i >> 2) / size)]?.[moduleAt((i >> 2) % size)] ? 0 : 255);
+    const image = new Uint8ClampedArray(4 * size * size)
+        .map((_, i) => rows[moduleAt((i >> 2) / size)]?.[moduleAt((i >> 2) % size)] ? 0 : 255);
     return readQrCode(image, size, size)?.data;
 }
 

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { startRelay } from '../compat/relay.mjs';
-import { meet } from './page.mjs';
+import { connectPair } from './page.mjs';
 
 const connections = [];
-let loses = () => false;
+let shouldDrop = () => false;
 
 /** Connects to the one whose description it gets. */
 globalThis.RTCPeerConnection = class {
@@ -17,7 +17,7 @@ globalThis.RTCPeerConnection = class {
     remoteDescription = { sdp: '' };
 
     createDataChannel(_, { id }) {
-        const send = data => loses(data) || queueMicrotask(() => this.#others[id]?.onmessage({ data: data.buffer ?? data }));
+        const send = data => shouldDrop(data) || queueMicrotask(() => this.#others[id]?.onmessage({ data: data.buffer ?? data }));
         return this.#channels[id] = { bufferedAmount: 0, readyState: 'open', send };
     }
 
@@ -37,7 +37,7 @@ let relay, one, other;
 
 before(async () => {
     relay = await startRelay();
-    [one, other] = await meet(relay.ready.clients, relay.ready.clients);
+    [one, other] = await connectPair(relay.ready.clients, relay.ready.clients);
     for (const [page, { client }] of [[one, other], [other, one]])
         await page.until(() => page.client.peers.get(client.id).path === 'direct');
 
@@ -60,20 +60,20 @@ test('broadcasts that are too much for a direct connection come all the same', a
 test('a file travels as plain bytes, and what gets lost of it comes again', async () => {
     const bytes = new Uint8Array(randomBytes(3_000_000));
     let parts = 0;
-    loses = data => typeof data !== 'string' && ++parts === 30;
+    shouldDrop = data => typeof data !== 'string' && ++parts === 30;
     await one.client.send(other.client.id, 'file', bytes);
     assert.ok(parts >= 50);
     assert.deepEqual(other.payloads('file'), [bytes.buffer]);
 });
 
 test('a position that is lost holds up nothing, and does not come again', async () => {
-    loses = data => data.includes('"payload":"lost"');
+    shouldDrop = data => data.includes('"payload":"lost"');
     for (const position of ['lost', 'newest'])
         one.client.broadcast('position', position, { newestOnly: true });
 
     await one.client.send(other.client.id, 'after');
     assert.deepEqual(other.payloads('position'), ['newest']);
-    loses = () => false;
+    shouldDrop = () => false;
 });
 
 test('a page that closes its client still says everything', async () => {

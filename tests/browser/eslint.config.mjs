@@ -14,5 +14,9 @@ export default [
         ],
     },
     { files: ['src/**/*.js'], languageOptions: { globals: globals.browser } },
-    { files: ['tests/**/*.mjs'], languageOptions: { globals: globals.node }, rules: { 'no-unused-vars': ['error', { varsIgnorePattern: '^_$' }] } },
+    {
+        files: ['tests/**/*.mjs'],
+        languageOptions: { globals: globals.node },
+        rules: { 'no-unused-vars': ['error', { varsIgnorePattern: '^_$' }] },
+    },
 ];

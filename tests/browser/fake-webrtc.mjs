@@ -5,7 +5,7 @@ const connections = [];
 let receiver;
 
 /** The WebSocket of a page, what it has carried, and the page's links to others. */
-export class Line extends WebSocket {
+export class RecordingSocket extends WebSocket {
     static last;
 
     bytes = 0;
@@ -17,7 +17,7 @@ export class Line extends WebSocket {
 
     constructor(address) {
         super(address);
-        Line.last = this;
+        RecordingSocket.last = this;
         this.on('message', data => {
             receiver = this;
             this.bytes += data.length;
@@ -36,26 +36,27 @@ export class Line extends WebSocket {
     }
 
     #others(isParent) {
-        return connections.filter(each => each.line === this && each.isParent === isParent && each.other).map(({ other }) => other.line);
+        return connections.filter(each => each.socket === this && each.isParent === isParent && each.other)
+            .map(({ other }) => other.socket);
     }
 }
 
 export class FakeConnection {
-    line = receiver;
+    socket = receiver;
     other = null;
     channel = { bufferedAmount: 0, send: data => this.#send(data) };
 
     #index = connections.push(this) - 1;
     #bytesSent = 0;
 
-    constructor({ iceServers }) { this.line.iceServers = iceServers; }
+    constructor({ iceServers }) { this.socket.iceServers = iceServers; }
 
     get isParent() { return this.localDescription?.type === 'offer'; }
 
     createDataChannel() { return this.channel; }
 
     async setLocalDescription() {
-        this.localDescription = { type: this.other ? 'answer' : 'offer', sdp: this.line.sdp, index: this.#index };
+        this.localDescription = { type: this.other ? 'answer' : 'offer', sdp: this.socket.sdp, index: this.#index };
     }
 
     async setRemoteDescription({ index }) {
@@ -69,7 +70,7 @@ export class FakeConnection {
 
     #send(data) {
         this.#bytesSent += data.length;
-        for (const each of this.isParent ? this.line.tamper(data.slice()) : [data])
+        for (const each of this.isParent ? this.socket.tamper(data.slice()) : [data])
             setImmediate(() => this.other?.channel.onmessage({ data: each }));
     }
 }

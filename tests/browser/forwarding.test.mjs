@@ -8,13 +8,13 @@ import { after, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { Meter } from '../../src/HyperToken.Relay/Browser/forwarding/meter.js';
 import { startRelay, startRelayWith } from '../compat/relay.mjs';
-import { FakeConnection, Line } from './fake-webrtc.mjs';
+import { FakeConnection, RecordingSocket } from './fake-webrtc.mjs';
 import { download, moduleAddress, numbers, Page, until } from './page.mjs';
 
 const relay = await startRelay();
 const forwardingAddress = await download(relay, 'hypertoken-forwarding.js');
 const { ForwardingSocket, ReceivingSocket } = await import(forwardingAddress);
-Object.assign(globalThis, { WebSocket: Line, RTCPeerConnection: FakeConnection });
+Object.assign(globalThis, { WebSocket: RecordingSocket, RTCPeerConnection: FakeConnection });
 after(() => relay.stop());
 
 // Chunks end inside these characters.
@@ -22,47 +22,47 @@ const long = '€'.repeat(33_000);
 const stall = () => [];
 const changeByte = bytes => [bytes.with(1000, bytes[1000] ^ 1).buffer];
 
-/** A speaker, and pages that forward what it says. */
-class Hall {
+/** A publisher, and pages that forward its broadcasts. */
+class TestRoom {
     static #count = 0;
 
-    room = `HALL ${++Hall.#count}`;
+    room = `HALL ${++TestRoom.#count}`;
     pages = [];
-    said = 0;
+    published = 0;
 
     static async open(...settings) {
-        const hall = await Hall.gather(...settings);
-        await hall.untilForwarded();
-        return hall;
+        const group = await TestRoom.populate(...settings);
+        await group.untilForwarded();
+        return group;
     }
 
-    static async gather(t, at = relay, options = {}, ofSpeaker = {}) {
-        const hall = new Hall();
-        t.after(() => [hall.speaker, ...hall.pages].forEach(({ client }) => client.close()));
-        hall.speaker = new Page((ofSpeaker.at ?? at).ready.clients, { room: hall.room, direct: false, ...ofSpeaker });
-        await hall.speaker.client.ready;
-        await Promise.all(numbers(20).map(() => hall.enter(at, options)));
+    static async populate(t, at = relay, options = {}, publisherOptions = {}) {
+        const group = new TestRoom();
+        t.after(() => [group.publisher, ...group.pages].forEach(({ client }) => client.close()));
+        group.publisher = new Page((publisherOptions.at ?? at).ready.clients, { room: group.room, direct: false, ...publisherOptions });
+        await group.publisher.client.ready;
+        await Promise.all(numbers(20).map(() => group.enter(at, options)));
 
-        // A relay that is slow to join lets pages in before it knows the speaker's relay.
-        await until(() => [hall.speaker, ...hall.pages].every(({ client }) => client.memberCount === 21));
-        return hall;
+        // A relay that is slow to join lets pages in before it knows the publisher's relay.
+        await until(() => [group.publisher, ...group.pages].every(({ client }) => client.memberCount === 21));
+        return group;
     }
 
-    get root() { return this.pages.find(({ line }) => line.children.length > 0 && !line.parent); }
+    get root() { return this.pages.find(({ socket }) => socket.children.length > 0 && !socket.parent); }
 
-    get branch() { return this.pages.find(({ line }) => line.children.length > 0 && line.parent); }
+    get branch() { return this.pages.find(({ socket }) => socket.children.length > 0 && socket.parent); }
 
     async enter(at, { Socket = ForwardingSocket, Client, ...options } = {}) {
-        const lines = [];
+        const sockets = [];
         const WebSocket = class extends Socket {
             constructor(address) {
                 super(address);
-                lines.push(Line.last);
+                sockets.push(RecordingSocket.last);
             }
         };
         const page = new Page(at.ready.clients, { room: this.room, direct: false, WebSocket, ...options }, Client);
-        this.pages.push(Object.defineProperty(page, 'line', { get: () => lines.findLast(line => line.bytes > 0) }));
-        page.first = this.said;
+        this.pages.push(Object.defineProperty(page, 'socket', { get: () => sockets.findLast(socket => socket.bytes > 0) }));
+        page.first = this.published;
         await page.client.ready;
         return page;
     }
@@ -73,29 +73,29 @@ class Hall {
     }
 
     /** The short broadcast comes from the relay, and so is there before the long one. */
-    async speak() {
+    async publish() {
         for (const text of [long, ''])
-            await this.speaker.client.broadcast('said', { number: this.said++, text });
+            await this.publisher.client.broadcast('said', { number: this.published++, text });
     }
 
-    async untilHeard() {
-        await until(() => this.pages.every(page => page.payloads('said').at(-1)?.number === this.said - 1));
+    async untilReceived() {
+        await until(() => this.pages.every(page => page.payloads('said').at(-1)?.number === this.published - 1));
         for (const page of this.pages) {
-            assert.deepEqual(page.payloads('said').map(({ number }) => number), numbers(this.said).slice(page.first));
+            assert.deepEqual(page.payloads('said').map(({ number }) => number), numbers(this.published).slice(page.first));
             assert.ok(page.payloads('said').every(({ number, text }) => text === (number % 2 ? '' : long)));
         }
     }
 
-    /** Speaks until the relay sends a broadcast to only one of these pages. */
+    /** Publishes until the relay sends a broadcast to only one of these pages. */
     async untilForwarded(pages = this.pages) {
-        const areLinked = () => pages.filter(({ line }) => !line.parent).length <= 1;
+        const areLinked = () => pages.filter(({ socket }) => !socket.parent).length <= 1;
         for (let round = 0; ; round++) {
             assert.ok(round < 200, 'the relay goes on sending several copies');
             await until(areLinked);
-            const before = pages.map(({ line }) => line.bytes);
-            await this.speak();
-            await this.untilHeard();
-            if (areLinked() && pages.filter(({ line }, i) => line.bytes - before[i] > long.length).length <= 1)
+            const before = pages.map(({ socket }) => socket.bytes);
+            await this.publish();
+            await this.untilReceived();
+            if (areLinked() && pages.filter(({ socket }, i) => socket.bytes - before[i] > long.length).length <= 1)
                 return;
         }
     }
@@ -111,69 +111,69 @@ const faults = {
 
 test('faults cost no broadcast', { concurrency: 5 }, t => Promise.all([
     ...Object.entries(faults).map(([fault, tamper]) => t.test(`a forwarder that ${fault} is replaced`, async t => {
-        const hall = await Hall.open(t);
-        const { line } = hall.branch;
-        line.tamper = tamper;
-        await hall.untilForwarded();
-        assert.equal(line.children.length, 0);
-        assert.deepEqual(hall.pages.flatMap(page => page.details('error')), []);
+        const group = await TestRoom.open(t);
+        const { socket } = group.branch;
+        socket.tamper = tamper;
+        await group.untilForwarded();
+        assert.equal(socket.children.length, 0);
+        assert.deepEqual(group.pages.flatMap(page => page.details('error')), []);
     })),
 
     t.test('the root leaves with a broadcast, and a branch changes the repair', async t => {
-        const hall = await Hall.open(t);
-        const { root, branch } = hall;
-        [root.line.tamper, branch.line.tamper] = [stall, changeByte];
-        await hall.speak();
-        await root.until(() => root.payloads('said').length === hall.said);
-        hall.leave(root);
-        await hall.untilForwarded();
-        assert.equal(branch.line.children.length, 0);
+        const group = await TestRoom.open(t);
+        const { root, branch } = group;
+        [root.socket.tamper, branch.socket.tamper] = [stall, changeByte];
+        await group.publish();
+        await root.until(() => root.payloads('said').length === group.published);
+        group.leave(root);
+        await group.untilForwarded();
+        assert.equal(branch.socket.children.length, 0);
     }),
 
     t.test('a forwarder that waits for a broadcast loses its connection, and resumes its session', async t => {
-        const hall = await Hall.open(t);
-        const { root, branch } = hall;
-        root.line.tamper = stall;
-        branch.line.on('message', function (data) { return data.includes('"note"') && this.terminate(); });
-        await hall.speak();
-        await hall.speaker.client.send(branch.client.id, 'note', 1, { newestOnly: true });
+        const group = await TestRoom.open(t);
+        const { root, branch } = group;
+        root.socket.tamper = stall;
+        branch.socket.on('message', function (data) { return data.includes('"note"') && this.terminate(); });
+        await group.publish();
+        await group.publisher.client.send(branch.client.id, 'note', 1, { newestOnly: true });
         await branch.until(() => branch.details('open').length === 2);
-        await hall.untilForwarded();
+        await group.untilForwarded();
         assert.deepEqual([branch.payloads('note'), branch.details('open')[1].address], [[1], branch.client.id]);
     }),
 
     t.test('a page that gives up a silent connection delivers the messages that waited behind a broadcast', async t => {
-        const hall = await Hall.open(t);
-        const { root, branch } = hall;
-        root.line.tamper = stall;
-        branch.line.on('message', function (data) { return data.includes('"note"') && this.removeAllListeners('message'); });
-        await hall.speak();
-        await hall.speaker.client.send(branch.client.id, 'note', 1, { newestOnly: true });
+        const group = await TestRoom.open(t);
+        const { root, branch } = group;
+        root.socket.tamper = stall;
+        branch.socket.on('message', function (data) { return data.includes('"note"') && this.removeAllListeners('message'); });
+        await group.publish();
+        await group.publisher.client.send(branch.client.id, 'note', 1, { newestOnly: true });
         await until(() => branch.details('away').length > 0);
         assert.deepEqual(branch.payloads('note'), [1]);
     }),
 
     t.test('a page refuses a parent that offers more than a data channel', async t => {
-        const hall = await Hall.open(t);
-        hall.pages.forEach(({ line }) => line.sdp += '\r\nm=video');
-        const { line } = await hall.enter(relay);
-        await until(() => line.reports.length > 0);
-        assert.match(line.reports[0].events.join(), /closed.*more than a data channel/);
-        await hall.speak();
-        await hall.untilHeard();
+        const group = await TestRoom.open(t);
+        group.pages.forEach(({ socket }) => socket.sdp += '\r\nm=video');
+        const { socket } = await group.enter(relay);
+        await until(() => socket.reports.length > 0);
+        assert.match(socket.reports[0].events.join(), /closed.*more than a data channel/);
+        await group.publish();
+        await group.untilReceived();
     }),
 
     t.test('the relay dies while the root stalls', async t => {
         const doomed = await startRelay('--join', relay.ready.clients);
-        const hall = await Hall.open(t, doomed, { relays: [relay.ready.clients] }, { at: relay });
-        const { root } = hall;
-        root.line.tamper = stall;
-        await hall.speak();
-        await root.until(() => root.payloads('said').length === hall.said);
+        const group = await TestRoom.open(t, doomed, { relays: [relay.ready.clients] }, { at: relay });
+        const { root } = group;
+        root.socket.tamper = stall;
+        await group.publish();
+        await root.until(() => root.payloads('said').length === group.published);
         await doomed.stop('SIGKILL');
-        await hall.speak();
-        await hall.untilHeard();
-        await hall.untilForwarded();
+        await group.publish();
+        await group.untilReceived();
+        await group.untilForwarded();
     }),
 
     t.test('pages that may not broadcast forward, but cannot put in words of their own', async t => {
@@ -187,38 +187,38 @@ test('faults cost no broadcast', { concurrency: 5 }, t => Promise.all([
         }
 
         const guarded = await startRelay('--jwt-key-file', join(folder, 'key'));
-        const hall = await Hall.open(t, guarded, { token: jwt({ sub: 'eve', publish: [] }) }, { token: jwt({ sub: 'ann' }) });
+        const group = await TestRoom.open(t, guarded, { token: jwt({ sub: 'eve', publish: [] }) }, { token: jwt({ sub: 'ann' }) });
         const forge = text => text.replace('"user":"ann"', '"user":"eve"');
-        const { line } = hall.root;
-        line.tamper = bytes => [new Uint8Array(Buffer.from(forge(Buffer.from(bytes).toString('latin1')), 'latin1')).buffer];
-        await hall.untilForwarded();
-        assert.deepEqual(new Set(hall.pages.flatMap(page => page.details('message').map(({ user }) => user))), new Set(['ann']));
-        assert.equal(line.children.length, 0);
+        const { socket } = group.root;
+        socket.tamper = bytes => [new Uint8Array(Buffer.from(forge(Buffer.from(bytes).toString('latin1')), 'latin1')).buffer];
+        await group.untilForwarded();
+        assert.deepEqual(new Set(group.pages.flatMap(page => page.details('message').map(({ user }) => user))), new Set(['ann']));
+        assert.equal(socket.children.length, 0);
     }),
 ]));
 
 test('the page of the docs takes part, and an original client hears everything but cannot pose as the relay', async t => {
-    const hall = await Hall.open(t);
+    const group = await TestRoom.open(t);
     const docs = readFileSync(new URL('../../docs/recipes/rooms.md', import.meta.url), 'utf8');
     const [, example] = docs.match(/## Let pages forward[^]*?```js\n([^]*?)```/);
     const linked = example.replace(/http:\S*hypertoken.js/, moduleAddress).replace(/http:\S*forwarding.js/, forwardingAddress)
-        .replace('ws://127.0.0.1:3000', relay.ready.clients).replace('HALL-2345', hall.room);
+        .replace('ws://127.0.0.1:3000', relay.ready.clients).replace('HALL-2345', group.room);
     const { client } = await import(`data:text/javascript,${encodeURIComponent(`${linked}export { client };`)}`);
     t.after(() => client.close());
-    const line = Line.last;
-    await until(() => line.parent);
-    const metered = await hall.enter(relay, { Socket: ReceivingSocket });
-    assert.match(metered.line.url, /hypertoken-forwarding=receive/);
+    const socket = RecordingSocket.last;
+    await until(() => socket.parent);
+    const metered = await group.enter(relay, { Socket: ReceivingSocket });
+    assert.match(metered.socket.url, /hypertoken-forwarding=receive/);
 
-    const heard = [];
-    const original = new WebSocket(relay.ready.clients).on('message', data => heard.push(JSON.parse(data)));
+    const received = [];
+    const original = new WebSocket(relay.ready.clients).on('message', data => received.push(JSON.parse(data)));
     t.after(() => original.close());
-    await until(() => heard.length > 0);
-    original.send(JSON.stringify({ type: 'room:join', payload: { roomCode: hall.room } }));
+    await until(() => received.length > 0);
+    original.send(JSON.stringify({ type: 'room:join', payload: { roomCode: group.room } }));
     original.send(JSON.stringify({ type: 'relay:forwarding', expect: 1e9, length: 1, hash: '', to: [], fromPeerId: '' }));
     await metered.until(() => metered.payloads('relay:forwarding').length === 1);
-    await hall.untilForwarded();
-    await until(() => heard.some(({ payload }) => payload?.text === long));
+    await group.untilForwarded();
+    await until(() => received.some(({ payload }) => payload?.text === long));
 });
 
 test('links use the STUN servers of the relay, and not those for TURN', async t => {
@@ -226,15 +226,15 @@ test('links use the STUN servers of the relay, and not those for TURN', async t 
         HYPERTOKEN__RELAY__ICE__SERVERS: '["stun:127.0.0.1:3478", "turn:127.0.0.1:3478"]',
         HYPERTOKEN__RELAY__ICE__TURN_SECRET: 's'.repeat(16),
     };
-    const hall = await Hall.open(t, await startRelayWith({ variables }));
-    assert.deepEqual(hall.root.line.iceServers, [{ urls: ['stun:127.0.0.1:3478'] }]);
+    const group = await TestRoom.open(t, await startRelayWith({ variables }));
+    assert.deepEqual(group.root.socket.iceServers, [{ urls: ['stun:127.0.0.1:3478'] }]);
 });
 
 test('a link\'s rate leaves out idle time and round trips, and its loss the checks from before it was open', async t => {
     let now = 0;
     t.mock.method(performance, 'now', () => now);
     const meter = new Meter();
-    async function carry(bytesSent, requestsSent, responsesReceived) {
+    async function transfer(bytesSent, requestsSent, responsesReceived) {
         now += 60_000;
         meter.noteSent();
         now += 300;
@@ -244,8 +244,8 @@ test('a link\'s rate leaves out idle time and round trips, and its loss the chec
         return [meter.rate, meter.loss];
     }
 
-    assert.deepEqual(await carry(200_000, 9, 1), [NaN, 0]);
-    assert.deepEqual(await carry(400_000, 19, 8), [800_000, 0.2]);
+    assert.deepEqual(await transfer(200_000, 9, 1), [NaN, 0]);
+    assert.deepEqual(await transfer(400_000, 19, 8), [800_000, 0.2]);
 });
 
 const released = process.env.RELEASED_PROGRAMS;
@@ -255,10 +255,10 @@ test('the module and the relay of 5c140d6a work beside pages that forward', { sk
     const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
 
     // Nothing is said until all are there: through another relay, a newcomer can hear broadcasts from before it came.
-    const hall = await Hall.gather(t);
-    const forwarding = [...hall.pages];
-    const others = [await hall.enter(relay, { Client: Released }), await hall.enter(old)];
-    await until(() => hall.speaker.client.peers.size === 22 && others.every(({ client }) => client.peers.size === 22));
-    await hall.untilForwarded(forwarding);
-    assert.deepEqual(others.flatMap(page => [...page.details('error'), ...page.line.reports]), []);
+    const group = await TestRoom.populate(t);
+    const forwarding = [...group.pages];
+    const others = [await group.enter(relay, { Client: Released }), await group.enter(old)];
+    await until(() => group.publisher.client.peers.size === 22 && others.every(({ client }) => client.peers.size === 22));
+    await group.untilForwarded(forwarding);
+    assert.deepEqual(others.flatMap(page => [...page.details('error'), ...page.socket.reports]), []);
 });

@@ -54,17 +54,18 @@ test('40 members lose nothing and stay the same for each other when a relay is k
     const options = { room: 'CROWD', relays: [relay.ready.clients] };
     const pages = [...await enterAll(20, relay, options), ...await enterAll(20, doomed, options)];
     await until(() => pages.every(({ client }) => client.peers.size === 39));
-    const speakers = [pages[0], pages[39]];
-    const speak = from => speakers.forEach(({ client }, i) => numbers(5).forEach(n => client.broadcast(`from ${i}`, from + n)));
+    const publishers = [pages[0], pages[39]];
+    const publish = from => publishers.forEach(({ client }, i) => numbers(5).forEach(n => client.broadcast(`from ${i}`, from + n)));
 
-    speak(0);
+    publish(0);
     await doomed.stop('SIGKILL');
-    speak(5);
+    publish(5);
     pages[39].client.state.round = 2;
 
-    const listeners = pages.slice(1, -1);
-    await until(() => listeners.every(page => [0, 1].every(i => page.payloads(`from ${i}`).includes(9)) && page.client.state.round === 2));
-    for (const page of listeners) {
+    const subscribers = pages.slice(1, -1);
+    await until(() => subscribers.every(page =>
+        [0, 1].every(i => page.payloads(`from ${i}`).includes(9)) && page.client.state.round === 2));
+    for (const page of subscribers) {
         assert.deepEqual([page.payloads('from 0'), page.payloads('from 1')], [numbers(10), numbers(10)]);
         assert.deepEqual([page.details('left'), page.details('missed'), page.details('joined').length], [[], [], 39]);
     }
@@ -102,22 +103,22 @@ test('state outlives the last page only if that has asked for it', async () => {
 });
 
 test('a page whose browser closes with 1001 has left', async () => {
-    const patient = await startRelayWith({ variables: { HYPERTOKEN__RELAY__RESUME_LIMIT: '1 h' } });
+    const resumable = await startRelayWith({ variables: { HYPERTOKEN__RELAY__RESUME_LIMIT: '1 h' } });
     let socket;
-    class Going extends WebSocket {
+    class Capturing extends WebSocket {
         constructor(address) {
             super(address);
             socket = this;
         }
     }
 
-    const [stayer, leaver] = [await enter(patient, { room: 'TABS' }), await enter(patient, { room: 'TABS', WebSocket: Going })];
+    const [stayer, leaver] = [await enter(resumable, { room: 'TABS' }), await enter(resumable, { room: 'TABS', WebSocket: Capturing })];
     socket.onclose = null;
     socket.close(1001);
     await stayer.until(() => stayer.details('left').length === 1);
     assert.deepEqual(stayer.details('left'), [{ id: leaver.client.id }]);
     closeAll([stayer, leaver]);
-    await patient.stop();
+    await resumable.stop();
 });
 
 const secret = 's'.repeat(32);

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { WebSocket, WebSocketServer } from 'ws';
 import { startRelay } from '../compat/relay.mjs';
-import { HyperToken, meet, numbers, Page } from './page.mjs';
+import { HyperToken, connectPair, numbers, Page } from './page.mjs';
 
 /** Starts a relay with another limit for the messages of a client. */
 function startLimitedRelay(limit, ...options) {
@@ -26,7 +26,7 @@ describe('two pages at two relays', () => {
     before(async () => {
         relays.push(await startRelay());
         relays.push(await startRelay('--join', relays[0].ready.address));
-        [one, other] = await meet(relays[0].ready.clients, relays[1].ready.clients);
+        [one, other] = await connectPair(relays[0].ready.clients, relays[1].ready.clients);
     });
 
     after(async () => {
@@ -65,9 +65,9 @@ describe('two pages at two relays', () => {
     });
 
     test('hear a broadcast although its sender never stops to talk to somebody', async () => {
-        const talk = setInterval(() => numbers(20).forEach(i => one.client.send(other.client.id, 'talk', i)), 1);
+        const sending = setInterval(() => numbers(20).forEach(i => one.client.send(other.client.id, 'talk', i)), 1);
         one.client.broadcast('aside', 1);
-        await other.until(() => other.payloads('aside').length === 1).finally(() => clearInterval(talk));
+        await other.until(() => other.payloads('aside').length === 1).finally(() => clearInterval(sending));
     });
 
     test('exchange long texts and files', async () => {
@@ -108,8 +108,8 @@ describe('two pages at two relays', () => {
 
     test('share the room with clients of other kinds', async () => {
         const socket = new WebSocket(relays[0].ready.clients);
-        const heard = [];
-        socket.on('message', text => heard.push(JSON.parse(text)));
+        const received = [];
+        socket.on('message', text => received.push(JSON.parse(text)));
         await once(socket, 'open');
         socket.send(JSON.stringify({ type: 'room:join', payload: { roomCode: one.client.room } }));
         await one.until(() => one.client.peers.size === 2);
@@ -117,11 +117,11 @@ describe('two pages at two relays', () => {
         socket.send(JSON.stringify({ type: 'chat', payload: 'hello' }));
         await other.until(() => other.payloads('chat').length === 1);
         await other.client.broadcast('chat', 'hello, too');
-        while (!heard.some(({ type }) => type === 'chat'))
+        while (!received.some(({ type }) => type === 'chat'))
             await once(socket, 'message');
 
-        assert.equal(heard.find(({ type }) => type === 'chat').payload, 'hello, too');
-        assert.ok(heard.every(message => !JSON.stringify(message.payload ?? '').includes('hypertoken:')));
+        assert.equal(received.find(({ type }) => type === 'chat').payload, 'hello, too');
+        assert.ok(received.every(message => !JSON.stringify(message.payload ?? '').includes('hypertoken:')));
         socket.close(1000);
         await one.until(() => one.client.peers.size === 1);
     });
@@ -149,7 +149,7 @@ describe('two pages at two relays', () => {
         await one.until(() => one.client.peers.size === 2);
 
         const frame = { type: 'hypertoken:link', link: 9, at: 1, ack: [0, 0, 0], first: 1 };
-        const letters = [
+        const payloads = [
             null, 5, 'text', { type: 7 }, { type: 'webrtc-offer' },
             { type: 'hypertoken:link' }, { type: 'hypertoken:link', was: 7 },
             { ...frame, items: [null, 5] },
@@ -161,7 +161,7 @@ describe('two pages at two relays', () => {
             { type: 'x', broadcast: 5 },
             { type: 'x', broadcast: ['a', 1e300] },
         ];
-        const messages = letters.map(payload => ({ type: 'p2p', targetPeerId: one.client.id, payload }));
+        const messages = payloads.map(payload => ({ type: 'p2p', targetPeerId: one.client.id, payload }));
         [...messages, ...broadcasts].forEach(message => socket.send(JSON.stringify(message)));
         socket.send(JSON.stringify({ type: 'end' }));
         await one.until(() => one.payloads('end').length === 1);
@@ -212,10 +212,10 @@ describe('two pages at two relays', () => {
         await one.until(() => one.client.peers.has(id));
         const files = other.payloads('file').length;
         const file = new Uint8Array(3_000_000);
-        const letter = one.client.send(id, 'letter', file);
+        const direct = one.client.send(id, 'letter', file);
         await one.client.broadcast('file', file);
         assert.equal(other.payloads('file').length, files + 1);
-        await assert.rejects(letter, /has left/);
+        await assert.rejects(direct, /has left/);
         await assert.rejects(one.client.send(id, 'letter', file), /has left/);
         await assert.rejects(one.client.send(id, 'letter', 'text'), /has left/);
     });
@@ -235,17 +235,17 @@ test('a page that loses its relay stays the same for the others, and misses noth
     const limit = 'max-messages = 6000, window = 60 s';
     const first = await startLimitedRelay(limit);
     const second = await startLimitedRelay(limit, '--join', first.ready.address);
-    const [one, other] = await meet(first.ready.clients, second.ready.clients, { relays: [second.ready.clients] });
+    const [one, other] = await connectPair(first.ready.clients, second.ready.clients, { relays: [second.ready.clients] });
     const { id, room } = one.client;
     const left = other.details('left').length;
-    let said = 0;
-    const speaking = setInterval(() => {
+    let published = 0;
+    const publishing = setInterval(() => {
         for (const [from, to] of [[one, other], [other, one]]) {
-            from.client.broadcast('said', said);
-            from.client.send(to.client.id, 'sent', said);
+            from.client.broadcast('said', published);
+            from.client.send(to.client.id, 'sent', published);
         }
 
-        said++;
+        published++;
     }, 10).unref();
 
     // Pages recognize each other at another relay only after their link has carried something both ways.
@@ -254,14 +254,14 @@ test('a page that loses its relay stays the same for the others, and misses noth
 
     await first.stop();
     await one.until(() => one.details('open').length === 2);
-    const until = said + 50;
+    const until = published + 50;
     await other.until(() => other.payloads('said').length > until);
-    clearInterval(speaking);
+    clearInterval(publishing);
 
     for (const page of [one, other]) {
-        await page.until(() => page.payloads('said').length === said && page.payloads('sent').length === said);
-        assert.deepEqual(page.payloads('said'), numbers(said));
-        assert.deepEqual(page.payloads('sent'), numbers(said));
+        await page.until(() => page.payloads('said').length === published && page.payloads('sent').length === published);
+        assert.deepEqual(page.payloads('said'), numbers(published));
+        assert.deepEqual(page.payloads('sent'), numbers(published));
         assert.deepEqual(page.details('missed'), []);
     }
 
@@ -277,7 +277,7 @@ test('a page that loses its relay stays the same for the others, and misses noth
 
 test('a page that closes its client still says everything, and nothing after that', async () => {
     const relay = await startRelay();
-    const [one, other] = await meet(relay.ready.clients, relay.ready.clients);
+    const [one, other] = await connectPair(relay.ready.clients, relay.ready.clients);
     const text = 'x'.repeat(3_000_000);
     one.client.broadcast('text', text);
     one.client.send(other.client.id, 'letter', text);
@@ -339,12 +339,12 @@ test('a page enters its room however often the connection breaks before', async 
     await once(server, 'listening');
     let connections = 0;
     server.on('connection', socket => {
-        const say = message => socket.send(JSON.stringify(message));
+        const send = message => socket.send(JSON.stringify(message));
         connections++;
         if (connections === 2 || connections === 3)
             return socket.close();
 
-        say({ type: 'welcome', peerId: 'peer-1', clientCount: 1 });
+        send({ type: 'welcome', peerId: 'peer-1', clientCount: 1 });
         socket.on('message', text => {
             const message = JSON.parse(text);
             if (connections === 1) {
@@ -353,9 +353,9 @@ test('a page enters its room however often the connection breaks before', async 
                 t.mock.method(Date, 'now', () => later);
                 socket.close();
             } else if (message.type === 'p2p') {
-                say({ ...message, fromPeerId: 'peer-1' });
+                send({ ...message, fromPeerId: 'peer-1' });
             } else if (message.type === 'room:join') {
-                say({ type: 'room:joined', roomCode: message.payload.roomCode });
+                send({ type: 'room:joined', roomCode: message.payload.roomCode });
             }
         });
     });
@@ -390,11 +390,11 @@ test('members of a large room hear somebody who speaks and leaves at once', asyn
 
 test('a page keeps to the small limit of its relay', async () => {
     const relay = await startLimitedRelay('max-messages = 20, window = 4 s');
-    const [one, other] = await meet(relay.ready.clients, relay.ready.clients);
-    let said = 0;
-    const speaking = setInterval(() => one.client.broadcast('said', said++), 10).unref();
+    const [one, other] = await connectPair(relay.ready.clients, relay.ready.clients);
+    let published = 0;
+    const publishing = setInterval(() => one.client.broadcast('said', published++), 10).unref();
     await other.until(() => other.payloads('said').length > 600);
-    clearInterval(speaking);
+    clearInterval(publishing);
     assert.deepEqual(one.details('away'), []);
     one.client.close();
     other.client.close();

@@ -8,7 +8,7 @@ after(() => accepted.forEach(socket => socket.destroy()));
 
 /** The way from one page to a relay, which a test can break. */
 export class Network {
-    #server = createServer(socket => this.#carry(socket)).unref();
+    #server = createServer(socket => this.#proxy(socket)).unref();
     #sockets = [];
     #port;
     #state = 'up';
@@ -32,9 +32,9 @@ export class Network {
     }
 
     /** Only new connections work again. */
-    mend() { this.#state = 'up'; }
+    restore() { this.#state = 'up'; }
 
-    #carry(page) {
+    #proxy(page) {
         accepted.push(page.on('error', () => { }));
         if (this.#state === 'down')
             return;

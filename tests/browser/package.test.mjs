@@ -23,7 +23,8 @@ after(() => rmSync(folder, { recursive: true }));
 
 test('a page loads less than 16 KB, and the package works in Node.js', async () => {
     const relay = await startRelay();
-    const { headers } = await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/hypertoken.js`, { method: 'HEAD', headers: { 'accept-encoding': 'br' } });
+    const { headers } = await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/hypertoken.js`,
+        { method: 'HEAD', headers: { 'accept-encoding': 'br' } });
     const length = Number(headers.get('content-length'));
     assert.equal(headers.get('content-encoding'), 'br');
     assert.ok(length > 0 && length < 16_000, `${length} bytes`);
@@ -52,7 +53,8 @@ test('the package does not install React, and its hook takes that of the applica
     assert.equal(execFileSync('node', ['--input-type=module', '-e', program], { cwd: folder }).toString().trim(), 'useRoom');
 });
 
-const compilers = [['typescript-5.4', 'nodenext', 'nodenext'], ['typescript-5.4', 'es2022', 'node10'], ['typescript', 'nodenext', 'nodenext']];
+const compilers =
+    [['typescript-5.4', 'nodenext', 'nodenext'], ['typescript-5.4', 'es2022', 'node10'], ['typescript', 'nodenext', 'nodenext']];
 
 for (const [compiler, module, resolution] of compilers) test(`the types fit how the client is used: ${compiler}, ${resolution}`, () => {
     writeFileSync(join(folder, 'page.ts'), `
@@ -74,12 +76,14 @@ for (const [compiler, module, resolution] of compilers) test(`the types fit how 
         const signed: HyperToken = new Signed(undefined, { key: await loadKey(), direct: false });
         const claiming = new Signed("wss://relay.example");
         claiming.addEventListener("message", ({ detail }) => { const { author, from }: SignedMessage = detail; });
-        claiming.addEventListener("contradiction", ({ detail: { claims: [first, second] } }) => console.log(first.value, second.until.getTime()));
+        claiming.addEventListener("contradiction", ({ detail: { claims: [first, second] } }) =>
+            console.log(first.value, second.until.getTime()));
         const { isConflict, claims } = await claiming.claim("coin 17", "to Bob", new Date(2030, 1, 1), await createKey());
         const { keepers } = await claiming.findClaim(new Uint8Array(32));
         await claiming.claim("coin 18", claims[0].bytes, Date.now());
 
-        const game = new HyperToken<{ chat: string; move: [number, number] }, { name: string }, { round: number }>("wss://relay.example", { me: { name: "Ann" } });
+        const game = new HyperToken<{ chat: string; move: [number, number] }, { name: string }, { round: number }>(
+            "wss://relay.example", { me: { name: "Ann" } });
         const greet = ({ detail }: CustomEvent<{ id: string; me: { name: string } | null }>) => console.log(detail.me?.name);
         game.addEventListener("joined", greet);
         game.removeEventListener("joined", greet);
@@ -123,6 +127,9 @@ for (const [compiler, module, resolution] of compilers) test(`the types fit how 
         // @ts-expect-error
         client.addEventListener("joined", ({ detail }) => detail.name);
     `);
-    const options = ['--strict', '--noEmit', '--target', 'es2022', '--module', module, '--moduleResolution', resolution, '--lib', 'es2022,dom'];
-    execFileSync('node', [fileURLToPath(new URL(`node_modules/${compiler}/bin/tsc`, import.meta.url)), ...options, 'page.ts'], { cwd: folder, stdio: 'inherit' });
+    const options = [
+        '--strict', '--noEmit', '--target', 'es2022', '--module', module, '--moduleResolution', resolution, '--lib', 'es2022,dom',
+    ];
+    execFileSync('node', [fileURLToPath(new URL(`node_modules/${compiler}/bin/tsc`, import.meta.url)), ...options, 'page.ts'],
+        { cwd: folder, stdio: 'inherit' });
 });

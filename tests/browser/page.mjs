@@ -27,7 +27,7 @@ export const { HyperToken } = await import(moduleAddress);
 export const signed = await import(await download(relay, 'hypertoken-signed.js'));
 await relay.stop();
 
-const patience = 120_000;
+const timeout = 120_000;
 
 // Some tests replace the timers of pages.
 const { clearTimeout, setTimeout } = globalThis;
@@ -35,20 +35,20 @@ const { clearTimeout, setTimeout } = globalThis;
 export const numbers = count => Array.from({ length: count }, (_, i) => i);
 
 /** Waits for something that no event tells of. */
-export async function until(holds) {
-    for (const end = performance.now() + patience; !holds(); await new Promise(resolve => setTimeout(resolve, 10))) {
+export async function until(condition) {
+    for (const end = performance.now() + timeout; !condition(); await new Promise(resolve => setTimeout(resolve, 10))) {
         if (performance.now() > end)
-            throw new Error(`never came true: ${holds}`);
+            throw new Error(`never came true: ${condition}`);
     }
 }
 
 /** Returns a function that sets the clock of all pages forward, for the length of a test. */
-export function clockOf(test) {
+export function mockClock(test) {
     const { now } = Date;
-    let lead = 0;
-    Date.now = () => now() + lead;
+    let offset = 0;
+    Date.now = () => now() + offset;
     test.after(() => Date.now = now);
-    return seconds => lead += seconds * 1000;
+    return seconds => offset += seconds * 1000;
 }
 
 // The clients of a failed test would keep the run from ending.
@@ -64,7 +64,10 @@ export class Page {
     constructor(address, options, Client = HyperToken) {
         this.client = new Client(address, options);
         clients.push(this.client);
-        for (const type of ['open', 'away', 'message', 'path', 'progress', 'joined', 'left', 'missed', 'error', 'contradiction', 'changed', 'host', 'state'])
+        for (const type of [
+            'open', 'away', 'message', 'path', 'progress', 'joined', 'left', 'missed', 'error', 'contradiction', 'changed', 'host',
+            'state',
+        ])
             this.client.addEventListener(type, ({ detail }) => {
                 if (type === 'message')
                     this.payloads(detail.type).push(detail.payload);
@@ -80,25 +83,25 @@ export class Page {
     details(type) { return this.events.filter(event => event.type === type).map(({ detail }) => detail); }
 
     /** Waits until something holds, which can change with any event. */
-    async until(holds) {
+    async until(condition) {
         let check;
-        const happened = new Promise(resolve => this.#waiting.add(check = () => holds() && resolve(true)));
+        const satisfied = new Promise(resolve => this.#waiting.add(check = () => condition() && resolve(true)));
         check();
         let timer;
-        const late = new Promise(resolve => timer = setTimeout(resolve, patience, false));
-        const isThere = await Promise.race([happened, late]);
+        const timedOut = new Promise(resolve => timer = setTimeout(resolve, timeout, false));
+        const isSatisfied = await Promise.race([satisfied, timedOut]);
         clearTimeout(timer);
         this.#waiting.delete(check);
-        if (!isThere)
-            throw new Error(`never came true: ${holds}; the last events: ${JSON.stringify(this.events.slice(-5))}`);
+        if (!isSatisfied)
+            throw new Error(`never came true: ${condition}; the last events: ${JSON.stringify(this.events.slice(-5))}`);
     }
 }
 
 /** Two pages in one room. */
-export const meet = (first, second, options) => gather(new Page(first, options), new Page(second, options));
+export const connectPair = (first, second, options) => joinSameRoom(new Page(first, options), new Page(second, options));
 
 /** Brings two pages into one room. */
-export async function gather(one, other) {
+export async function joinSameRoom(one, other) {
     const pages = [one, other];
     await Promise.all(pages.map(({ client }) => client.ready));
     await one.until(() => one.client.peers.has(other.client.id));

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { startRelay, startRelayWith } from '../compat/relay.mjs';
 import { Network } from './network.mjs';
-import { clockOf, moduleAddress, numbers, Page, until, window } from './page.mjs';
+import { mockClock, moduleAddress, numbers, Page, until, window } from './page.mjs';
 
 let relay;
 
@@ -12,43 +12,43 @@ let relay;
 before(async () => relay = await startRelayWith({ variables: { HYPERTOKEN__RELAY__RESUME_LIMIT: '0 s' } }));
 after(() => relay.stop());
 
-async function meetOver(network, room) {
-    const [stays, goes] = [new Page(relay.ready.clients, { room }), new Page(network.address, { room })];
-    await stays.until(() => stays.client.peers.size === 1);
-    await goes.until(() => goes.client.peers.size === 1);
-    await Promise.all([stays.client.send(goes.client.id, 'hello'), goes.client.send(stays.client.id, 'hello')]);
-    return [stays, goes];
+async function connectPairOver(network, room) {
+    const [staying, leaving] = [new Page(relay.ready.clients, { room }), new Page(network.address, { room })];
+    await staying.until(() => staying.client.peers.size === 1);
+    await leaving.until(() => leaving.client.peers.size === 1);
+    await Promise.all([staying.client.send(leaving.client.id, 'hello'), leaving.client.send(staying.client.id, 'hello')]);
+    return [staying, leaving];
 }
 
 /** Lets ten seconds pass at a time until something holds. Only sleeping pages see such jumps, so it is not quicker than their ticks. */
-async function passTime(forward, holds) {
-    const passing = setInterval(() => forward(10), 250);
-    await until(holds).finally(() => clearInterval(passing));
+async function passTime(advance, condition) {
+    const passing = setInterval(() => advance(10), 250);
+    await until(condition).finally(() => clearInterval(passing));
 }
 
 test('a page that was offline for minutes sees the others join again, and gets all broadcasts before what they send then', async t => {
-    const [forward, network] = [clockOf(t), await Network.to(relay)];
-    const [stays, goes] = await meetOver(network, 'AWAY-2345');
-    const say = range => range.forEach(i => [stays, goes].forEach(({ client }) => client.broadcast('said', i)));
-    [stays, goes].forEach(({ client }) => client.addEventListener('joined', ({ detail }) => client.send(detail.id, 'said', 186)));
+    const [advance, network] = [mockClock(t), await Network.to(relay)];
+    const [staying, leaving] = await connectPairOver(network, 'AWAY-2345');
+    const publish = range => range.forEach(i => [staying, leaving].forEach(({ client }) => client.broadcast('said', i)));
+    [staying, leaving].forEach(({ client }) => client.addEventListener('joined', ({ detail }) => client.send(detail.id, 'said', 186)));
     network.fail();
-    say(numbers(50));
-    await passTime(forward, () => stays.details('left').length === 1);
-    forward(100);
-    say(numbers(186).slice(50));
-    network.mend();
+    publish(numbers(50));
+    await passTime(advance, () => staying.details('left').length === 1);
+    advance(100);
+    publish(numbers(186).slice(50));
+    network.restore();
     window.dispatchEvent(new Event('online'));
 
-    for (const page of [stays, goes]) {
+    for (const page of [staying, leaving]) {
         await page.until(() => page.details('joined').length === 2 && page.payloads('said').length === 187);
         assert.deepEqual([page.payloads('said'), page.details('left').length, page.details('missed')], [numbers(187), 1, []]);
     }
 
-    assert.deepEqual([...stays.client.peers.keys()], [goes.client.id]);
+    assert.deepEqual([...staying.client.peers.keys()], [leaving.client.id]);
 });
 
 test('a hidden page notices a dead connection within two runs of its timers', async t => {
-    const [forward, network, timers] = [clockOf(t), await Network.to(relay), new Map()];
+    const [advance, network, timers] = [mockClock(t), await Network.to(relay), new Map()];
     for (const kind of ['Interval', 'Timeout']) {
         t.mock.method(globalThis, `set${kind}`, action => timers.set(action, kind) && action);
         t.mock.method(globalThis, `clear${kind}`, action => timers.delete(action));
@@ -58,7 +58,7 @@ test('a hidden page notices a dead connection within two runs of its timers', as
     await page.client.ready;
     network.fail();
     for (let minute = 0; minute < 2; minute++) {
-        forward(60);
+        advance(60);
         [...timers].forEach(([action, kind]) => (kind === 'Interval' || timers.delete(action)) && action());
     }
 
@@ -66,31 +66,32 @@ test('a hidden page notices a dead connection within two runs of its timers', as
     page.client.close();
 });
 
-for (const event of ['online', 'visibilitychange']) test(`a page connects again at the event ${event}, without waiting for a silence`, async t => {
-    const network = await Network.to(relay);
-    t.mock.method(globalThis, 'setInterval', () => null);
-    const page = new Page(network.address, { room: 'BACK-2345' });
-    await page.client.ready;
-    network.fail();
-    network.mend();
-    window.dispatchEvent(new Event(event));
+for (const event of ['online', 'visibilitychange'])
+    test(`a page connects again at the event ${event}, without waiting for a silence`, async t => {
+        const network = await Network.to(relay);
+        t.mock.method(globalThis, 'setInterval', () => null);
+        const page = new Page(network.address, { room: 'BACK-2345' });
+        await page.client.ready;
+        network.fail();
+        network.restore();
+        window.dispatchEvent(new Event(event));
 
-    await page.until(() => page.details('open').length === 2);
-    page.client.close();
-});
+        await page.until(() => page.details('open').length === 2);
+        page.client.close();
+    });
 
 test('a page finds a relay that has come after it, although another address stays silent', async () => {
     const [first, silent] = [await startRelay(), await Network.to(relay)];
-    const heard = [];
+    const received = [];
     silent.fail();
     class Listening extends WebSocket {
-        constructor(address) { super(address).on('message', text => heard.push(...JSON.parse(text).relays ?? [])); }
+        constructor(address) { super(address).on('message', text => received.push(...JSON.parse(text).relays ?? [])); }
     }
 
     const page = new Page(first.ready.clients, { room: 'MOVE-2345', relays: [silent.address], WebSocket: Listening });
     await page.client.ready;
     const second = await startRelay('--join', first.ready.address);
-    await until(() => heard.length > 0);
+    await until(() => received.length > 0);
     await first.stop();
 
     await page.until(() => page.details('open').length === 2);
@@ -156,11 +157,12 @@ test('the four players of the docs see each other, although one is late, one sle
     const [, game, html] = docs.match(/## Four players[^]*?```js\n([^]*?)```[^]*?```html\n([^]*?)```/);
     assert.ok((game + html).trim().split('\n').length <= 60);
     const { play } = await import(`data:text/javascript,${encodeURIComponent(game.replace(/http:\S*hypertoken.js/, moduleAddress))}`);
-    const [forward, network, screens, players] = [clockOf(t), await Network.to(relay), {}, {}];
+    const [advance, network, screens, players] = [mockClock(t), await Network.to(relay), {}, {}];
     t.after(() => Object.values(players).forEach(({ client }) => client.close()));
     const open = async (name, address = relay.ready.clients) => players[name] = await play(address, name, (all, world) =>
         screens[name] = `${all.map(each => `${each.name} ${each.at}`).sort().join('; ')}; coin ${world.coin}`);
-    const allSee = expected => until(() => Object.keys(players).every(name => screens[name] === `${expected}; coin ${players.Ann.client.state.coin}`));
+    const allSee = expected =>
+        until(() => Object.keys(players).every(name => screens[name] === `${expected}; coin ${players.Ann.client.state.coin}`));
 
     await open('Ann');
     await Promise.all([open('Ben', network.address), open('Cem')]);
@@ -171,12 +173,12 @@ test('the four players of the docs see each other, although one is late, one sle
     await allSee('Ann 1,1; Ben 2,2; Cem 0,0; Dia 0,0');
 
     network.fail();
-    await passTime(forward, () => !screens.Ann.includes('Ben'));
-    forward(120);
+    await passTime(advance, () => !screens.Ann.includes('Ben'));
+    advance(120);
     players.Dia.moveTo([4, 4]);
     players.Cem.client.close();
     await open('Cem');
-    network.mend();
+    network.restore();
     window.dispatchEvent(new Event('online'));
     await allSee('Ann 1,1; Ben 2,2; Cem 0,0; Dia 4,4');
 });

@@ -30,16 +30,16 @@ test('the client is handed out when it has the state, and the listeners hear the
     const ann = await enter('READY', { name: 'Ann' });
     ann.state.score = 41;
     ann.addEventListener('joined', ({ detail }) => ann.send(detail.id, 'hello', 'first'));
-    const heard = [];
-    const component = await mount({ room: 'READY', me: { name: 'Bob' }, on: { message: ({ payload }) => heard.push(payload) } });
+    const received = [];
+    const component = await mount({ room: 'READY', me: { name: 'Bob' }, on: { message: ({ payload }) => received.push(payload) } });
 
     const first = component.views.findIndex(view => view.client);
     assert.ok(first > 0 && component.views.slice(0, first).every(view => view.connection === 'connecting'));
     const { client, state, connection, isHost, error, memberCount } = component.views[first];
     assert.deepEqual([client.room, state, connection, isHost, error], ['READY', { score: 41 }, 'open', false, null]);
     assert.equal(memberCount, client.memberCount);
-    await until(() => heard.length > 0 && namesIn(component.view) === 'Ann');
-    assert.deepEqual(heard, ['first']);
+    await until(() => received.length > 0 && namesIn(component.view) === 'Ann');
+    assert.deepEqual(received, ['first']);
 });
 
 test('StrictMode leaves one client in the room, and unmounting none', async () => {
@@ -120,7 +120,7 @@ test('the view follows the state, and shows a write of its own at once', async (
 
 test('options that are made anew keep the client, a changed me is assigned, and the newest listener is called', async () => {
     const ann = new Page(address, { room: 'INLINE' });
-    const heard = [];
+    const received = [];
     const component = await mount({ room: 'INLINE', me: { name: 'Bob' }, relays: [], token: () => 'old' });
     const { client } = component.view;
     const [{ me }, sockets] = [client, component.sockets.length];
@@ -128,12 +128,13 @@ test('options that are made anew keep the client, a changed me is assigned, and 
     component.render(address, { token: () => 'new', relays: [], me: { name: 'Bob' }, room: 'INLINE', direct: undefined });
     assert.equal(client.me, me);
     for (const name of ['Bobby', 'Robert'])
-        component.render(address, { room: 'INLINE', me: { name }, relays: [], token: () => name, on: { message: () => heard.push(name) } });
+        component.render(address,
+            { room: 'INLINE', me: { name }, relays: [], token: () => name, on: { message: () => received.push(name) } });
 
     await until(() => namesIn(ann.client) === 'Robert');
     await ann.client.send(client.id, 'hello');
-    await until(() => heard.length > 0);
-    assert.deepEqual([heard, component.sockets.length], [['Robert'], sockets]);
+    await until(() => received.length > 0);
+    assert.deepEqual([received, component.sockets.length], [['Robert'], sockets]);
     assert.equal(component.view.client, client);
 });
 
@@ -175,19 +176,19 @@ test('a client that may not enter its room again is closed', async t => {
     const small = await startRelayWith({ variables });
     t.after(() => small.stop());
     const network = await Network.to(small);
-    const heard = [];
-    const { client: stays } = new Page(small.ready.clients, { room: 'FULL' });
-    const component = await mount({ room: 'FULL', on: { error: ({ message }) => heard.push(message) } }, network.address);
-    await until(() => stays.memberCount === 2);
+    const received = [];
+    const { client: staying } = new Page(small.ready.clients, { room: 'FULL' });
+    const component = await mount({ room: 'FULL', on: { error: ({ message }) => received.push(message) } }, network.address);
+    await until(() => staying.memberCount === 2);
 
     network.fail();
-    await until(() => stays.memberCount === 1);
+    await until(() => staying.memberCount === 1);
     await new Page(small.ready.clients, { room: 'FULL' }).client.ready;
-    network.mend();
+    network.restore();
     component.sockets.forEach(socket => socket.terminate());
 
     await until(() => /full/.test(component.view.error?.message));
-    assert.deepEqual([component.view.connection, component.view.client, heard.at(-1)], ['closed', null, component.view.error.message]);
+    assert.deepEqual([component.view.connection, component.view.client, received.at(-1)], ['closed', null, component.view.error.message]);
 });
 
 test('failures are handed out, not thrown', async () => {
@@ -227,20 +228,20 @@ test('a thousand newcomers cause one render and one reading of the peers, and ot
     const { client } = component.view;
     await until(() => component.view.isHost);
     const crowd = new Map(numbers(1000).map(n => [`peer ${n}`, { me: null, isHost: false, path: 'relay', roundTrip: null }]));
-    const tell = (type, detail) => client.dispatchEvent(new CustomEvent(type, { detail }));
+    const emit = (type, detail) => client.dispatchEvent(new CustomEvent(type, { detail }));
     let readings = 0;
     Object.defineProperties(client, { peers: { get: () => ++readings && new Map(crowd) }, memberCount: { value: 1, writable: true } });
     const renders = component.views.length;
 
     for (const id of crowd.keys())
-        await tell('joined', { id, me: null });
+        await emit('joined', { id, me: null });
 
     await until(() => component.view.peers.size === 1000);
     assert.equal(new Set(component.views.slice(renders)).size, 1);
     client.state.round = 1;
     await until(() => component.view.state.round === 1);
     client.memberCount = 1001;
-    tell('memberCount', {});
+    emit('memberCount', {});
     await until(() => component.view.memberCount === 1001);
     assert.equal(readings, 1);
 });

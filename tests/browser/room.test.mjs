@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { startRelay, startRelayWith } from '../compat/relay.mjs';
-import { clockOf, download, numbers, Page, until } from './page.mjs';
+import { mockClock, download, numbers, Page, until } from './page.mjs';
 
 const token = 'a+b/c+0123456789abcdef=';
 let relay, rooms = 0;
@@ -20,7 +20,7 @@ async function enter(options) {
 }
 
 /** Brings pages into a new room, one after the other. */
-async function gather(...options) {
+async function fillRoom(...options) {
     const [room, pages] = [`ROOM-${++rooms}`, []];
     for (const each of options)
         pages.push(await enter({ room, ...each }));
@@ -30,8 +30,10 @@ async function gather(...options) {
 }
 
 test('the others know who a page is when it joins, and when that changes', async () => {
-    const [ann, ben] = await gather({ me: { name: 'Ann' } }, { me: { name: '<b>Ben</b>' } });
-    assert.deepEqual([ann.details('joined'), ben.details('joined')], [[{ id: ben.client.id, me: ben.client.me }], [{ id: ann.client.id, me: ann.client.me }]]);
+    const [ann, ben] = await fillRoom({ me: { name: 'Ann' } }, { me: { name: '<b>Ben</b>' } });
+    assert.deepEqual(
+        [ann.details('joined'), ben.details('joined')],
+        [[{ id: ben.client.id, me: ben.client.me }], [{ id: ann.client.id, me: ann.client.me }]]);
 
     ben.client.me = { name: 'Benno' };
     await ann.until(() => ann.details('changed').length === 1);
@@ -45,23 +47,23 @@ test('a page on its way into a room does not hear those who are in none', async 
 
     /** Begins in the lobby, as at a released relay, and holds the page's requests back until the stranger's broadcast has arrived. */
     class Late extends WebSocket {
-        #heard = new Promise(resolve => this.on('message', text => String(text).includes('for nobody') && resolve()));
+        #received = new Promise(resolve => this.on('message', text => String(text).includes('for nobody') && resolve()));
 
         constructor(address) {
             super(address.replace('hypertoken-start=room', 'hypertoken-start=lobby'));
             this.once('message', () => stranger.send('{"type":"for nobody"}'));
         }
 
-        send(text) { this.#heard.then(() => super.send(text)); }
+        send(text) { this.#received.then(() => super.send(text)); }
     }
 
-    const [page] = await gather({ WebSocket: Late });
+    const [page] = await fillRoom({ WebSocket: Late });
     stranger.close();
     assert.deepEqual(page.details('message'), []);
 });
 
 test('what members send on joined comes after the promise for the room', async () => {
-    const [member] = await gather({});
+    const [member] = await fillRoom({});
     member.client.addEventListener('joined', ({ detail }) => member.client.send(detail.id, 'board'));
     const [{ client }, types] = [await enter({ room: member.client.room }), []];
     client.addEventListener('message', ({ detail }) => types.push(detail.type));
@@ -72,13 +74,13 @@ test('what members send on joined comes after the promise for the room', async (
 });
 
 test('a program may keep values of its own as state and isHost', async () => {
-    const [{ client }] = await gather({});
+    const [{ client }] = await fillRoom({});
     Object.assign(client, { state: 'mine', isHost: 'mine' });
     assert.deepEqual([client.state, client.isHost], ['mine', 'mine']);
 });
 
 test('a newcomer has the state when it is ready, although its writer has left', async () => {
-    const [writer, keeper] = await gather({}, {});
+    const [writer, keeper] = await fillRoom({}, {});
     Object.assign(writer.client.state, { map: 'x'.repeat(200_000), round: 1, gone: true });
     delete writer.client.state.gone;
     assert.throws(() => writer.client.state.more = 'x'.repeat(100_000), RangeError);
@@ -90,7 +92,7 @@ test('a newcomer has the state when it is ready, although its writer has left', 
 });
 
 test('pages that write at the same time end with the same state', async () => {
-    const pages = await gather({}, {}, {});
+    const pages = await fillRoom({}, {}, {});
     for (const i of numbers(100))
         pages.forEach(({ client }, writer) => client.state[`key ${i % 7}`] = [writer, i]);
 
@@ -99,7 +101,7 @@ test('pages that write at the same time end with the same state', async () => {
 });
 
 test('the oldest page is the host, and the next when it leaves', async () => {
-    const pages = await gather({}, {}, {});
+    const pages = await fillRoom({}, {}, {});
     assert.deepEqual(pages.map(({ client }) => client.isHost), [true, false, false]);
 
     pages[0].client.close();
@@ -108,27 +110,27 @@ test('the oldest page is the host, and the next when it leaves', async () => {
 });
 
 test('a request brings the answer, the failure, or the news that none comes', async () => {
-    const [asker, { client }] = await gather({}, {});
+    const [requester, { client }] = await fillRoom({}, {});
     const answers = { double: async number => 2 * number, fail: async () => { throw new Error('No dice.'); } };
     client.addEventListener('request', ({ detail: { type, payload, answer } }) => answers[type] && answer(answers[type](payload)));
 
-    assert.equal(await asker.client.request(client.id, 'double', 21), 42);
-    await assert.rejects(asker.client.request(client.id, 'fail'), /No dice/);
-    await assert.rejects(asker.client.request(client.id, 'ignored', null, { timeout: 1 }), /answer/);
-    const open = asker.client.request(client.id, 'ignored');
+    assert.equal(await requester.client.request(client.id, 'double', 21), 42);
+    await assert.rejects(requester.client.request(client.id, 'fail'), /No dice/);
+    await assert.rejects(requester.client.request(client.id, 'ignored', null, { timeout: 1 }), /answer/);
+    const open = requester.client.request(client.id, 'ignored');
     client.close();
     await assert.rejects(open, /has left/);
 });
 
 test('of many positions only the newest waits for the relay', async () => {
-    const [mover, other] = await gather({}, {});
+    const [mover, other] = await fillRoom({}, {});
     numbers(1000).forEach(x => mover.client.broadcast('at', x, { newestOnly: true }));
     await other.until(() => other.payloads('at').length > 0);
     assert.deepEqual(other.payloads('at'), [999]);
 });
 
 test('binary data inside an object arrives as what it was', async () => {
-    const [one, other] = await gather({}, {});
+    const [one, other] = await fillRoom({}, {});
     const payload = { mesh: new Float32Array([1.5, 2]), parts: [new Uint8Array([1, 2, 3]).subarray(1), new ArrayBuffer(2)] };
     one.client.broadcast('model', payload);
     one.client.send(other.client.id, 'model', payload);
@@ -145,7 +147,7 @@ test('a file for three leaves its sender once', async () => {
         }
     }
 
-    const [sender, ...others] = await gather({ WebSocket: Counting }, {}, {}, {});
+    const [sender, ...others] = await fillRoom({ WebSocket: Counting }, {}, {}, {});
     const bytes = new Uint8Array(randomBytes(3_000_000));
     await sender.client.broadcast('file', bytes);
     others.forEach(page => assert.deepEqual(page.payloads('file'), [bytes.buffer]));
@@ -153,7 +155,7 @@ test('a file for three leaves its sender once', async () => {
 });
 
 test('a client can be in several rooms', async () => {
-    const [[both], [other]] = [await gather({ me: 'Ann' }), await gather({})];
+    const [[both], [other]] = [await fillRoom({ me: 'Ann' }), await fillRoom({})];
     const second = both.client.openRoom({ room: other.client.room });
     await second.broadcast('hello');
     await other.until(() => other.payloads('hello').length === 1);
@@ -164,7 +166,8 @@ test('a client can be in several rooms', async () => {
 });
 
 test('an exact room keeps case apart, and joins the two spellings of a letter', async () => {
-    const pages = await Promise.all(['aB3x9Kqz', 'Ab3X9kQZ', 'caf\u00e9', 'cafe\u0301', 'x'.repeat(500)].map(exactRoom => enter({ exactRoom })));
+    const pages = await Promise.all(['aB3x9Kqz', 'Ab3X9kQZ', 'caf\u00e9', 'cafe\u0301', 'x'.repeat(500)]
+        .map(exactRoom => enter({ exactRoom })));
     const codes = pages.map(({ client }) => client.room);
     assert.deepEqual(codes.map(code => codes.indexOf(code)), [0, 1, 2, 2, 4]);
     await assert.rejects(enter({ room: 'x'.repeat(65) }), /can have 64 characters/);
@@ -182,12 +185,12 @@ test('a wrong token says so, and a right one may stand in the address as it is',
 });
 
 test('the round trip is measured anew while the page looks at it', async t => {
-    const forward = clockOf(t);
-    const [one, other] = await gather({}, {});
+    const advance = mockClock(t);
+    const [one, other] = await fillRoom({}, {});
     await one.client.send(other.client.id, 'quick');
     let isLate = true;
     t.mock.method(WebSocket.prototype, 'send', new Proxy(WebSocket.prototype.send, {
-        apply: (send, socket, texts) => [send.apply(socket, texts), isLate && forward(5), isLate = false],
+        apply: (send, socket, texts) => [send.apply(socket, texts), isLate && advance(5), isLate = false],
     }));
     await one.client.send(other.client.id, 'slow');
     const roundTrip = () => one.client.peers.get(other.client.id).roundTrip;
@@ -198,25 +201,29 @@ test('the round trip is measured anew while the page looks at it', async t => {
 
 const released = process.env.RELEASED_PROGRAMS;
 
-for (const age of ['new', 'released']) test(`pages with the released module share a room with new ones, at a ${age} relay`, { skip: !released }, async () => {
-    const old = await startRelayWith({ program: `${released}/bb3fb8d/hypertoken` });
-    const at = age === 'new' ? await startRelay() : old;
-    const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
-    const first = new Page(at.ready.clients, { exactRoom: 'Mixed', me: 'Ann' });
-    const room = await first.client.ready;
-    first.client.state.round = 1;
-    const pages = [first, new Page(at.ready.clients, { room }, Released), new Page(at.ready.clients, { room, me: 'Cem' })];
-    await until(() => pages.every(({ client }) => client.peers.size === 2));
+for (const age of ['new', 'released'])
+    test(`pages with the released module share a room with new ones, at a ${age} relay`, { skip: !released }, async () => {
+        const old = await startRelayWith({ program: `${released}/bb3fb8d/hypertoken` });
+        const at = age === 'new' ? await startRelay() : old;
+        const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
+        const first = new Page(at.ready.clients, { exactRoom: 'Mixed', me: 'Ann' });
+        const room = await first.client.ready;
+        first.client.state.round = 1;
+        const pages = [first, new Page(at.ready.clients, { room }, Released), new Page(at.ready.clients, { room, me: 'Cem' })];
+        await until(() => pages.every(({ client }) => client.peers.size === 2));
 
-    for (const { client } of pages) {
-        client.broadcast('said', 1);
-        client.broadcast('at', 1, { newestOnly: true });
-        await Promise.all([client.broadcast('file', new Uint8Array(100_000)), ...[...client.peers.keys()].map(id => client.send(id, 'sent', 1))]);
-    }
+        for (const { client } of pages) {
+            client.broadcast('said', 1);
+            client.broadcast('at', 1, { newestOnly: true });
+            await Promise.all([
+                client.broadcast('file', new Uint8Array(100_000)),
+                ...[...client.peers.keys()].map(id => client.send(id, 'sent', 1)),
+            ]);
+        }
 
-    await until(() => pages.every(page => ['said', 'at', 'file', 'sent'].every(type => page.payloads(type).length === 2)));
-    assert.deepEqual(pages.map(page => [page.details('message').length, page.details('error')]), pages.map(() => [8, []]));
-    assert.equal(pages[2].client.state.round, 1);
-    pages.forEach(({ client }) => client.close());
-    await Promise.all([old.stop(), at.stop()]);
-});
+        await until(() => pages.every(page => ['said', 'at', 'file', 'sent'].every(type => page.payloads(type).length === 2)));
+        assert.deepEqual(pages.map(page => [page.details('message').length, page.details('error')]), pages.map(() => [8, []]));
+        assert.equal(pages[2].client.state.round, 1);
+        pages.forEach(({ client }) => client.close());
+        await Promise.all([old.stop(), at.stop()]);
+    });

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { after, before, describe, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { startRelay } from '../compat/relay.mjs';
-import { gather, Page, signed } from './page.mjs';
+import { joinSameRoom, Page, signed } from './page.mjs';
 
 const { HyperToken, authorOf, createKey, keyOf } = signed;
 const tomorrow = () => Date.now() + 86_400_000;
@@ -24,18 +24,18 @@ after(() => Promise.all(relays.map(relay => relay.stop())));
 /** A client without our module, which notes what comes. */
 async function connect(query = '') {
     const socket = new WebSocket(relays[0].ready.clients + query);
-    const heard = [];
-    socket.on('message', text => heard.push(JSON.parse(text)));
+    const received = [];
+    socket.on('message', text => received.push(JSON.parse(text)));
     await once(socket, 'open');
     return {
-        heard,
-        say: message => socket.send(JSON.stringify(message)),
+        received,
+        send: message => socket.send(JSON.stringify(message)),
         close: () => socket.close(1000),
         async next(type) {
-            while (!heard.some(message => message.type === type))
+            while (!received.some(message => message.type === type))
                 await once(socket, 'message');
 
-            return heard.splice(heard.findIndex(message => message.type === type), 1)[0];
+            return received.splice(received.findIndex(message => message.type === type), 1)[0];
         },
     };
 }
@@ -46,7 +46,7 @@ describe('signed messages', () => {
     before(async () => {
         one = new Page(relays[0].ready.clients, { key }, HyperToken);
         other = new Page(relays[1].ready.clients, {}, HyperToken);
-        await gather(one, other);
+        await joinSameRoom(one, other);
     });
 
     after(() => [one, other].forEach(({ client }) => client.close()));
@@ -69,12 +69,13 @@ describe('signed messages', () => {
         assert.equal(other.details('message').find(({ type }) => type === 'file').author, null);
 
         await other.client.send(one.client.id, 'answer', 1);
-        assert.deepEqual(one.details('message').at(-1), { from: other.client.id, type: 'answer', payload: 1, isBroadcast: false, author: null });
+        assert.deepEqual(one.details('message').at(-1),
+            { from: other.client.id, type: 'answer', payload: 1, isBroadcast: false, author: null });
     });
 
     test('keep their author only where they were said, once, and unchanged', async () => {
         const listener = await connect();
-        listener.say({ type: 'room:join', payload: { roomCode: one.client.room } });
+        listener.send({ type: 'room:join', payload: { roomCode: one.client.room } });
         await listener.next('room:joined');
         one.client.broadcast('bid', 5);
         const { payload } = await listener.next('bid');
@@ -90,10 +91,10 @@ describe('signed messages', () => {
             { ...payload, publicKey: spki },
             { ...payload, signature: 7 },
         ];
-        copies.forEach(copy => listener.say({ type: 'bid', payload: copy }));
-        listener.say({ type: 'other', payload });
-        listener.say({ type: 'p2p', targetPeerId: other.client.id, payload: { type: 'bid', payload } });
-        listener.say({ type: 'last', payload: { 'hypertoken:signed': 'no JSON' } });
+        copies.forEach(copy => listener.send({ type: 'bid', payload: copy }));
+        listener.send({ type: 'other', payload });
+        listener.send({ type: 'p2p', targetPeerId: other.client.id, payload: { type: 'bid', payload } });
+        listener.send({ type: 'last', payload: { 'hypertoken:signed': 'no JSON' } });
         await other.until(() => other.payloads('last').length === 1 && other.payloads('bid').length === 6);
         assert.deepEqual(other.payloads('bid').toSorted(), [5, 5, 5, 5, 5, 6]);
         const authors = type => other.details('message').filter(message => message.type === type).map(message => message.author);
@@ -102,9 +103,9 @@ describe('signed messages', () => {
 
         const elsewhere = new Page(relays[1].ready.clients, {}, HyperToken);
         await elsewhere.client.ready;
-        await listener.say({ type: 'room:leave' });
+        await listener.send({ type: 'room:leave' });
         await listener.next('room:left');
-        listener.say({ type: 'bid', payload });
+        listener.send({ type: 'bid', payload });
         await elsewhere.until(() => elsewhere.payloads('bid').length === 1);
         assert.equal(elsewhere.details('message')[0].author, null);
         elsewhere.client.close();
@@ -113,7 +114,7 @@ describe('signed messages', () => {
 
     test('have no author if a field is wrong, and hold up no others', async () => {
         const listener = await connect();
-        listener.say({ type: 'room:join', payload: { roomCode: one.client.room } });
+        listener.send({ type: 'room:join', payload: { roomCode: one.client.room } });
         await listener.next('room:joined');
         const stranger = await createKey();
         const spki = await crypto.subtle.exportKey('spki', stranger.publicKey);
@@ -124,7 +125,7 @@ describe('signed messages', () => {
             const bytes = new TextEncoder().encode(`hypertoken client message v1\0${text}`);
             const signature = await crypto.subtle.sign({ name: 'ECDSA', hash: 'SHA-256' }, stranger.privateKey, bytes);
             const [publicKey, proof] = [spki, signature].map(part => Buffer.from(part).toString('base64'));
-            listener.say({ type: 'odd', payload: { 'hypertoken:signed': text, publicKey, signature: proof } });
+            listener.send({ type: 'odd', payload: { 'hypertoken:signed': text, publicKey, signature: proof } });
         }
 
         await other.until(() => other.payloads('odd').length === 6);
@@ -148,7 +149,9 @@ describe('signed messages', () => {
 });
 
 test('a page that closes its client still says everything', async () => {
-    const [one, other] = await gather(new Page(relays[0].ready.clients, { key }, HyperToken), new Page(relays[1].ready.clients, {}, HyperToken));
+    const [one, other] = await joinSameRoom(
+        new Page(relays[0].ready.clients, { key }, HyperToken),
+        new Page(relays[1].ready.clients, {}, HyperToken));
     one.client.broadcast('last', 'words');
     one.client.close();
     const late = one.client.broadcast('late');
@@ -184,9 +187,9 @@ describe('claims', () => {
         assert.ok((await other.client.claim('coin 1', 'to Carol', until)).isConflict);
         for (const page of [one, other]) {
             await page.until(() => page.details('contradiction').length === 1);
-            const [told] = page.details('contradiction');
-            assert.equal(told.key, claim.key);
-            assert.deepEqual(values(told), ['to Bob', 'to Carol']);
+            const [contradiction] = page.details('contradiction');
+            assert.equal(contradiction.key, claim.key);
+            assert.deepEqual(values(contradiction), ['to Bob', 'to Carol']);
         }
 
         assert.deepEqual(values(await one.client.findClaim('coin 1')), ['to Bob', 'to Carol']);
@@ -198,7 +201,10 @@ describe('claims', () => {
     });
 
     test('wrong claims are an error', async () => {
-        const wrong = [['coin 2', 'x'.repeat(4097), tomorrow()], ['coin 2', 7, tomorrow()], [7, '', tomorrow()], ['coin 2', '', 'soon'], ['coin 2', '']];
+        const wrong = [
+            ['coin 2', 'x'.repeat(4097), tomorrow()], ['coin 2', 7, tomorrow()], [7, '', tomorrow()],
+            ['coin 2', '', 'soon'], ['coin 2', ''],
+        ];
         for (const claim of wrong)
             await assert.rejects(one.client.claim(...claim), /value|texts or bytes|date/);
 
@@ -210,17 +216,17 @@ describe('claims', () => {
 
     test('a client without our module makes and finds claims, too', async () => {
         const client = await connect('?hypertoken-claims=1');
-        client.say({ type: 'relay:contradictions', request: 1 });
+        client.send({ type: 'relay:contradictions', request: 1 });
         assert.deepEqual(await client.next('relay:contradictions'), { type: 'relay:contradictions', request: 1 });
         await one.client.claim('coin 3', 'to Bob', tomorrow());
-        client.say({ type: 'relay:find', request: 2, key: await keyOf('coin 3') });
+        client.send({ type: 'relay:find', request: 2, key: await keyOf('coin 3') });
         const { request, claims: [claim] } = await client.next('relay:find');
         assert.equal(request, 2);
         assert.equal(atob(claim.value), 'to Bob');
 
-        client.say({ type: 'relay:claim', request: 3, claim });
+        client.send({ type: 'relay:claim', request: 3, claim });
         assert.equal((await client.next('relay:claim')).keepers, 2);
-        client.say({ type: 'relay:claim', request: 4, claim: { ...claim, value: btoa('to Carol') } });
+        client.send({ type: 'relay:claim', request: 4, claim: { ...claim, value: btoa('to Carol') } });
         assert.match((await client.next('relay:claim')).error, /signature/);
         await other.client.claim('coin 3', 'to Dave', tomorrow());
         assert.equal((await client.next('relay:contradiction')).claims.length, 2);
@@ -237,18 +243,18 @@ describe('claims', () => {
     test('a page notices that its relay lies', async () => {
         const found = await one.client.claim('coin 4', 'to Bob', tomorrow());
         const client = await connect('?hypertoken-claims=1');
-        client.say({ type: 'relay:find', request: 1, key: found.claims[0].key });
+        client.send({ type: 'relay:find', request: 1, key: found.claims[0].key });
         const { claims: [claim] } = await client.next('relay:find');
         client.close();
 
-        const lies = [[{ ...claim, value: btoa('to Eve') }], [claim, claim], [{ ...claim, until: 0 }], [{}], 7];
-        for (const claims of lies) {
-            const liar = await startLiar({ keepers: 20, answers: 20, claims });
-            const page = new Page(liar.address, {}, HyperToken);
+        const forgeries = [[{ ...claim, value: btoa('to Eve') }], [claim, claim], [{ ...claim, until: 0 }], [{}], 7];
+        for (const claims of forgeries) {
+            const fakeRelay = await startFakeRelay({ keepers: 20, answers: 20, claims });
+            const page = new Page(fakeRelay.address, {}, HyperToken);
             const found = await page.client.findClaim('coin 4').catch(error => error.message);
             await page.until(() => page.details('error').length > 0);
             page.client.close();
-            await liar.stop();
+            await fakeRelay.stop();
             assert.equal(found, 'The relay has sent a wrong claim.');
             assert.equal(page.details('error')[0].message, found);
             assert.deepEqual(page.details('contradiction'), []);
@@ -271,7 +277,7 @@ test('a page claims what it wanted to although its relay dies, and hears of cont
 });
 
 test('a page whose relay does not tell of contradictions hears of them at the next one', async () => {
-    const relay = await startLiar({ error: 'Not here.' });
+    const relay = await startFakeRelay({ error: 'Not here.' });
     const page = new Page(relay.address, { relays: [relays[1].ready.clients] }, HyperToken);
     await page.until(() => page.details('error').length > 0);
     await relay.stop();
@@ -302,7 +308,7 @@ test('wrong keys are an error', () => {
 });
 
 /** A relay that has one answer for all requests. */
-async function startLiar(answer) {
+async function startFakeRelay(answer) {
     const { WebSocketServer } = await import('ws');
     const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
     server.on('connection', socket => {
