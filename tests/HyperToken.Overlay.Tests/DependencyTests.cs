@@ -13,7 +13,7 @@ public sealed class DependencyTests
 {
     private const string Core = "HyperToken.Overlay";
 
-    /// <summary>The lowest layer comes first. The core's own namespace contains time and chance, which all others use.</summary>
+    /// <summary>The lowest layer comes first. The core's own namespace contains time and randomness, which all others use.</summary>
     private static readonly string[][] Layers =
     [
         [Core, "Strategy"],

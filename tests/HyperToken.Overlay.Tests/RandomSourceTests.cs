@@ -79,7 +79,7 @@ public sealed class RandomSourceTests
     }
 
     [Fact]
-    public void A_fork_should_go_its_own_way()
+    public void A_fork_should_produce_different_numbers()
     {
         var random = new RandomSource(1);
         var fork = random.Fork();

@@ -181,7 +181,7 @@ public sealed class BroadcastRouterTests
     }
 
     [Fact]
-    public void A_message_too_old_to_be_told_should_be_refused_and_counted()
+    public void A_message_too_old_to_deduplicate_should_be_refused_and_counted()
     {
         var (late, newer) = (Body(Ids.Of(50), 1), Body(Ids.Of(50), 2) with { CreatedMicros = 300_000_000 });
         Assert.Equal(ReceiveOutcome.Delivered, Receive(Frame(newer)));

@@ -17,7 +17,7 @@ public sealed class EnvelopeCodecTests
         + "6e65320568656c6c6f3a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f42026331";
 
     [Fact]
-    public void An_envelope_should_have_its_bytes_for_good()
+    public void The_encoding_of_an_envelope_should_never_change()
     {
         Assert.Equal(Golden, Convert.ToHexStringLower(Envelope.Seal(GoldenFrames.ForOne).Bytes.Span));
         AssertSame(GoldenFrames.ForOne, Open(Convert.FromHexString(Golden)));
@@ -43,8 +43,8 @@ public sealed class EnvelopeCodecTests
     [Fact]
     public void An_envelope_that_peers_of_version_0_1_cannot_read_should_not_open()
     {
-        // They would close the link to whoever passes it on. Only the lower 32 bits of a field count for them, so the last one is a second
-        // body.
+        // Version 0.1 peers would close the link to the forwarder. They read only the lower 32 bits of a tag, so the last field
+        // is a second body to them.
         byte[][] odd = [[0x00, 1], [0x02, 0], [0x8A, 0x80, 0x80, 0x80, 0x10, 0]];
         foreach (var field in odd)
         {

@@ -72,7 +72,7 @@ public sealed class EpidemicPlanTests
     }
 
     [Fact]
-    public void A_table_with_buckets_down_to_the_lowest_should_do()
+    public void The_plan_should_work_with_a_contact_in_every_bucket()
     {
         var contacts = Enumerable.Range(0, PeerId.Bits).Select(bucket => new Contact(Ids.InBucket(Self, bucket, 0)));
         var chosen = Choose(Tables.Snapshot(Self, contacts), 255, Self, null, new RandomSource(1));

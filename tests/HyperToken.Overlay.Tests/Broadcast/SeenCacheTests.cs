@@ -88,7 +88,7 @@ public sealed class SeenCacheTests
     }
 
     [Fact]
-    public void A_cache_without_window_or_room_should_be_refused()
+    public void A_cache_without_window_or_capacity_should_be_refused()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => new SeenCache(TimeSpan.Zero, 1));
         Assert.Throws<ArgumentOutOfRangeException>(() => new SeenCache(Window, 0));

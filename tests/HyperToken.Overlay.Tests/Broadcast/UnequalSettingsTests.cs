@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast;
 
-/// <summary>Alice writes, and Bob honestly passes it on to Carol, who expects something else of Alice.</summary>
+/// <summary>Bob honestly forwards Alice's messages to Carol, whose settings differ from Alice's.</summary>
 public sealed class UnequalSettingsTests : IDisposable
 {
     private static readonly Instant Now = Instant.Zero + TimeSpan.FromSeconds(100);

@@ -10,7 +10,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Claims;
 
-/// <summary>One peer that is asked, lied to, and told of contradictions.</summary>
+/// <summary>One peer that receives requests, forged responses and reports of contradictions.</summary>
 public sealed class ClaimExchangeTests
 {
     private static readonly PeerId Key = Claim.KeyOf("coin 1");
@@ -35,7 +35,7 @@ public sealed class ClaimExchangeTests
     }
 
     [Fact]
-    public void A_host_should_hear_what_is_kept_and_be_able_to_bring_it_back()
+    public void A_host_should_be_notified_of_kept_claims_and_be_able_to_restore_them()
     {
         Answer(new KeepClaimFrame(5, First));
         Answer(new KeepClaimFrame(6, Second));
@@ -45,7 +45,7 @@ public sealed class ClaimExchangeTests
         restarted.RestoreClaims(_peer.KeptClaims, default);
         Assert.Equal([First, Second], restarted.KeptClaims);
 
-        // Everybody was told of the contradiction before the restart.
+        // The contradiction was already broadcast before the restart.
         Assert.Single(_output.Take<ClaimConflict>());
         Hear(restarted, First, Second);
         Assert.Empty(_output.Take<ClaimConflict>());
@@ -69,7 +69,7 @@ public sealed class ClaimExchangeTests
         _peer.Advance(default, _output);
         Assert.Equal(1, _peer.Counters.Published);
 
-        // The same claims at a peer that knows two who are closer to the key.
+        // The same claims at a peer that knows two peers closer to the key.
         var third = new PeerComponent(Ids.Peer(0), new PeerSettings(), 1, new RandomSource(1));
         var closer = new Contact[] { new(Ids.InBucket(Key, 3, 0)), new(Ids.InBucket(Key, 4, 0)) };
         third.Handle(new SnapshotPublished(Tables.Snapshot(Ids.Of(0), closer)), default, _output);
@@ -120,13 +120,13 @@ public sealed class ClaimExchangeTests
     }
 
     [Fact]
-    public void Nobody_should_silence_a_key_by_contradicting_himself_before_he_claims_it()
+    public void An_author_should_not_suppress_conflict_reports_by_causing_a_conflict_in_advance()
     {
-        // Keepers keep what they hear of, so whoever looks for the key finds the contradiction.
+        // Keepers store the claims of a reported contradiction, so a search for the key finds both.
         Hear(First, Second);
         Assert.Equal((ClaimOutcome.Kept, 2), Answer(new FindClaimsFrame(8, Key)));
 
-        // Nobody keeps claims that are about to end. Others for the same key are news.
+        // Keepers do not store claims that are about to expire. A later contradiction for the same key is reported again.
         var other = Ids.Of(5);
         Hear(Make.Claim(Make.Alice, other, 1, until: 20), Make.Claim(Make.Alice, other, 2, until: 20));
         Assert.Equal(2, _output.Take<ClaimConflict>().Count);
@@ -173,7 +173,7 @@ public sealed class ClaimExchangeTests
     }
 
     [Fact]
-    public void Nobody_should_contradict_himself_for_a_minute_and_later_in_secret()
+    public void An_expired_conflict_should_not_hide_a_later_one()
     {
         Answer(new KeepClaimFrame(5, First));
         Hear(First, Make.Claim(Make.Alice, Key, 2, until: 60));
@@ -216,7 +216,7 @@ public sealed class ClaimExchangeTests
     [Theory]
     [InlineData(false, 0.25)]
     [InlineData(true, 3)]
-    public void Who_looks_for_a_claim_should_hardly_wait_for_the_last_keeper_and_who_makes_one_should(bool isMade, double seconds)
+    public void Finding_a_claim_should_wait_less_for_the_last_keeper_than_making_one(bool isMade, double seconds)
     {
         if (isMade)
             _peer.MakeClaim(First, default, _output);
@@ -300,13 +300,13 @@ public sealed class ClaimExchangeTests
     }
 
     [Fact]
-    public void A_keeper_should_ask_for_a_few_claims_at_a_time_and_give_up_who_does_not_answer()
+    public void A_keeper_should_ask_for_a_few_claims_at_a_time_and_give_up_on_a_silent_peer()
     {
         var listed = Enumerable.Range(1, 20).Select(i => Make.Claim(Make.Bob, Ids.Of(i), 1)).ToArray();
         Receive(new ClaimDigestFrame([.. listed.Select(claim => (claim.Key, claim.Tag))]));
         Assert.Equal(listed.Take(8).Select(claim => claim.Key), _output.TakeSent<FindClaimsFrame>().Select(sent => sent.Frame.Key));
 
-        // One answer makes room for one more. What has come from elsewhere is not asked for again.
+        // Each response allows one more request. A claim that has arrived from elsewhere is not requested.
         Answer(new KeepClaimFrame(5, listed[8]));
         Reply(1, ClaimFetcher.Request, listed[0]);
         Assert.Equal(listed[9].Key, Assert.Single(_output.TakeSent<FindClaimsFrame>()).Frame.Key);
@@ -388,7 +388,7 @@ public sealed class ClaimExchangeTests
         Assert.Equal(1, _peer.Counters.ClaimQueriesRefused);
     }
 
-    /// <summary>Begins a search and lets its lookup find these keepers. Returns the number of the questions to them.</summary>
+    /// <summary>Begins a search and lets its lookup find these keepers. Returns the request number.</summary>
     private ulong Ask(params Contact[] keepers)
     {
         _peer.FindClaims(Key, default, _output);
@@ -397,7 +397,7 @@ public sealed class ClaimExchangeTests
         return number;
     }
 
-    /// <summary>Lets the lookup of a request find these keepers. Returns the number of the questions to them.</summary>
+    /// <summary>Lets the lookup of a request find these keepers. Returns the request number.</summary>
     private ulong Found(Contact[] keepers)
     {
         var lookup = Assert.Single(_output.Take<LookupRequested>());

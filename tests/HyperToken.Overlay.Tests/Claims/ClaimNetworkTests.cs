@@ -45,7 +45,7 @@ public sealed class ClaimNetworkTests
         Assert.Equal(1, network.Nodes.Sum(node => node.Counters.Published));
         Assert.True(Find(network, network.Nodes[55]).IsConflict);
 
-        // A newcomer hears of it when it becomes a keeper or asks. It does not bother the others again.
+        // A newcomer learns of the contradiction when it becomes a keeper or searches. It does not broadcast it again.
         var newcomer = Join(network);
         Assert.True(Find(network, newcomer).IsConflict);
         network.RunFor(TimeSpan.FromMinutes(3));

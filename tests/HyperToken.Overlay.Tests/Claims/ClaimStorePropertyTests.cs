@@ -55,7 +55,7 @@ public sealed class ClaimStorePropertyTests
     }
 
     [Property]
-    public void What_is_kept_should_be_served_at_once_and_never_after_its_end(ulong seed) =>
+    public void A_kept_claim_should_be_served_at_once_and_never_after_it_expires(ulong seed) =>
         Run(seed, (_, store, claim, outcome, date) =>
         {
             Assert.Equal(outcome == ClaimOutcome.Kept, store.Find(claim.Key, date).Any(claim.HasSameStatement));
@@ -63,7 +63,7 @@ public sealed class ClaimStorePropertyTests
         });
 
     [Fact]
-    public void What_is_put_should_come_to_most_ends()
+    public void Random_claims_should_cover_most_outcomes()
     {
         var seen = new HashSet<ClaimOutcome>();
         for (var seed = 1UL; seed <= 10; seed++)

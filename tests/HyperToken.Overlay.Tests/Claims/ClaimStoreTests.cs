@@ -139,7 +139,7 @@ public sealed class ClaimStoreTests
         foreach (var claim in claims)
             Put(store, claim);
 
-        // The farthest key had to make room before anybody asked.
+        // The farthest key was evicted before the changes were read.
         Assert.Equal([(Keys[2], 0), (Keys[1], 1), (Keys[0], 1)], Changes(store));
         Put(store, claims[2]);
         Assert.Empty(store.TakeChanges());
@@ -165,7 +165,7 @@ public sealed class ClaimStoreTests
         Assert.Equal(3, store.Count);
         Assert.Empty(store.TakeChanges());
 
-        // There is no room for this one, so it has to go from where it was read.
+        // The store is full, so it reports this claim as removed and the host deletes its copy.
         store.Restore(Make.Claim(Make.Bob, Keys[7], 1), Make.Date(10));
         Assert.Equal([(Keys[7], 0)], Changes(store));
     }

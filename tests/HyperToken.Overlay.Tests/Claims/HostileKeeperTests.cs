@@ -66,7 +66,7 @@ public sealed class HostileKeeperTests
         var first = network.Nodes.Where(node => node.Lie is null && node.Peer.Peer.ClaimKeysKept > 0).ToList();
         foreach (var keeper in first)
         {
-            // Peers come where others go, so the region stays as dense as it was.
+            // New peers replace the departed ones, so the keeper range stays as dense as it was.
             Join(network, network.Add(id: Ids.At(Ids.Number(keeper.Id) ^ 1)));
             keeper.Crash();
             network.RunFor(TimeSpan.FromMinutes(1));
@@ -109,7 +109,7 @@ public sealed class HostileKeeperTests
         network.RunUntil(node.Has<JoinCompleted>);
     }
 
-    /// <summary>Makes or finds a claim, and counts the peers that are asked anything for it.</summary>
+    /// <summary>Makes or finds a claim, and counts the peers that receive a request for it.</summary>
     private static (ClaimResult Result, int Asked) Ask(VirtualNetwork network, VirtualNode node, Action<LocalPeer> question)
     {
         var asked = new HashSet<PeerId>();

@@ -11,7 +11,7 @@ public sealed class KeeperRangeTests
     private static readonly Contact[] All = Ids.Peers(Peers);
 
     [Fact]
-    public void About_twenty_peers_should_be_in_the_region_of_a_key()
+    public void About_twenty_peers_should_be_in_the_keeper_range_of_a_key()
     {
         var inside = Enumerable.Range(0, 200).Select(i => CountWithin(RegionOf(i, All).Radius, Ids.Of(-1 - i))).ToList();
         Assert.InRange(inside.Average(), 18, 24);
@@ -41,7 +41,7 @@ public sealed class KeeperRangeTests
     }
 
     [Fact]
-    public void A_place_should_be_the_number_of_closer_peers_unless_they_are_far_too_many()
+    public void A_rank_should_be_the_number_of_closer_peers_unless_they_are_far_too_many()
     {
         var region = new KeeperRange(1000);
         var key = Ids.Of(-1);

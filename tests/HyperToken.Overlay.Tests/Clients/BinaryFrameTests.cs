@@ -57,7 +57,7 @@ public sealed class BinaryFrameTests
     }
 
     [Fact]
-    public void What_compression_does_not_shorten_goes_out_as_it_is()
+    public void An_incompressible_message_is_sent_uncompressed()
     {
         var random = new RandomSource(8);
         byte[] frame = [0, 0x81, 0xa1, (byte)'a', 0xc5, 0x0b, 0xb8, .. Enumerable.Range(0, 3000).Select(_ => (byte)random.Next(256))];
@@ -77,7 +77,8 @@ public sealed class BinaryFrameTests
     [InlineData("6b5c98c80800")]
     [InlineData("78bb000000006b5c98c8080004ae0185")]
     [InlineData("81a16101")]
-    public void What_cannot_be_inflated_is_refused(string hex) => Assert.NotNull(ClientBytes.ErrorOf(ClientBytes.Frame(hex, flags: 1)));
+    public void A_message_that_cannot_be_inflated_is_refused(string hex) =>
+        Assert.NotNull(ClientBytes.ErrorOf(ClientBytes.Frame(hex, flags: 1)));
 
     [Theory]
     [InlineData(0, true)]

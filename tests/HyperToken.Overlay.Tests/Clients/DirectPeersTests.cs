@@ -4,7 +4,7 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Tests.Clients;
 
 /// <summary>
-/// Clients with <c>hypertoken.js</c> name those that got a broadcast directly. That concerns relays only, so nobody else receives it.
+/// Clients with <c>hypertoken.js</c> list the clients that got a broadcast directly. Only relays receive this list.
 /// </summary>
 public sealed class DirectPeersTests
 {
@@ -16,7 +16,7 @@ public sealed class DirectPeersTests
     [InlineData("""{"fromPeerId":"x","directPeerIds":["p","q"],"b":1,"fromPeerId":"y"}""", """{"fromPeerId":"peer-1","b":1}""")]
     [InlineData("""{"a":1,"directPeerIds":["o"],"b":1,"directPeerIds":["p","q"]}""", """{"a":1,"b":1,"fromPeerId":"peer-1"}""")]
     [InlineData("""{"directPeerIds":["p","q"],"a":1}""", """{"directPeerIds":["p","q"],"a":1,"fromPeerId":"peer-1"}""")]
-    public void They_are_read_from_JSON_and_taken_out_unless_they_come_first(string sent, string received)
+    public void Direct_peer_ids_are_read_from_JSON_and_removed_unless_they_come_first(string sent, string received)
     {
         var message = Read(Encoding.UTF8.GetBytes(sent));
 
@@ -28,7 +28,7 @@ public sealed class DirectPeersTests
     [InlineData("""{"directPeerIds":["p","q"],"a":1}""", """{"a":1,"fromPeerId":"peer-1"}""")]
     [InlineData("""{"a":1,"directPeerIds":["p","q"],"fromPeerId":"x","b":1}""", """{"a":1,"fromPeerId":"peer-1","b":1}""")]
     [InlineData("""{"a":1,"directPeerIds":["p",7,"q"]}""", """{"a":1,"fromPeerId":"peer-1"}""")]
-    public void They_are_read_from_MessagePack_and_taken_out(string sent, string received)
+    public void Direct_peer_ids_are_read_from_MessagePack_and_removed(string sent, string received)
     {
         var message = Read(new ServerMessage(MessageFormat.Json, Encoding.UTF8.GetBytes(sent)).In(MessageFormat.Binary));
 
@@ -40,7 +40,7 @@ public sealed class DirectPeersTests
     [InlineData("""{"a":1,"directPeerIds":null}""", 0)]
     [InlineData("""{"a":1,"directPeerIds":{"p":["q"]}}""", 0)]
     [InlineData("""{"a":1,"directPeerIds":[["p"],[],null]}""", 0)]
-    public void Anything_else_names_nobody(string sent, int count)
+    public void Values_that_are_not_peer_ids_are_ignored(string sent, int count)
     {
         Assert.Equal(count, Read(Encoding.UTF8.GetBytes(sent)).DirectPeerIds!.Count);
         Assert.Equal(

@@ -33,7 +33,7 @@ public sealed class JsonEnvelopeTests
         Assert.Equal(received, ClientText.Relayed(sent));
 
     [Fact]
-    public void What_a_relay_has_to_understand_is_read()
+    public void The_fields_that_a_relay_needs_are_parsed()
     {
         var message = ClientText.Read("""
             {"type":"p2p","targetPeerId":"peer-2","payload":{"type":"webrtc-offer","offer":{"type":"offer","sdp":""}},"roomCode":" ab "}
@@ -47,7 +47,7 @@ public sealed class JsonEnvelopeTests
     }
 
     [Fact]
-    public void What_is_absent_is_null()
+    public void Absent_fields_are_null()
     {
         var message = ClientText.Read("{}");
 
@@ -77,7 +77,7 @@ public sealed class JsonEnvelopeTests
     [InlineData("{}", ClientMessage.InvalidTarget)]
     [InlineData("[[]]", ClientMessage.InvalidTarget)]
     [InlineData("\"a\"", "a")]
-    public void A_target_that_counts_as_true_is_for_nobody_else(string value, string? target) =>
+    public void Any_truthy_target_makes_a_message_targeted(string value, string? target) =>
         Assert.Equal(target, ClientText.Read($$"""{"targetPeerId":{{value}}, "a":1}""").TargetPeerId);
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class JsonEnvelopeTests
     [InlineData("""{"payload":[{"type":"webrtc-offer"}]}""", false)]
     [InlineData("""{"payload":"webrtc-offer"}""", false)]
     [InlineData("""{"type":"webrtc-offer"}""", false)]
-    public void A_signal_is_told_by_the_type_of_its_payload(string json, bool isSignal) =>
+    public void A_signal_is_recognised_by_the_type_of_its_payload(string json, bool isSignal) =>
         Assert.Equal(isSignal, ClientText.Read(json).IsSignal);
 
     [Theory]
@@ -127,7 +127,7 @@ public sealed class JsonEnvelopeTests
     [InlineData("{\"a\":\"\u0001\"}")]
     [InlineData("{\"a\":\"\\x\"}")]
     [InlineData("{\"a\":1} //")]
-    public void What_is_no_JSON_object_is_refused(string text)
+    public void Anything_but_a_JSON_object_is_refused(string text)
     {
         var error = ClientText.ErrorOf(text);
 
@@ -146,7 +146,7 @@ public sealed class JsonEnvelopeTests
     }
 
     [Fact]
-    public void What_is_not_UTF_8_goes_on_as_replacement_characters()
+    public void Invalid_UTF_8_is_forwarded_as_replacement_characters()
     {
         byte[] sent = [.. "{\"a\":\""u8, 0xff, .. "ä"u8, 0xed, 0xa0, 0x80, .. "\"}"u8];
 

@@ -72,7 +72,7 @@ public sealed class MessagePackEnvelopeTests
     [Theory]
     [InlineData("82" + Key + "a178 ab c1a6 726f6d506565724964 a179", "82" + Key + "a27031 af efbfbdefbfbd 726f6d506565724964 a179")]
     [InlineData("81 ab c1a6 726f6d506565724964 a179", "82 af efbfbdefbfbd 726f6d506565724964 a179" + ClientBytes.From)]
-    public void A_key_that_only_JavaScript_would_take_for_the_senders_is_none(string sent, string received) =>
+    public void A_key_with_invalid_UTF_8_cannot_forge_the_sender_id(string sent, string received) =>
         Assert.Equal(received.Replace(" ", string.Empty), ClientBytes.Relayed(sent));
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class MessagePackEnvelopeTests
     [InlineData("81a77061796c6f616491ac7765627274632d6f66666572", false)]
     [InlineData("81a77061796c6f6164ac7765627274632d6f66666572", false)]
     [InlineData("81a474797065ac7765627274632d6f66666572", false)]
-    public void A_signal_is_told_by_the_type_of_its_payload(string hex, bool isSignal) =>
+    public void A_signal_is_recognised_by_the_type_of_its_payload(string hex, bool isSignal) =>
         Assert.Equal(isSignal, ClientBytes.Read(hex).IsSignal);
 
     [Theory]
@@ -115,7 +115,7 @@ public sealed class MessagePackEnvelopeTests
     [InlineData("90", ClientMessage.InvalidTarget)]
     [InlineData("c400", ClientMessage.InvalidTarget)]
     [InlineData("a161", "a")]
-    public void A_target_that_counts_as_true_is_for_nobody_else(string hex, string? target) =>
+    public void Any_truthy_target_makes_a_message_targeted(string hex, string? target) =>
         Assert.Equal(target, ClientBytes.Read("81ac746172676574506565724964" + hex).TargetPeerId);
 
     [Theory]
@@ -136,7 +136,7 @@ public sealed class MessagePackEnvelopeTests
     [InlineData("81a161c9ffffffff05")]
     [InlineData("dfffffffff")]
     [InlineData("81a161d6ff000000")]
-    public void What_is_no_map_of_MessagePack_is_refused(string hex)
+    public void Anything_but_a_MessagePack_map_is_refused(string hex)
     {
         var error = ClientBytes.ErrorOf(hex);
 
@@ -156,7 +156,7 @@ public sealed class MessagePackEnvelopeTests
     [InlineData("81a95f5f70726f746f5f5f01")]
     [InlineData("81a7 7061796c6f6164 81a95f5f70726f746f5f5f01")]
     [InlineData("81a161c705ff0000000000")]
-    public void What_JavaScript_clients_cannot_read_is_refused(string hex) => Assert.NotNull(ClientBytes.ErrorOf(hex));
+    public void A_message_that_JavaScript_clients_cannot_read_is_refused(string hex) => Assert.NotNull(ClientBytes.ErrorOf(hex));
 
     [Theory]
     [InlineData("91", "c0")]

@@ -155,7 +155,7 @@ public sealed class TranscodingTests
     [InlineData(MessageFormat.Json, MessageFormat.Binary, "{")]
     [InlineData(MessageFormat.Binary, MessageFormat.Json, "\0\u0001\u0001")]
     [InlineData(MessageFormat.Binary, MessageFormat.Json, "\u0002")]
-    public void What_cannot_be_converted_becomes_an_error(MessageFormat from, MessageFormat to, string text)
+    public void A_message_that_cannot_be_converted_becomes_an_error(MessageFormat from, MessageFormat to, string text)
     {
         var message = new ServerMessage(from, Encoding.UTF8.GetBytes(text));
 

@@ -23,7 +23,7 @@ public sealed class VectorTests
     }
 
     [Fact]
-    public void What_existing_clients_cannot_read_is_refused()
+    public void A_message_that_existing_clients_cannot_read_is_refused()
     {
         var vectors = Read().Where(vector => vector.Json is null).ToArray();
         Assert.InRange(vectors.Length, 50, int.MaxValue);

@@ -117,7 +117,7 @@ public sealed class FailingHandlerTests : HandlerTest
         var members = Enumerable.Range(0, 4).Select(_ => Handle(Member(), isGroup: true, handler, work: 0.01)).ToArray();
         PublishObjects(Service.Nodes[0], 5000);
 
-        // Four handle 500 jobs, and then three the rest.
+        // Four members handle 500 jobs, and then three handle the rest.
         Run((1.25 + 15) / 0.95);
         Assert.Equal(Enumerable.Range(1, 5000).Except([500]), ConfirmedBy(members));
     }

@@ -4,7 +4,7 @@ using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Handlers;
 
-/// <summary>Operators' requests. They arrive at another node than the one that runs the subscription.</summary>
+/// <summary>Operators' requests. They arrive at a node other than the one that runs the subscription.</summary>
 public sealed class SteeringTests : HandlerTest
 {
     [Theory]

@@ -3,7 +3,7 @@ using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Handlers;
 
-/// <summary>Subscribers that keep a message without a word.</summary>
+/// <summary>Subscribers that neither confirm a message nor report a failure.</summary>
 public sealed class StuckHandlerTests : HandlerTest
 {
     [Theory]

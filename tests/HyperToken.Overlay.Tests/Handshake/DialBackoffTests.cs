@@ -42,7 +42,7 @@ public sealed class DialBackoffTests
     }
 
     [Fact]
-    public void Waits_should_differ_by_chance()
+    public void Waits_should_have_jitter()
     {
         var backoff = new DialBackoff(100, new RandomSource(2));
         Assert.True(Enumerable.Range(0, 50).Select(i => backoff.Failed($"ws://{i}", Instant.Zero)).Distinct().Count() > 25);

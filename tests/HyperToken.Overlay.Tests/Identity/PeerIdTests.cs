@@ -69,7 +69,7 @@ public sealed class PeerIdTests
         Assert.Throws<ArgumentException>(() => new PeerId(new byte[length]));
 
     [Fact]
-    public void An_id_should_not_be_written_into_less_room_than_it_needs() =>
+    public void Writing_an_id_to_a_short_buffer_should_throw() =>
         Assert.Throws<ArgumentException>(() => Ids.Ones.Write(new byte[31]));
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class TableFillTests
     }
 
     [Fact]
-    public void More_failures_than_answers_should_make_a_fill_unsound()
+    public void More_failures_than_answers_should_make_a_fill_unreliable()
     {
         Next(Empty);
         _fill.OnLookupCompleted(Result(5, failures: 5));

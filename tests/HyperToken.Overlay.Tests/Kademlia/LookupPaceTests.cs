@@ -178,7 +178,7 @@ public sealed class LookupPaceTests
     }
 
     [Fact]
-    public void Who_wants_more_patience_should_get_it()
+    public void A_longer_configured_time_out_should_delay_the_failure_of_a_query()
     {
         var table = Tables.Of(Self, new KademliaSettings(), Ids.Peers(3));
         table.Measured(Ids.Of(0), TimeSpan.FromMilliseconds(5));

@@ -119,7 +119,7 @@ public sealed class NodeLookupTests
     }
 
     [Fact]
-    public void Silence_to_the_end_should_be_a_failure_and_an_answer_after_it_nothing()
+    public void A_query_that_is_given_up_should_count_as_failed_and_its_late_response_be_ignored()
     {
         var lookup = Lookup(1, 2);
         var givenUp = new List<Contact>();
@@ -211,7 +211,7 @@ public sealed class NodeLookupTests
     }
 
     [Fact]
-    public void A_spent_lookup_should_wait_for_those_in_flight_that_matter()
+    public void A_lookup_at_its_query_limit_should_wait_for_relevant_queries_in_flight()
     {
         var settings = Settings with { MaxQueries = 3 };
         var lookup = new NodeLookup(Self, Target, 4, 2, settings, [At(1), At(2), At(3), At(4)]);
@@ -227,7 +227,7 @@ public sealed class NodeLookupTests
     }
 
     [Fact]
-    public void A_spent_lookup_should_not_wait_for_those_who_no_longer_matter()
+    public void A_lookup_at_its_query_limit_should_not_wait_for_irrelevant_queries()
     {
         var settings = Settings with { MaxQueries = 4 };
         var lookup = new NodeLookup(Self, Target, 2, 2, settings, [At(50), At(60)]);
@@ -285,7 +285,7 @@ public sealed class NodeLookupTests
     }
 
     [Fact]
-    public void A_wall_of_dead_contacts_should_not_hide_the_living()
+    public void Many_dead_contacts_should_not_hide_the_live_ones()
     {
         // Each live peer names the next closer one and three dead peers that are closer than any live one. In the end there are
         // far more dead contacts than a lookup may remember.
@@ -322,7 +322,7 @@ public sealed class NodeLookupTests
     }
 
     [Fact]
-    public void A_lookup_for_nobody_or_by_nobody_should_be_refused()
+    public void A_lookup_with_zero_width_or_parallelism_should_be_refused()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => new NodeLookup(Self, Target, 0, 2, Settings, []));
         Assert.Throws<ArgumentOutOfRangeException>(() => new NodeLookup(Self, Target, 4, 0, Settings, []));

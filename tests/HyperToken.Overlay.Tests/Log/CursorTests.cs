@@ -148,7 +148,7 @@ public sealed class CursorTests : ServiceTest
     }
 
     [Fact]
-    public void Twins_should_both_be_warned()
+    public void Two_nodes_with_the_same_name_should_both_be_warned()
     {
         var (other, node, twin) = (Member(), Member(), Member());
         twin.Name = node.Name;
@@ -161,7 +161,7 @@ public sealed class CursorTests : ServiceTest
     }
 
     [Fact]
-    public void A_restart_should_be_no_twin()
+    public void A_restart_should_not_count_as_a_duplicate_name()
     {
         var (_, node) = (Member(), Member());
         Subscribe(node);

@@ -19,7 +19,7 @@ public sealed class LogFileTests : ServiceTest
     }
 
     [Fact]
-    public void The_unsent_end_of_a_life_should_come_before_the_next_life()
+    public void Messages_unsent_at_a_crash_should_arrive_before_those_published_after_the_restart()
     {
         var (node, publisher) = (Member(hasFile: true), Member(hasFile: true));
         var subscriber = Subscribe(node);

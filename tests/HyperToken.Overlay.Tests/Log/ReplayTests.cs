@@ -22,7 +22,7 @@ public sealed class ReplayTests : ServiceTest
     }
 
     [Fact]
-    public void A_whole_missed_life_should_be_a_gap()
+    public void A_publisher_session_that_was_missed_entirely_should_be_a_gap()
     {
         var (_, node) = (Member(), Member());
         var subscriber = Subscribe(node);
@@ -37,7 +37,7 @@ public sealed class ReplayTests : ServiceTest
     }
 
     [Fact]
-    public void A_gap_should_be_reported_again_after_a_crash_but_not_once_it_is_heard()
+    public void A_gap_should_be_reported_again_after_a_crash_only_if_the_crash_follows_the_report_closely()
     {
         var (publisher, node) = (Member(), Member());
         var subscriber = Subscribe(node);
@@ -48,7 +48,7 @@ public sealed class ReplayTests : ServiceTest
         for (var steps = 100; steps > 0 && subscriber.Gaps.Count == 0; steps--)
             Run(0.1);
 
-        // The cursor is saved behind the gap in the first of these times, and the gap counts as heard in the second.
+        // The first wait is long enough to save the cursor past the gap. Only the second lets the gap count as reported.
         foreach (var seconds in (double[])[0.7, 10])
         {
             Run(seconds);
@@ -103,7 +103,7 @@ public sealed class ReplayTests : ServiceTest
         Publish(publisher, 3);
         Run(seconds);
 
-        // Peers forget idle streams when new ones need the room.
+        // Peers evict idle streams when new ones need the capacity.
         for (var i = 0; i < 4; i++)
             Publish(Member(), 1);
 
@@ -161,7 +161,7 @@ public sealed class ReplayTests : ServiceTest
     }
 
     [Fact]
-    public void The_lives_of_a_publisher_should_be_replayed_one_after_the_other()
+    public void The_sessions_of_a_publisher_should_be_replayed_one_after_the_other()
     {
         var publisher = Member(hasFile: true);
         Publish(publisher, 20, bytes: 30_000);

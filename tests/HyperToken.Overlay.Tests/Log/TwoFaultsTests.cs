@@ -4,7 +4,7 @@ using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Log;
 
-/// <summary>Ordinary faults that once lost messages when they came together. The checker of the fault search judges each run too.</summary>
+/// <summary>Ordinary faults that could lose messages in combination. The checker of the fault search judges each run too.</summary>
 public sealed class TwoFaultsTests : ServiceTest
 {
     [Theory]
@@ -52,7 +52,7 @@ public sealed class TwoFaultsTests : ServiceTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_member_that_was_away_should_not_get_unmarked_what_another_has_finished(bool isPaused)
+    public void A_returning_member_should_get_messages_that_another_has_finished_only_as_marked_redeliveries(bool isPaused)
     {
         var (first, away, publisher) = (Member(), Member(), Member());
         SimulatedSubscriber[] members = [Join(first), Join(away)];
@@ -98,7 +98,7 @@ public sealed class TwoFaultsTests : ServiceTest
         Run(1);
         Array.ForEach([publisher, other], each => each.Crash());
 
-        // The only node that is there has the messages, but not the cursor.
+        // The only running node has the messages, but not the cursor.
         node.ReplaceFile(new MemoryStore());
         Start(node);
         Assert.True(ReportOf(node).Subscriptions[0].MayHaveLostCursor);
@@ -241,7 +241,7 @@ public sealed class TwoFaultsTests : ServiceTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_backlog_should_stay_while_there_is_room(bool restarts)
+    public void A_backlog_should_be_retained_while_there_is_capacity(bool restarts)
     {
         var (publisher, node) = (Member(), Member());
         var subscriber = Subscribe(node);
@@ -262,7 +262,7 @@ public sealed class TwoFaultsTests : ServiceTest
     }
 
     [Fact]
-    public void A_backlog_should_cause_a_warning_well_before_the_room_ends()
+    public void A_backlog_should_cause_a_warning_well_before_it_reaches_the_capacity()
     {
         Service.Peer = new() { Broadcast = new() { Repair = new() { MaxBytes = 1 << 20 } } };
         Service.Log = new() { MaxUnconfirmed = 1 };
@@ -282,7 +282,7 @@ public sealed class TwoFaultsTests : ServiceTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_publisher_that_ends_unheard_should_leave_a_gap_unless_it_has_merely_crashed(bool isCutOff)
+    public void A_crashed_publisher_should_leave_a_gap_only_if_it_was_cut_off_before(bool isCutOff)
     {
         var (publisher, node, _) = (Member(), Member(), Member());
         var subscriber = Subscribe(node);

@@ -26,7 +26,7 @@ public sealed class OriginOrderTests
     }
 
     [Fact]
-    public void What_is_ahead_of_a_gap_waits_until_the_gap_is_filled()
+    public void A_message_after_a_gap_waits_until_the_gap_is_filled()
     {
         Add(A, 1, "a1");
         Add(A, 4, "a4");
@@ -63,7 +63,7 @@ public sealed class OriginOrderTests
     }
 
     [Fact]
-    public void Nothing_waits_longer_than_the_patience_however_many_gaps_are_before_it()
+    public void Nothing_waits_longer_than_the_time_out_however_many_gaps_are_before_it()
     {
         Add(A, 1, "a1");
         Add(A, 8, "a8", 100);
@@ -80,7 +80,7 @@ public sealed class OriginOrderTests
     }
 
     [Fact]
-    public void No_more_wait_than_may()
+    public void A_full_buffer_gives_up_the_gap()
     {
         Add(A, 1, "a1");
         for (ulong sequence = 3; sequence < 8; sequence++)

@@ -88,7 +88,7 @@ public sealed class ChunkReceiverTests
     }
 
     [Fact]
-    public void One_origin_should_get_half_of_the_room_and_all_of_them_no_more_than_there_is()
+    public void Partial_messages_should_stay_within_the_capacity_and_one_origin_within_half_of_it()
     {
         Assert.Equal(3, Enumerable.Range(0, 5).Count(_ => IsAcknowledged(Cut(Whole(origin: 1))[0])));
         Assert.Equal(3, Enumerable.Range(2, 5).Count(origin => IsAcknowledged(Cut(Whole(origin))[0])));
@@ -104,7 +104,7 @@ public sealed class ChunkReceiverTests
     }
 
     [Fact]
-    public void What_never_becomes_whole_should_be_given_up_and_make_room()
+    public void An_incomplete_message_should_expire_and_free_its_capacity()
     {
         var chunks = Cut(Whole(length: 5 * Length));
         Assert.True(IsAcknowledged(chunks[0]));

@@ -104,7 +104,7 @@ public sealed class ChunkSenderTests
     }
 
     [Fact]
-    public void A_target_should_get_no_more_at_once_than_it_puts_together()
+    public void A_target_should_get_no_more_messages_at_once_than_it_can_reassemble()
     {
         var ids = Enumerable.Range(0, 5).Select(_ => Send(Target, Length)).ToArray();
         var begun = new HashSet<ulong>();

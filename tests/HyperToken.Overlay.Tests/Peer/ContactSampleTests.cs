@@ -28,7 +28,7 @@ public sealed class ContactSampleTests
     }
 
     [Fact]
-    public void What_was_taken_should_be_gone_and_should_not_change_afterwards()
+    public void Take_should_empty_the_sample_and_return_a_list_that_does_not_change()
     {
         var contacts = Ids.Peers(4);
         var sample = new ContactSample(10);
@@ -45,7 +45,7 @@ public sealed class ContactSampleTests
     }
 
     [Fact]
-    public void Cleared_it_should_be_empty_and_take_as_many_again()
+    public void A_cleared_sample_should_be_empty_and_have_its_full_capacity()
     {
         var contacts = Ids.Peers(6);
         var sample = new ContactSample(3);

@@ -121,7 +121,7 @@ public sealed class HandOversTests
     }
 
     [Fact]
-    public void What_has_no_route_twice_should_not_be_tried_for_ever()
+    public void A_message_should_have_no_route_after_two_failed_searches()
     {
         var id = Send();
         Located();
@@ -133,7 +133,7 @@ public sealed class HandOversTests
     }
 
     [Fact]
-    public void Where_the_primary_is_none_any_more_the_standbys_should_be_tried_and_the_leaf_looked_for_once_more()
+    public void A_stale_primary_should_cause_a_fallback_to_the_standbys_and_one_more_search()
     {
         Keep(5001, 5002);
         var id = Send();
@@ -166,7 +166,7 @@ public sealed class HandOversTests
     }
 
     [Fact]
-    public void Where_one_was_silent_nobody_can_say_that_there_is_no_route()
+    public void A_silent_supernode_should_make_the_outcome_timed_out_instead_of_no_route()
     {
         Keep(5001, 5002);
         var id = Send();
@@ -180,7 +180,7 @@ public sealed class HandOversTests
     }
 
     [Fact]
-    public void Whoever_is_handed_a_message_should_pass_it_over_its_link_or_say_that_it_cannot()
+    public void A_supernode_should_forward_a_handed_over_message_to_its_leaf_or_report_no_route()
     {
         Keep(5001);
         _neighbours = Knows(10, 2000);
@@ -230,7 +230,7 @@ public sealed class HandOversTests
     }
 
     [Fact]
-    public void What_waits_in_vain_should_end_in_time_and_leave_nothing_behind()
+    public void Messages_that_wait_for_a_search_should_time_out_and_leave_nothing_behind()
     {
         for (var i = 0; i < 100; i++)
             Send();

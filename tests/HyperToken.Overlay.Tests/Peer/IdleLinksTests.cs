@@ -42,7 +42,7 @@ public sealed class IdleLinksTests
     }
 
     [Fact]
-    public void Without_a_timeout_nothing_can_be_said() =>
+    public void A_zero_timeout_should_be_refused() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => IdleLinks.Due([], TimeSpan.Zero, Now, RoutingStrategy.Kademlia));
 
     private static IEnumerable<PeerId> Due(RoutingStrategy strategy, RoleSnapshot? role, params (int Index, TimeSpan Unused)[] links) =>

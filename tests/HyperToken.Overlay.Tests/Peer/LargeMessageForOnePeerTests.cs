@@ -8,7 +8,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Peer;
 
-/// <summary>Whole networks in which somebody sends a message that does not fit into one frame to a single peer.</summary>
+/// <summary>Whole networks in which a peer sends a message that does not fit into one frame to a single peer.</summary>
 public sealed class LargeMessageForOnePeerTests
 {
     private const PlanSet Released = PlanSet.Naive | PlanSet.Epidemic | PlanSet.Tree | PlanSet.Supernode;

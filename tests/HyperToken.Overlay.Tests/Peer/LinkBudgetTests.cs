@@ -17,7 +17,7 @@ public sealed class LinkBudgetTests
     public void Within_the_budget_every_link_should_stay(int links) => Assert.Empty(LinkBudget.Excess(Links(links), 16, Table));
 
     [Fact]
-    public void Beyond_it_an_eighth_should_be_free_again() => Assert.Equal(4 + 2, LinkBudget.Excess(Links(20), 16, Table).Count);
+    public void Exceeding_the_budget_should_free_an_eighth_of_it() => Assert.Equal(4 + 2, LinkBudget.Excess(Links(20), 16, Table).Count);
 
     [Fact]
     public void Strangers_should_go_first_and_of_each_kind_the_longest_unused()

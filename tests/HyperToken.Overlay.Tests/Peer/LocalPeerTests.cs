@@ -79,7 +79,7 @@ public sealed class LocalPeerTests
     }
 
     [Fact]
-    public void What_a_host_says_while_it_is_given_a_frame_should_take_effect_afterwards()
+    public void A_signal_from_the_host_during_a_send_should_take_effect_afterwards()
     {
         var host = new LinkingHost();
         var peer = new LocalPeer(
@@ -97,7 +97,7 @@ public sealed class LocalPeerTests
     }
 
     [Fact]
-    public void What_a_host_says_at_other_times_should_take_effect_at_once()
+    public void A_signal_from_the_host_outside_a_send_should_take_effect_at_once()
     {
         _peer.Handle(new LinkOpened(Ids.Peer(1)), Instant.Zero);
         Assert.True(_peer.Peer.Neighbours.HasLink(Ids.Of(1)));

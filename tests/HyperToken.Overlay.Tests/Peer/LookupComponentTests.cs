@@ -65,7 +65,7 @@ public sealed class LookupComponentTests
     }
 
     [Fact]
-    public void Who_cannot_be_reached_should_be_replaced()
+    public void An_unreachable_contact_should_be_replaced()
     {
         var lookup = Start(1, 2, 3, 4);
         _output.Sent.Clear();

@@ -18,7 +18,7 @@ public sealed class LookupStarterTests
     [InlineData(128, 128)]
     [InlineData(1_000, 255)]
     [InlineData(5, 40)]
-    public void Whoever_keeps_a_full_mesh_should_ask_for_everybody(int maxLinks, int wanted) =>
+    public void A_peer_in_a_full_mesh_should_request_all_contacts(int maxLinks, int wanted) =>
         Assert.Equal(wanted, Wanted(new PeerSettings { Strategy = RoutingStrategy.Naive, MaxNaiveLinks = maxLinks }, width: 20));
 
     [Theory]

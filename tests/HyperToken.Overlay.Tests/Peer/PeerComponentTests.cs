@@ -23,7 +23,7 @@ public sealed class PeerComponentTests
     }
 
     [Fact]
-    public void A_question_should_be_passed_on_to_the_table()
+    public void A_query_should_be_passed_on_to_the_table()
     {
         Receive(Peer(), new FindNodeFrame(7, Ids.Of(2), 20));
         Assert.Equal(new QueryReceived(Other, 7, Ids.Of(2), 20), Assert.Single(_output.Take<QueryReceived>()));

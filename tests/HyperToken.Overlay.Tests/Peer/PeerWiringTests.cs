@@ -19,7 +19,7 @@ public sealed class PeerWiringTests
     }
 
     [Fact]
-    public void A_lookup_should_report_to_whoever_asked()
+    public void A_lookup_should_report_to_its_requester()
     {
         var result = new LookupResult(Ids.Of(1), [], 0, 0, 0, false);
         Assert.Equal(

@@ -13,7 +13,7 @@ public sealed class RepairedNetworkTests
     private readonly List<(MessageId Id, PeerId Origin)> _published = [];
 
     [Fact]
-    public void What_an_epidemic_misses_should_be_repaired_within_seconds()
+    public void Messages_that_an_epidemic_misses_should_be_repaired_within_seconds()
     {
         var network = Network(40, new BroadcastSettings { Plan = BroadcastPlan.Epidemic, FanOut = 2, TimeToLive = 4 });
         for (var i = 0; i < 10; i++)

@@ -32,7 +32,7 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void That_nobody_is_at_an_address_a_peer_never_gave_should_say_nothing_of_the_peer()
+    public void A_failure_at_a_forged_address_should_not_evict_the_peer()
     {
         See(Rivals[0]);
         var elsewhere = new Contact(Rivals[0].Id, "ws://attacker/overlay");
@@ -43,7 +43,7 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void Delayed_news_should_refresh_but_never_bring_back()
+    public void A_batch_of_seen_contacts_should_not_restore_an_evicted_one()
     {
         See(Rivals[0]);
         Handle(new ContactFailed(Rivals[0], Refused: true));
@@ -54,7 +54,7 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void Delayed_news_of_a_suspect_should_not_clear_it_but_have_it_pinged()
+    public void A_suspect_in_a_batch_of_seen_contacts_should_be_pinged_and_stay_a_suspect()
     {
         See(Rivals[0]);
         Handle(new ContactFailed(Rivals[0], Refused: false));
@@ -77,7 +77,7 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void Strangers_reported_together_should_be_ignored_where_there_is_room()
+    public void Unknown_contacts_in_a_batch_should_be_ignored_if_their_bucket_is_not_full()
     {
         See(Rivals[0]);
         _output.Signals.Clear();
@@ -91,7 +91,7 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void The_dormant_reported_together_should_stay_dormant()
+    public void Dormant_contacts_in_a_batch_should_stay_dormant()
     {
         FillThenWait(TimeSpan.FromSeconds(1));
         Handle(new ContactFailed(Rivals[0], Refused: true));
@@ -145,7 +145,7 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void A_question_should_be_answered_with_the_closest_trusted_contacts_but_the_asker()
+    public void A_query_should_return_the_closest_trusted_contacts_except_the_requester()
     {
         var asker = Ids.Peer(1);
         for (var i = 1; i < 100; i++)
@@ -167,7 +167,7 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void An_answer_should_hold_whoever_was_seen_before_the_question()
+    public void A_response_should_include_a_contact_seen_just_before_the_query()
     {
         See(Ids.Peer(3));
         _output.Signals.Clear();
@@ -237,7 +237,7 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void What_the_table_was_told_should_be_published_before_it_settles_or_begins_a_round(bool settles)
+    public void Pending_changes_should_be_published_before_the_table_settles_or_begins_a_round(bool settles)
     {
         Array.ForEach(Ids.Peers(60)[1..], See);
         _output.Signals.Clear();

@@ -96,7 +96,7 @@ public sealed class RoutingTableProbeTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void A_lost_link_should_raise_the_question_and_not_answer_it()
+    public void A_lost_link_should_cause_a_ping_and_no_eviction()
     {
         See(Rivals[0]);
         _output.Signals.Clear();

@@ -11,7 +11,7 @@ public abstract class RoutingTableTestKit
     private protected static readonly PeerId Self = Ids.Of(0);
     private protected static readonly KademliaSettings Settings = new(K: 2) { MaxPings = 8, MaxFailures = 2 };
 
-    /// <summary>Five contacts of one bucket, which has room for two.</summary>
+    /// <summary>Five contacts of one bucket, whose capacity is two.</summary>
     private protected static readonly Contact[] Rivals = Enumerable.Range(0, 5)
         .Select(i => new Contact(Ids.InBucket(Self, 250, i)))
         .ToArray();

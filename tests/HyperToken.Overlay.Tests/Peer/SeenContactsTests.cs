@@ -118,7 +118,7 @@ public sealed class SeenContactsTests
     }
 
     [Fact]
-    public void Those_reported_together_should_be_a_bounded_sample()
+    public void A_batch_of_seen_contacts_should_be_a_bounded_sample()
     {
         var self = Ids.Of(0);
         var rivals = Enumerable.Range(0, 120).Select(i => new Contact(Ids.InBucket(self, 250, i))).ToArray();
@@ -136,7 +136,7 @@ public sealed class SeenContactsTests
     }
 
     [Fact]
-    public void Those_reported_at_once_should_be_bounded_each_interval()
+    public void Immediate_reports_should_be_bounded_each_interval()
     {
         var strangers = Ids.Peers(SeenContacts.MaxImmediate + 110)[100..];
         foreach (var stranger in strangers)

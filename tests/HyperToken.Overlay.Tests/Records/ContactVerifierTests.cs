@@ -39,7 +39,7 @@ public sealed class ContactVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Of_two_records_the_newer_should_hold_whoever_told_it()
+    public void The_newer_of_two_records_should_win_in_any_order()
     {
         var moved = Contact.Sign(_victim, "ws://new/overlay", sequence: 2);
         var before = Contact.Sign(_victim, "ws://old/overlay", sequence: 1);
@@ -54,14 +54,14 @@ public sealed class ContactVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Who_was_met_should_not_be_told_of_otherwise()
+    public void An_older_record_should_not_replace_an_authenticated_contact()
     {
         _told.AddAuthenticated(Contact.Sign(_victim, "ws://new/overlay", sequence: 2));
         Assert.Equal("ws://new/overlay", Tell(Contact.Sign(_victim, "ws://old/overlay", sequence: 1))?.Address);
     }
 
     [Fact]
-    public void What_nobody_has_signed_should_not_be_looked_at_and_within_a_process_all_should_be()
+    public void An_unsigned_contact_should_be_accepted_only_within_a_process()
     {
         var unsigned = new Contact(PeerId.Derive(1, 1));
         Assert.Null(Tell(unsigned));
@@ -71,7 +71,7 @@ public sealed class ContactVerifierTests : IDisposable
     }
 
     [Fact]
-    public void An_announcement_should_be_its_senders_own_word()
+    public void An_announcement_should_use_the_authenticated_contact_of_its_sender()
     {
         var other = Forged(Teller, sequence: 0);
         var checkedFrame = _told.Check(Teller, new AnnounceFrame(other, PeerRole.Supernode, 1, 0, 0, 0), Instant.Zero);

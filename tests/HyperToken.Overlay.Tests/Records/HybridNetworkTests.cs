@@ -39,7 +39,7 @@ public sealed class HybridNetworkTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Whoever_has_just_come_and_is_heard_should_get_an_answer(ulong seed)
+    public void A_newcomer_should_get_the_replies_to_its_first_broadcast(ulong seed)
     {
         var network = Settled(seed);
         var newcomer = network.Add();

@@ -47,7 +47,7 @@ public sealed class LeafLocatorTests : IDisposable
     }
 
     [Fact]
-    public void Those_that_stay_silent_should_be_waited_for_a_second()
+    public void A_search_should_wait_one_second_for_silent_keepers()
     {
         var lookup = Search(7);
         LookedUp(lookup, 5);
@@ -90,7 +90,7 @@ public sealed class LeafLocatorTests : IDisposable
     }
 
     [Fact]
-    public void What_was_found_should_be_remembered_for_a_short_time()
+    public void A_located_leaf_should_be_cached_for_a_short_time()
     {
         Assert.Null(_locator.Known(Leaf, _now));
         Find(Signed(5, Supernodes));
@@ -213,7 +213,7 @@ public sealed class LeafLocatorTests : IDisposable
     }
 
     [Fact]
-    public void Searches_should_be_bounded_and_each_have_its_end_all_the_same()
+    public void Searches_should_be_bounded_and_always_complete()
     {
         for (var i = 0; i < LeafLocator.MaxSearches; i++)
             _locator.Search(Ids.Of(100 + i), (uint)i, Turn);
@@ -231,7 +231,7 @@ public sealed class LeafLocatorTests : IDisposable
     }
 
     [Fact]
-    public void What_is_remembered_should_be_bounded()
+    public void The_cache_of_located_leaves_should_be_bounded()
     {
         var located = new LocatedLeaves();
         for (var i = 0; i < 3000; i++)

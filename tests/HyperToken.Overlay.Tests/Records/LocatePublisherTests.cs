@@ -93,7 +93,7 @@ public sealed class LocatePublisherTests
     }
 
     [Fact]
-    public void Where_fewer_than_half_keep_it_it_should_be_put_again_soon()
+    public void A_record_stored_by_fewer_than_half_of_its_keepers_should_be_published_again_soon()
     {
         Publish(1, 2, 3);
         Answer(11, StoreOutcome.Stored);
@@ -105,7 +105,7 @@ public sealed class LocatePublisherTests
     }
 
     [Fact]
-    public void Where_half_keep_it_the_others_should_wait_for_the_renewal()
+    public void A_record_stored_by_half_of_its_keepers_should_not_be_published_again_before_its_renewal()
     {
         Publish(1, 2, 3);
         foreach (var keeper in new[] { 11, 12, 13 })

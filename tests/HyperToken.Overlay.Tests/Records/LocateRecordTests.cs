@@ -33,7 +33,7 @@ public sealed class LocateRecordTests
     }
 
     [Fact]
-    public void The_content_should_have_its_bytes_for_good()
+    public void The_encoding_of_the_content_should_never_change()
     {
         var record = Of(Convert.FromHexString(Golden));
         var supernode = Assert.Single(Read(record)!.Supernodes);
@@ -51,7 +51,7 @@ public sealed class LocateRecordTests
     }
 
     [Fact]
-    public void Long_addresses_should_cost_standbys_at_the_end_and_never_the_primary()
+    public void Long_addresses_should_drop_the_last_standbys_and_never_the_primary()
     {
         var longest = new string('\uffff', Contact.MaxAddressLength);
         var far = Supernodes[..8].Select(contact => new Contact(contact.Id, longest)).ToArray();

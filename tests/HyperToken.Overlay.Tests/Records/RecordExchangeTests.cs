@@ -21,7 +21,7 @@ public sealed class RecordExchangeTests
     private readonly SignedRecord _record = LocateRecord.Create(Ids.Of(9), [Ids.Peer(1)], 3, TimeSpan.FromMinutes(10), keys: null);
 
     [Fact]
-    public void A_supernode_should_keep_a_record_give_it_to_whoever_asks_and_forget_it_in_time()
+    public void A_supernode_should_store_serve_and_expire_a_record()
     {
         Become(PeerRole.Supernode);
         _peer.Handle(new SnapshotPublished(Tables.Snapshot(Ids.Of(0), Ids.Peer(1), Ids.Peer(2))), default, _output);

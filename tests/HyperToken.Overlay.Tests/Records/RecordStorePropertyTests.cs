@@ -87,7 +87,7 @@ public sealed class RecordStorePropertyTests
     }
 
     [Fact]
-    public void What_is_put_should_come_to_every_end_it_can()
+    public void Random_records_should_cover_every_possible_outcome()
     {
         var seen = new HashSet<StoreOutcome>();
         var (displaced, expired) = (0L, 0L);

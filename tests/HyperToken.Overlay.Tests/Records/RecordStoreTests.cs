@@ -45,7 +45,7 @@ public sealed class RecordStoreTests
     }
 
     [Fact]
-    public void The_same_again_should_begin_its_life_anew()
+    public void Storing_the_same_record_again_should_renew_it()
     {
         var store = Store(InProcess);
         store.Put(Unsigned(Key, seconds: 10), At(0));
@@ -84,7 +84,7 @@ public sealed class RecordStoreTests
     }
 
     [Fact]
-    public void One_sequence_should_not_say_two_things()
+    public void A_different_record_with_the_same_sequence_number_should_be_a_conflict()
     {
         var store = Store(InProcess);
         var record = Unsigned(Key, sequence: 5);
@@ -171,7 +171,7 @@ public sealed class RecordStoreTests
     }
 
     [Fact]
-    public void A_newer_record_that_has_no_room_should_leave_the_older_one()
+    public void A_newer_record_that_does_not_fit_should_leave_the_older_one()
     {
         var store = Store(InProcess with { MaxBytes = 200 });
         store.Put(Unsigned(InBucket(100), bytes: 68), At(0));
@@ -195,7 +195,7 @@ public sealed class RecordStoreTests
     }
 
     [Fact]
-    public void What_has_ended_should_leave_its_room_to_anybody()
+    public void An_expired_record_should_free_its_capacity_for_any_other()
     {
         var store = Store(InProcess with { MaxRecords = 1 });
         store.Put(Unsigned(InBucket(100), seconds: 5), At(0));

@@ -27,7 +27,7 @@ public sealed class SignedRecordTests : IDisposable
     }
 
     [Fact]
-    public void What_is_signed_should_have_its_bytes_for_good()
+    public void The_encoding_of_the_signed_bytes_should_never_change()
     {
         var record = SignedRecord.Create(RecordKind.Locate, GoldenFrames.A, 7, TimeSpan.FromMinutes(10), [1, 2], keys: null);
         Assert.Equal(
@@ -87,7 +87,7 @@ public sealed class SignedRecordTests : IDisposable
     }
 
     [Fact]
-    public void Nobody_should_live_longer_than_ten_minutes()
+    public void No_record_should_live_longer_than_ten_minutes()
     {
         var longest = Make.Signed(_keys, seconds: 600);
         Assert.Equal(RecordVerdict.Valid, longest.Verify());

@@ -27,5 +27,5 @@ public sealed class ClientIdTests
     [InlineData("peer-zzzzzzzzzzzzzzzzzzzzzzzzz")]
     [InlineData("peer-000000000000000000000000A")]
     [InlineData("room-0000000000000000000000000")]
-    public void What_no_relay_has_made_leads_nowhere(string id) => Assert.False(ClientId.TryReadHome(id, out _));
+    public void An_id_that_no_relay_has_issued_names_no_relay(string id) => Assert.False(ClientId.TryReadHome(id, out _));
 }

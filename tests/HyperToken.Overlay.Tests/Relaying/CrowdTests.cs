@@ -5,7 +5,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>Clients that come and go together.</summary>
+/// <summary>Clients that connect and disconnect together.</summary>
 public sealed class CrowdTests
 {
     private readonly RelayMachine _relay = VirtualNetwork.ForRelays().Start(1);
@@ -25,7 +25,7 @@ public sealed class CrowdTests
     }
 
     [Fact]
-    public void Clients_that_go_together_should_be_told_nothing_and_the_others_of_each_of_them()
+    public void Clients_that_disconnect_together_should_be_announced_only_to_the_remaining_ones()
     {
         var ears = Enumerable.Range(0, 600).Select(_ => new Ear()).ToArray();
         var clients = _relay.Component.Connect(ears, _relay.Now);
@@ -36,7 +36,7 @@ public sealed class CrowdTests
     }
 
     [Fact]
-    public void A_newcomer_should_hear_of_exactly_those_who_are_there_after_any_coming_and_going()
+    public void A_newcomer_should_be_notified_of_exactly_the_connected_clients_after_random_churn()
     {
         var random = new Random(1);
         List<RelayClient> there = [];

@@ -103,7 +103,7 @@ public sealed class FederationTests
         var (x, y) = (_network.Start(0), _network.Start(1));
         var (a, b) = (x.Connect(), y.Connect());
 
-        // The id alone leads to the client. This relay has not heard of the other one yet.
+        // The id is enough to route to the client. This relay does not know the other relay yet.
         for (var i = 0; i < 100; i++)
         {
             a.SendToRelay($$"""{"targetPeerId":"{{b.Id}}","payload":{{i}}}""");
@@ -281,7 +281,7 @@ public sealed class FederationTests
     }
 
     [Fact]
-    public void Who_is_sooner_than_the_news_of_a_room_enters_it_when_that_arrives()
+    public void A_client_that_joins_a_room_before_its_relay_knows_it_enters_once_the_room_is_announced()
     {
         var (x, y) = (_network.Start(0), _network.Start(1));
         var (a, b) = (x.Connect(), y.Connect());
@@ -299,7 +299,7 @@ public sealed class FederationTests
     }
 
     [Fact]
-    public void What_is_too_much_to_wait_for_a_room_is_dropped_and_counted()
+    public void Messages_that_overflow_the_queue_of_a_pending_join_are_dropped_and_counted()
     {
         var (x, _) = (_network.Start(0), _network.Start(1));
         var a = x.Connect();
@@ -396,7 +396,7 @@ public sealed class FederationTests
     }
 
     [Fact]
-    public void Whether_clients_hear_of_one_at_another_relay_is_decided_when_it_comes()
+    public void Whether_a_remote_client_is_announced_is_decided_when_it_connects()
     {
         var network = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxPresence = 2 });
         var (x, y) = (network.Start(0), network.Start(1));

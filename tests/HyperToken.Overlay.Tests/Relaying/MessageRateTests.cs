@@ -7,7 +7,7 @@ public sealed class MessageRateTests
     private readonly MessageRate _rate = new(3, TimeSpan.FromSeconds(1));
 
     [Fact]
-    public void So_many_messages_pass_within_any_window_and_refused_ones_do_not_count()
+    public void The_limit_applies_to_any_window_and_refused_messages_do_not_count()
     {
         bool[] admitted = [.. new[] { 0, 0, 500, 600, 999, 1000, 1001, 1499, 1500, 1501 }.Select(At)];
 

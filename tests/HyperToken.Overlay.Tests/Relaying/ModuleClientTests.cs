@@ -5,7 +5,7 @@ using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>What relays do for clients with <c>hypertoken.js</c>, and that others notice nothing of it.</summary>
+/// <summary>Relay features for clients with <c>hypertoken.js</c>. They must not affect other clients.</summary>
 public sealed class ModuleClientTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(300);

@@ -31,7 +31,7 @@ public sealed partial class OneNetworkTests
         }
     }
 
-    /// <summary>Eight people who come and go, talk, and create and enter rooms.</summary>
+    /// <summary>Eight people who connect, disconnect, talk, and create and enter rooms.</summary>
     private sealed partial class Scene
     {
         private readonly VirtualNetwork _network = VirtualNetwork.ForRelays();

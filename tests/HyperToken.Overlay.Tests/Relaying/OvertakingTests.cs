@@ -5,7 +5,7 @@ using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 namespace HyperToken.Overlay.Tests.Relaying;
 
 /// <summary>
-/// A message for one client takes another way than broadcasts, and may overtake those that the same client has sent before it. Other
+/// A message for one client takes another path than broadcasts, and may overtake those that the same client has sent before it. Other
 /// clients must not notice.
 /// </summary>
 public sealed class OvertakingTests

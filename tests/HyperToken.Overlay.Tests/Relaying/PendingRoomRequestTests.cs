@@ -11,7 +11,7 @@ public sealed class PendingRoomRequestTests
         new RoomRequest("ROOM", IsNew: false, MayCreate: false, Entry: null, Permit: null), Instant.Zero);
 
     [Fact]
-    public void What_waits_has_at_most_a_mebibyte_together()
+    public void Queued_messages_total_at_most_a_mebibyte()
     {
         Assert.True(_wait.TryAdd(Json(600_000)));
         Assert.True(_wait.TryAdd(Json(400_000)));

@@ -80,7 +80,7 @@ public sealed class RelayComponentTests
     }
 
     [Fact]
-    public void What_is_no_message_is_answered_with_an_error()
+    public void An_invalid_message_is_answered_with_an_error()
     {
         var (a, b, _) = Three();
 
@@ -91,7 +91,7 @@ public sealed class RelayComponentTests
     }
 
     [Fact]
-    public void Only_where_the_relay_speaks_binary_clients_that_have_spoken_it_are_sent_it()
+    public void A_client_receives_binary_only_if_the_relay_uses_it_and_the_client_has_sent_it()
     {
         foreach (var codec in new[] { MessageFormat.Json, MessageFormat.Binary })
         {
@@ -110,7 +110,7 @@ public sealed class RelayComponentTests
     }
 
     [Fact]
-    public void Who_is_in_a_room_hears_those_in_it_and_nobody_else()
+    public void A_member_of_a_room_receives_broadcasts_only_from_that_room()
     {
         var (a, b, c) = Three();
         a.SendToRelay("""{"type":"room:create"}""");

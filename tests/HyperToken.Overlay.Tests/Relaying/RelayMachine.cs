@@ -73,7 +73,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         _network.Carry(() => IfAlive(() => Component.Found(target, closest, Now, this)));
     }
 
-    /// <summary>What the relay has asked the keepers of claims.</summary>
+    /// <summary>The requests that the relay has sent to the keepers of claims.</summary>
     public List<(ulong Number, PeerId Key, Claim? Claim)> AskedKeepers { get; } = [];
 
     public bool TryAskKeepers(ulong number, PeerId key, Claim? claim)

@@ -57,7 +57,7 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void What_is_no_client_of_the_relay_is_refused_before_the_last_page()
+    public void An_invalid_client_id_is_refused_before_the_last_page()
     {
         Hear(1, Page(version: 1, number: 0, isLast: false, new ClientState { Id = new string('x', 10_000) }, Client(1)));
         Assert.Equal(1, _relay.Component.Counters.Refused);

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>Clients that come back after their connection broke.</summary>
+/// <summary>Clients that reconnect after their connection broke.</summary>
 public sealed class SessionTests
 {
     private readonly VirtualNetwork _network = VirtualNetwork.ForRelays();
@@ -76,7 +76,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_client_that_is_faster_than_the_news_of_its_loss_takes_over_its_own_session()
+    public void A_client_that_reconnects_before_its_disconnect_is_noticed_takes_over_its_own_session()
     {
         var before = _relay.Connect("session");
         var after = _relay.Connect("session");
@@ -86,7 +86,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void What_a_client_misses_should_be_bounded()
+    public void The_backlog_of_a_disconnected_client_should_be_bounded()
     {
         var away = _relay.Connect("session");
         away.Lose();
@@ -101,7 +101,7 @@ public sealed class SessionTests
         for (var i = 0; i < 1000; i++)
             _witness.SendToRelay($$"""{"type":"{{text}}","targetPeerId":"{{away.Id}}"}""");
 
-        // Messages for it alone may not be left out, so it has left instead.
+        // Targeted messages must not be dropped, so the relay ends the session instead.
         Assert.NotEqual(away.Id, _relay.Connect("session").Id);
     }
 

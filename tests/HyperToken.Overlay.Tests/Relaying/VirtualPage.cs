@@ -39,10 +39,10 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     public RelayMachine? Relay => _connection?.Relay;
 
-    /// <summary>The payloads that it has heard, by their senders.</summary>
+    /// <summary>The received payloads, by sender.</summary>
     public Dictionary<string, List<int>> PayloadsBySender { get; } = [];
 
-    /// <summary>The arrivals, changes, departures, losses and refusals that it was told of.</summary>
+    /// <summary>The arrivals, changes, departures, losses and refusals that the page was notified of.</summary>
     public List<string> Events { get; } = [];
 
     /// <summary>The state when it first entered.</summary>
@@ -78,7 +78,7 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     public void Broadcast() => Client.Broadcast("number", Encoding.UTF8.GetBytes($"{++Broadcasts}"), _network.Now);
 
-    /// <summary>Broadcasts the next number with so many more bytes in a field beside it.</summary>
+    /// <summary>Broadcasts the next number with a padding field of the given length.</summary>
     public void Broadcast(int padding) =>
         Client.Broadcast("number", Encoding.UTF8.GetBytes($"{++Broadcasts},\"padding\":\"{new string('x', padding)}\""), _network.Now);
 

@@ -101,7 +101,7 @@ public sealed class StatusMessageTests
     [InlineData(1, 1000, 1000)]
     [InlineData(0.2, 150, 250)]
     [InlineData(0, 0, 0)]
-    public void A_question_should_be_for_its_share_of_the_peers(double share, int least, int most)
+    public void A_status_request_should_address_its_share_of_the_peers(double share, int least, int most)
     {
         var question = StatusQuestion.TryRead(Message(new StatusQuestion(4711, share).ToPayload()))!;
 

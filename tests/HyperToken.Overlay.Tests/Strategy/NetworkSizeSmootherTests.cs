@@ -63,7 +63,7 @@ public sealed class NetworkSizeSmootherTests
     }
 
     [Fact]
-    public void More_that_were_counted_should_be_believed_at_once_and_fewer_slowly()
+    public void An_exact_count_should_raise_the_size_at_once_and_lower_it_slowly()
     {
         foreach (var count in new[] { 10, 11, 30 })
         {
@@ -100,7 +100,7 @@ public sealed class NetworkSizeSmootherTests
     [Theory]
     [InlineData(0)]
     [InlineData(int.MinValue)]
-    public void Nobody_should_count_as_the_peer_itself(int sample)
+    public void A_sample_below_one_should_count_as_one(int sample)
     {
         _smoother.Add(sample, isExact: false);
         _smoother.Add(sample, isExact: true);
@@ -108,7 +108,7 @@ public sealed class NetworkSizeSmootherTests
     }
 
     [Fact]
-    public void The_largest_there_is_should_be_borne()
+    public void The_largest_sample_should_not_overflow()
     {
         for (var i = 0; i < 100; i++)
             _smoother.Add(i % 2 == 0 ? int.MaxValue : 1, isExact: i % 3 == 0);

@@ -22,7 +22,7 @@ public sealed class StrategySelectorPropertyTests
         });
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 300)]
-    public Property The_same_with_a_table_that_is_complete_at_times() =>
+    public Property A_mix_of_estimates_and_exact_counts_should_change_the_strategy_twice_at_most() =>
         Prop.ForAll(Sizes(), OverlayArbitraries.Seeds(), (peers, seed) =>
         {
             var estimates = new NoisyEstimates(seed);
@@ -59,7 +59,7 @@ public sealed class StrategySelectorPropertyTests
             });
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 500, EndSize = 500)]
-    public Property Whatever_comes_a_change_should_be_told_once_and_after_the_dwell_time() => Prop.ForAll(Programs(), program =>
+    public Property Any_change_should_be_reported_once_and_only_after_the_dwell_time() => Prop.ForAll(Programs(), program =>
     {
         var selector = new StrategySelector(Settings);
         var now = Instant.Zero;

@@ -37,7 +37,7 @@ public sealed class BandwidthMeterTests
     }
 
     [Fact]
-    public void A_line_that_carries_more_again_should_recover()
+    public void The_estimate_should_recover_when_the_throughput_rises_again()
     {
         Run(seconds: 3, _ => (5_000, Backlog));
         Assert.InRange(Run(seconds: 1, _ => (100_000, 0))!.Value, 50_000, 200_000);

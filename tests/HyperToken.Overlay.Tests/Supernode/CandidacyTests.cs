@@ -8,7 +8,7 @@ public sealed class CandidacyTests
     private readonly Candidacy _candidacy = new([Ids.Peer(0), Ids.Peer(1), Ids.Peer(2)], Instant.Zero);
 
     [Fact]
-    public void More_should_have_to_want_it_than_not()
+    public void A_candidacy_should_need_more_votes_for_than_against()
     {
         Assert.False(_candidacy.IsConfirmed);
         _candidacy.RecordVote(Ids.Peer(0).Id, isConfirmed: true);
@@ -21,7 +21,7 @@ public sealed class CandidacyTests
     }
 
     [Fact]
-    public void Nobody_should_count_twice_or_unasked()
+    public void Duplicate_and_unsolicited_votes_should_not_count()
     {
         _candidacy.RecordVote(Ids.Peer(0).Id, isConfirmed: false);
         _candidacy.RecordVote(Ids.Peer(1).Id, isConfirmed: true);

@@ -23,7 +23,7 @@ public sealed class ChosenSupernodesTests
     }
 
     [Fact]
-    public void Whoever_has_answered_should_be_told_with_each_heartbeat_that_the_leaf_is_there()
+    public void Each_attached_supernode_should_get_a_heartbeat()
     {
         Attach(3);
         _now += 1.2 * Settings.HeartbeatInterval;
@@ -118,7 +118,7 @@ public sealed class ChosenSupernodesTests
     }
 
     [Fact]
-    public void Where_there_is_no_room_another_should_be_asked()
+    public void Another_supernode_should_be_asked_if_the_first_is_full()
     {
         Know(5);
         _attachments.Fill(_directory, Turns.Of(_now, _output));
@@ -130,7 +130,7 @@ public sealed class ChosenSupernodesTests
     }
 
     [Fact]
-    public void Whoever_was_full_should_be_asked_again_for_it_may_be_the_only_one()
+    public void A_full_supernode_should_be_asked_again_because_it_may_be_the_only_one()
     {
         Know(1);
         _attachments.Fill(_directory, Turns.Of(_now, _output));
@@ -166,7 +166,7 @@ public sealed class ChosenSupernodesTests
         var (told, register) = Assert.Single(Asked());
         Assert.Equal((old.Id, false), (told.Id, register.IsPrimary));
 
-        // A late answer to an earlier question does not bring it back.
+        // A late response to an earlier request does not reattach the supernode.
         Answer(old, RegisterOutcome.Primary, leaves: 90);
         Assert.Equal(moved.Value.To.Id, _attachments.ToContacts()[0].Id);
     }

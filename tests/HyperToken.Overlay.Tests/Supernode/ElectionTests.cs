@@ -23,7 +23,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void Whoever_was_not_heard_of_lately_should_be_passed_over()
+    public void A_rival_that_was_not_seen_recently_should_be_ignored()
     {
         var self = new Rival(Ids.Peer(0), 0.5f);
         _election.AddRival(new Rival(Ids.Peer(1), 0.9f), new Instant(10));

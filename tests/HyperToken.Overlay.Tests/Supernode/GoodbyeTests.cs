@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Supernode;
 
-/// <summary>A supernode stops in order, as in a rolling update, while one of its leaves publishes.</summary>
+/// <summary>A supernode shuts down gracefully, as in a rolling update, while one of its leaves publishes.</summary>
 public sealed class GoodbyeTests
 {
     private static readonly TimeSpan FewHops = TimeSpan.FromMilliseconds(60);

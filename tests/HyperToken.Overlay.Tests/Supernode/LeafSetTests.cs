@@ -25,7 +25,7 @@ public sealed class LeafSetTests
     }
 
     [Fact]
-    public void A_heartbeat_should_change_nothing_and_a_change_should_be_told()
+    public void A_heartbeat_should_change_nothing_and_a_change_should_be_reported()
     {
         Register(0, isPrimary: true);
         Assert.Equal((RegisterOutcome.Primary, false), Register(0, isPrimary: true));
@@ -45,7 +45,7 @@ public sealed class LeafSetTests
     }
 
     [Fact]
-    public void Whoever_asks_for_more_than_there_is_room_for_should_stay_what_it_is()
+    public void A_leaf_should_keep_its_status_when_all_primary_slots_are_taken()
     {
         Register(3, isPrimary: false);
         for (var i = 0; i < 3; i++)
@@ -56,7 +56,7 @@ public sealed class LeafSetTests
     }
 
     [Fact]
-    public void Whoever_is_silent_for_three_heartbeats_should_be_attached_no_longer()
+    public void A_leaf_that_misses_three_heartbeats_should_be_detached()
     {
         Register(0, isPrimary: true);
         Register(1, isPrimary: false);

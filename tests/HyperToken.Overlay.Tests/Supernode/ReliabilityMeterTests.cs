@@ -12,10 +12,10 @@ public sealed class ReliabilityMeterTests
     private readonly ReliabilityMeter _meter = new();
 
     [Fact]
-    public void Nothing_measured_should_be_no_failure() => Assert.Equal(0, _meter.FailureRate(Start));
+    public void The_failure_rate_should_be_zero_without_measurements() => Assert.Equal(0, _meter.FailureRate(Start));
 
     [Fact]
-    public void Successes_alone_should_be_no_failure()
+    public void The_failure_rate_should_be_zero_with_only_successes()
     {
         Add(100, 0, Start);
         Assert.Equal(0, _meter.FailureRate(Start));
@@ -36,7 +36,7 @@ public sealed class ReliabilityMeterTests
     }
 
     [Fact]
-    public void What_was_long_ago_should_count_less_than_what_is_now()
+    public void Old_outcomes_should_count_less_than_recent_ones()
     {
         // A third is left after ten minutes.
         Add(0, 1_000, Start);

@@ -68,7 +68,7 @@ public sealed class RolePropertyTests
         (1, from who in Whos from frame in Frames select (Action<RoleRig>)(rig => Flood(rig, who, frame))));
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 400, EndSize = 400)]
-    public Property Whatever_comes_the_role_should_be_one_and_every_list_bounded() =>
+    public Property Any_input_should_leave_exactly_one_role_and_every_list_bounded() =>
         Prop.ForAll(Inputs.ArrayOf().ToArbitrary(), Whos.ToArbitrary(), (inputs, seed) =>
         {
             var rig = new RoleRig();

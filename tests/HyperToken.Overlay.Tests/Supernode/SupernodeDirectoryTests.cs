@@ -26,7 +26,7 @@ public sealed class SupernodeDirectoryTests
     }
 
     [Fact]
-    public void A_few_should_be_named_each_once_and_not_the_one_who_asks_nor_the_stale()
+    public void Referrals_should_be_distinct_and_exclude_the_requester_and_stale_supernodes()
     {
         for (var i = 0; i < 6; i++)
             Hear(i, leaves: 1, at: i < 2 ? 0 : 10);
@@ -40,7 +40,7 @@ public sealed class SupernodeDirectoryTests
     }
 
     [Fact]
-    public void Whoever_was_sent_somewhere_should_count_there_until_it_tells_its_load_itself()
+    public void A_referral_should_count_as_load_until_the_supernode_reports_its_own()
     {
         Hear(0, leaves: 5);
         _directory.CountReferral(Ids.Peer(0).Id);
@@ -66,7 +66,7 @@ public sealed class SupernodeDirectoryTests
     }
 
     [Fact]
-    public void The_longest_unheard_of_should_be_forgotten_at_the_limit()
+    public void The_least_recently_seen_supernode_should_be_evicted_at_the_limit()
     {
         for (var i = 0; i < SupernodeDirectory.MaxKnown + 10; i++)
             Hear(i, leaves: 0, at: i);

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Tests.Supernode;
 public sealed class SupernodePresetTests
 {
     [Fact]
-    public void Standard_should_be_the_defaults_and_these_the_seeds()
+    public void The_standard_preset_should_have_the_defaults_of_the_original_design()
     {
         Assert.Equal(new SupernodeSettings(), SupernodePreset.Named("standard").Settings);
         var settings = new SupernodeSettings();
@@ -17,7 +17,7 @@ public sealed class SupernodePresetTests
     }
 
     [Fact]
-    public void Quick_should_let_a_young_peer_with_one_link_serve()
+    public void The_quick_preset_should_let_a_young_peer_with_one_link_serve()
     {
         var quick = SupernodePreset.Named("quick").Settings;
         var young = new NodeStats(TimeSpan.FromSeconds(6), quick.Bandwidth, 0, 1);

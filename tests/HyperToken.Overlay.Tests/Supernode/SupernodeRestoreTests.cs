@@ -8,7 +8,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Tests.Supernode;
 
 /// <summary>
-/// A role that is restored after a crash while the rest of the peer continued, and a leaf that found no supernode with room or
+/// A role that is restored after a crash while the rest of the peer continued, and a leaf that found only full supernodes or
 /// lost all it knew.
 /// </summary>
 public sealed class SupernodeRestoreTests
@@ -90,7 +90,7 @@ public sealed class SupernodeRestoreTests
     }
 
     [Fact]
-    public void A_leaf_should_ask_again_where_all_it_knows_had_no_room()
+    public void A_leaf_should_retry_if_all_known_supernodes_were_full()
     {
         _role.Handle(new RoleStarted([Ids.Peer(1)], RoutingStrategy.Supernode, IsServer: false), Instant.Zero, _output);
         Assert.Single(_output.TakeSent<RegisterFrame>());
@@ -103,7 +103,7 @@ public sealed class SupernodeRestoreTests
     }
 
     [Fact]
-    public void Who_lost_everybody_and_elected_itself_should_still_tell_the_supernodes_it_knew()
+    public void An_isolated_peer_that_elected_itself_should_announce_itself_to_the_supernodes_it_knew()
     {
         var (seed, supernode) = (Ids.Peer(1), Ids.Peer(2));
         _role.Handle(new RoleStarted([seed], RoutingStrategy.Supernode, IsServer: false), Instant.Zero, _output);

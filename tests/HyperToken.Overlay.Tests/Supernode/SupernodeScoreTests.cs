@@ -24,7 +24,7 @@ public sealed class SupernodeScoreTests
         Assert.Equal(0, SupernodeScore.Of(new NodeStats(TimeSpan.Zero, 0, 1, 0), Minima));
 
     [Fact]
-    public void Each_part_should_have_the_weight_of_the_seed()
+    public void Each_part_should_have_the_weight_of_the_original_design()
     {
         AssertScore(0.75, Best with { Uptime = TimeSpan.Zero });
         AssertScore(0.70, Best with { BandwidthOut = 0 });
@@ -34,10 +34,10 @@ public sealed class SupernodeScoreTests
     }
 
     [Fact]
-    public void The_minima_alone_should_give_half_of_what_they_are_for() => AssertScore((0.7 / 2) + 0.3, AtMinima);
+    public void Exactly_the_minima_should_give_half_of_their_weights() => AssertScore((0.7 / 2) + 0.3, AtMinima);
 
     [Fact]
-    public void The_score_should_follow_the_formula_of_the_seed() =>
+    public void The_score_should_follow_the_formula_of_the_original_design() =>
 
         // 0.25 · 45 min / 2 h + 0.30 · 200 / 1000 KB/s + 0.30 · (1 - 0.1) + 0.15 · 6 / 20
         AssertScore(0.09375 + 0.06 + 0.27 + 0.045, new NodeStats(TimeSpan.FromMinutes(45), 200_000, 0.1, 6));
@@ -58,7 +58,7 @@ public sealed class SupernodeScoreTests
     [InlineData(double.NegativeInfinity, 0)]
     [InlineData(-1, 0)]
     [InlineData(double.PositiveInfinity, 1_000_000)]
-    public void A_bandwidth_that_cannot_be_should_count_as_none_or_as_very_much(double said, double counted)
+    public void An_invalid_bandwidth_should_be_clamped(double said, double counted)
     {
         Assert.Equal(
             SupernodeScore.Of(Best with { BandwidthOut = counted }, Minima), SupernodeScore.Of(Best with { BandwidthOut = said }, Minima));
@@ -71,7 +71,7 @@ public sealed class SupernodeScoreTests
     [InlineData(7, 1)]
     [InlineData(-3, 0)]
     [InlineData(double.NegativeInfinity, 0)]
-    public void A_failure_rate_that_cannot_be_should_count_as_all_or_none(double said, double counted) =>
+    public void An_invalid_failure_rate_should_be_clamped(double said, double counted) =>
         Assert.Equal(
             SupernodeScore.Of(Best with { FailureRate = counted }, Minima), SupernodeScore.Of(Best with { FailureRate = said }, Minima));
 

@@ -18,7 +18,7 @@ public sealed class SupernodeTargetTests
     [InlineData(4_970, 71)]
     [InlineData(10_000, 143)]
     [InlineData(100_000, 1_429)]
-    public void The_target_should_be_the_most_of_the_three_and_no_more_than_there_are(int peers, int target) =>
+    public void The_target_should_be_the_largest_of_its_three_lower_bounds_and_at_most_the_network_size(int peers, int target) =>
         Assert.Equal(target, SupernodeTarget.Of(peers, Settings));
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class SupernodeTargetTests
         Assert.Throws<ArgumentOutOfRangeException>(() => SupernodeTarget.Of(peers, Settings));
 
     [Fact]
-    public void Leaves_should_find_room_at_the_target_with_three_in_ten_supernodes_gone()
+    public void The_target_should_have_capacity_for_all_leaves_after_three_in_ten_supernodes_fail()
     {
         foreach (var peers in new[] { 100, 1_000, 10_000, 100_000 })
             Assert.True(SupernodeTarget.Of(peers, Settings) * 0.7 * Settings.MaxLeaves >= peers);

@@ -36,7 +36,7 @@ public sealed class UndialableLeafTests
         Assert.Empty(_output.TakeSent<CandidateFrame>());
     }
 
-    /// <summary>The application may ask something as soon as it hears of the join, and the peer has to know whom to ask by then.</summary>
+    /// <summary>The application may send a request as soon as the join is reported, so the peer must know its supernode by then.</summary>
     [Fact]
     public void It_should_publish_its_supernode_before_it_reports_the_join()
     {

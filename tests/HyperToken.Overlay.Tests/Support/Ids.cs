@@ -30,7 +30,7 @@ internal static class Ids
 
     /// <summary>
     /// Returns an id in a bucket of another peer. Each value of <paramref name="rest"/> gives a different one, as far as the
-    /// bucket has room.
+    /// bucket has enough ids.
     /// </summary>
     public static PeerId InBucket(PeerId self, int bucket, int rest) =>
         At(Number(self) ^ ((BigInteger.One << bucket) | (new BigInteger(rest) & ((BigInteger.One << bucket) - 1))));

@@ -46,7 +46,7 @@ internal sealed class VirtualNode : IPeerOutput
     /// </summary>
     public Func<Frame, Frame?>? Lie { get; set; }
 
-    /// <summary>Collects the peers that this node looks up others or claims at, if set.</summary>
+    /// <summary>If set, collects the peers that this node queries for contacts or claims.</summary>
     public HashSet<PeerId>? Asked { get; set; }
 
     public List<EnvelopeBody> Delivered { get; } = [];

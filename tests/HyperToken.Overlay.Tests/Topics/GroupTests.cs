@@ -119,7 +119,8 @@ public sealed class GroupTests
     [InlineData("falls silent", 2, 10, true)]
     [InlineData("stops", 0, 1, true)]
     [InlineData("has left before", 0, 1, false)]
-    public void Another_member_should_get_the_message_if_the_first(string fault, int notBefore, int within, bool isMarked)
+    public void Another_member_should_get_the_message_if_the_first_fails_to_confirm_it(
+        string fault, int notBefore, int within, bool isMarked)
     {
         var (network, nodes) = StartGroup(2, haveWorkers: fault != "is late, and of an earlier version");
         nodes[0].Dispatch("for the first");

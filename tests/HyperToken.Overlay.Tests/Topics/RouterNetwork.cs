@@ -160,7 +160,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
             Broadcasts.Add(text);
     });
 
-    /// <summary>Does what the log does when the group's subscription has a message.</summary>
+    /// <summary>Simulates the log delivering a message to the group's subscription.</summary>
     public long Dispatch(string text)
     {
         var message = new EnvelopeBody(Id, 1, 1, 0, TopicMessage.MessageType, PayloadOf(Dispatches!.Key.Topic, text));

@@ -77,7 +77,7 @@ public sealed class TopicInboxTests
         for (ulong sequence = 3; sequence < 103; sequence++)
             Hear(sequence, "long", bytes: 1 << 20);
 
-        // Room for 64 of them, and then none has to wait any more.
+        // The buffer holds 64 of these messages. Then the inbox gives up the gap and delivers them all.
         Assert.Equal(101, _delivered.Count);
         Assert.Equal(1, _inbox.GapsGivenUp);
     }

@@ -26,7 +26,7 @@ public sealed class FrameCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_frame_should_have_its_bytes_for_good(FrameKind kind)
+    public void The_encoding_of_a_frame_should_never_change(FrameKind kind)
     {
         var (frame, hex) = GoldenFrames.All[kind];
         Assert.Equal(kind, frame.Kind);

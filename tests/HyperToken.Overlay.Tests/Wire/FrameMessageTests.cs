@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Tests.Wire;
 public sealed class FrameMessageTests
 {
     [Fact]
-    public void A_question_should_have_a_whole_target_and_a_count_from_1_to_255()
+    public void A_query_should_have_a_whole_target_and_a_count_from_1_to_255()
     {
         Assert.Equal(FrameError.None, Decode(FrameKind.FindNode, Find(32, 1)));
         Assert.Equal(FrameError.None, Decode(FrameKind.FindNode, Find(32, 255)));

@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Tests.Wire;
 public sealed class RecordFrameTests
 {
     [Fact]
-    public void A_record_should_have_a_kind_a_whole_key_and_a_life()
+    public void A_record_should_have_a_kind_a_whole_key_and_a_time_to_live()
     {
         AssertRecord(FrameError.None, static _ => { });
         AssertRecord(FrameError.None, static record => record.Kind = 255);

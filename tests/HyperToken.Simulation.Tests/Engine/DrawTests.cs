@@ -10,7 +10,7 @@ public sealed class DrawTests
     [InlineData(1UL, 0UL, 0UL, 0x44E5B98100C67FB0UL)]
     [InlineData(7UL, 123UL, 456UL, 0x9D1022BD625BF88FUL)]
     [InlineData(ulong.MaxValue, ulong.MaxValue, ulong.MaxValue, 0x595B17F487C0E71BUL)]
-    public void What_is_drawn_is_the_same_on_every_machine(ulong seed, ulong a, ulong b, ulong expected) =>
+    public void Random_draws_are_the_same_on_every_machine(ulong seed, ulong a, ulong b, ulong expected) =>
         Assert.Equal(expected, Draw.Bits(seed, a, b));
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class DrawTests
     [InlineData(0.01)]
     [InlineData(0.5)]
     [InlineData(0.99)]
-    public void So_many_draws_stay_below_a_threshold_as_its_probability_says(double probability)
+    public void The_share_of_draws_below_a_threshold_matches_its_probability(double probability)
     {
         const int Count = 100_000;
         var below = Enumerable.Range(0, Count).Count(i => Draw.Bits(5, 6, (ulong)i) < Draw.Threshold(probability));

@@ -29,7 +29,7 @@ public sealed class EventCalendarTests
     }
 
     [Fact]
-    public void What_was_entered_from_afar_and_from_near_comes_together()
+    public void Events_scheduled_early_and_late_for_one_window_are_returned_together()
     {
         _calendar.Add(5_000, Event(1));
         Take(4_000);

@@ -27,7 +27,7 @@ public sealed class EventLoopTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void What_is_thrown_where_the_run_looks_at_the_workers_ends_the_loop_and_reaches_the_caller(int workers)
+    public void An_exception_in_the_stop_condition_ends_the_loop_and_reaches_the_caller(int workers)
     {
         var loop = Loop(workers);
         Assert.Throws<IOException>(() =>
@@ -40,7 +40,7 @@ public sealed class EventLoopTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void What_a_peer_throws_is_called_a_defect(int threads)
+    public void An_exception_in_a_peer_is_reported_as_a_defect(int threads)
     {
         var world = new SimulationWorld(Fault.Quiet with { Threads = threads });
         world.Commands.Add(1, world.Loop.Now, new PeerCommand.Join([]));

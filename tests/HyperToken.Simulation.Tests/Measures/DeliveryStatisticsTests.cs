@@ -13,7 +13,7 @@ public sealed class DeliveryStatisticsTests
     public DeliveryStatisticsTests() => _world.Deliveries = new DeliveryLog(Peers, 2);
 
     [Fact]
-    public void Percentiles_are_the_value_that_so_many_do_not_exceed()
+    public void Percentiles_use_the_nearest_rank()
     {
         Publish(0);
         for (var peer = 1; peer < Peers; peer++)

@@ -12,7 +12,7 @@ public sealed class EvennessTests
     public void Where_one_does_everything_the_rest_do_nothing() => AssertLoad(0.75, 4, Evenness.Of([0, 12, 0, 0]));
 
     [Fact]
-    public void In_between_it_is_half_the_mean_difference() => AssertLoad(0.25, 1.6, Evenness.Of([4, 1, 3, 2]));
+    public void An_uneven_load_gives_half_the_relative_mean_difference() => AssertLoad(0.25, 1.6, Evenness.Of([4, 1, 3, 2]));
 
     [Fact]
     public void Where_nobody_does_anything_it_is_zero()

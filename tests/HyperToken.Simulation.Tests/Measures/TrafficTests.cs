@@ -38,7 +38,7 @@ public sealed class TrafficTests
     }
 
     [Fact]
-    public void What_repair_sends_is_a_payload_and_known_as_repairs()
+    public void A_repair_frame_counts_as_both_a_payload_and_a_repair()
     {
         _traffic.Sent(Payload(BroadcastPlan.Tree));
         _traffic.Sent(Payload(BroadcastPlan.Repair));

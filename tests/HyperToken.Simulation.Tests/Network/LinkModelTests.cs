@@ -74,7 +74,7 @@ public sealed class LinkModelTests
     [InlineData(0.01)]
     [InlineData(0.2)]
     [InlineData(0.99)]
-    public void So_many_frames_get_lost_as_the_options_say(double loss)
+    public void Frames_are_lost_at_the_configured_rate(double loss)
     {
         const int Count = 100_000;
         var model = new LinkModel(Options with { Loss = loss });
@@ -104,7 +104,7 @@ public sealed class LinkModelTests
     }
 
     [Fact]
-    public void What_is_sent_to_or_by_a_slow_peer_travels_longer()
+    public void Frames_to_or_from_a_slow_peer_take_longer()
     {
         var slow = new LinkModel(Options with { SlowPeers = new SlowPeerOptions(0.2, 7.5) });
         var usual = new LinkModel(Options);

@@ -25,7 +25,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
-    public void A_one_way_partition_lets_in_and_not_out()
+    public void A_one_way_partition_blocks_only_outgoing_frames()
     {
         var twoWay = Started(Options);
         var oneWay = Started(Options with { IsOneWay = true });
@@ -61,7 +61,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
-    public void Two_peers_are_separated_only_if_they_are_for_the_whole_time()
+    public void Two_peers_are_separated_only_if_the_partition_lasts_the_whole_time()
     {
         var partition = Started(Options with { IsOneWay = true });
         var isInPart = PartOf(Started(Options));

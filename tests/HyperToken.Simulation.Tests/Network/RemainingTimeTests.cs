@@ -15,7 +15,7 @@ public sealed class RemainingTimeTests
     [InlineData(1, 1, 0.02)]
     [InlineData(2, 0.63662, 0.01)]
     [InlineData(0.5, 3, 0.1)]
-    public void What_is_left_is_long_where_some_stays_are_very_long(double shape, double expected, double tolerance)
+    public void The_mean_remaining_time_is_long_if_some_sessions_are_very_long(double shape, double expected, double tolerance)
     {
         var remaining = new RemainingTime(Quantiles.Weibull(Mean, shape, 1, 1L << 50));
         var mean = Enumerable.Range(0, 200_000).Average(i => (double)remaining.At(Draw.Bits(3, 4, (ulong)i)));
@@ -23,7 +23,7 @@ public sealed class RemainingTimeTests
     }
 
     [Fact]
-    public void What_is_left_of_an_exponential_stay_is_exponential()
+    public void The_remaining_time_of_an_exponential_session_is_exponential()
     {
         var remaining = new RemainingTime(Quantiles.Weibull(Mean, 1, 1, 1L << 50));
         var drawn = Enumerable.Range(0, 100_001).Select(i => remaining.At(Draw.Bits(3, 5, (ulong)i))).Order().ToArray();
@@ -32,7 +32,7 @@ public sealed class RemainingTimeTests
     }
 
     [Fact]
-    public void Something_is_always_left()
+    public void The_remaining_time_is_always_positive()
     {
         var remaining = new RemainingTime(Quantiles.Weibull(0, 1, 0, 1L << 50));
         Assert.All(new[] { 0UL, 1UL << 63, ulong.MaxValue }, bits => Assert.Equal(1, remaining.At(bits)));

@@ -137,7 +137,7 @@ public sealed class SimulationOptionsValidatorTests
 
     [Theory]
     [MemberData(nameof(Wrong))]
-    public void What_cannot_be_simulated_is_refused_by_the_fields_name(string field, SimulationOptions options)
+    public void Invalid_options_are_refused_with_the_name_of_the_field(string field, SimulationOptions options)
     {
         var refused = Assert.Throws<SimulationOptionsException>(() => SimulationOptionsValidator.Check(options));
 
@@ -148,7 +148,7 @@ public sealed class SimulationOptionsValidatorTests
 
     [Theory]
     [MemberData(nameof(Right))]
-    public void What_can_be_simulated_is_not(SimulationOptions options) =>
+    public void Valid_options_are_accepted(SimulationOptions options) =>
         Assert.Null(Record.Exception(() => SimulationOptionsValidator.Check(options)));
 
     private static UniformLatency Uniform(double min, double max) => new(TimeSpan.FromMilliseconds(min), TimeSpan.FromMilliseconds(max));

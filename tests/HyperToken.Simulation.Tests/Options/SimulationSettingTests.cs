@@ -77,7 +77,7 @@ public sealed class SimulationSettingTests
 
     [Theory]
     [MemberData(nameof(Values))]
-    public void A_text_sets_what_it_says_and_is_what_is_written_of_it(string name, string text, SimulationOptions expected)
+    public void A_setting_round_trips_through_its_text(string name, string text, SimulationOptions expected)
     {
         var setting = SimulationSettings.Find(name)!;
 
@@ -142,7 +142,7 @@ public sealed class SimulationSettingTests
     [InlineData("large", "1000000@1")]
     [InlineData("seed", "-1")]
     [InlineData("duration", "soon")]
-    public void What_cannot_be_read_is_refused_with_what_is_allowed(string name, string text)
+    public void An_invalid_text_is_refused_with_the_allowed_values(string name, string text)
     {
         var setting = SimulationSettings.Find(name)!;
 

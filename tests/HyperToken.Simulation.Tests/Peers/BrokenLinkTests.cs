@@ -17,7 +17,7 @@ public sealed class BrokenLinkTests
     }
 
     [Fact]
-    public void The_news_of_a_link_does_not_pass_a_partition_and_whoever_opened_it_gives_up()
+    public void A_link_opened_across_a_partition_never_reaches_the_other_side_and_is_given_up()
     {
         var options = new SimulationOptions
         {
@@ -49,7 +49,7 @@ public sealed class BrokenLinkTests
     }
 
     [Fact]
-    public void Who_has_links_to_a_machine_that_started_anew_hears_that_they_are_gone()
+    public void Links_to_a_restarted_machine_are_reset()
     {
         var options = Fault.Quiet with { Broadcasts = 0, Churn = new ChurnOptions(TimeSpan.FromHours(1000), TimeSpan.Zero) };
         var run = new SimulationRun(options, null, default);

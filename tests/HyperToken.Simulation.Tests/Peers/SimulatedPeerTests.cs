@@ -46,7 +46,7 @@ public sealed class SimulatedPeerTests
     }
 
     [Fact]
-    public void Frames_of_a_narrow_line_leave_one_after_the_other()
+    public void Limited_bandwidth_sends_frames_one_after_the_other()
     {
         var world = Joining(Options with { Topology = Topology.Naive, Bandwidth = 10_000, Size = 1_000 });
         world.Commands.Add(2, world.Loop.Now, new PeerCommand.Join([world.Contacts[0]]));
@@ -65,7 +65,7 @@ public sealed class SimulatedPeerTests
     }
 
     [Fact]
-    public void Frames_that_arrive_together_should_come_through_a_narrow_line_one_after_the_other()
+    public void Limited_bandwidth_should_queue_frames_that_arrive_together()
     {
         var world = Joining(Options with { Bandwidth = 10_000, Broadcasts = 3 });
         Run(world, until: 5_000_000);
@@ -81,14 +81,14 @@ public sealed class SimulatedPeerTests
 
         Run(world, until: arrival.Micros + 1_000_000);
 
-        // The first one had the line for itself, so it was not delayed.
+        // The first frame had the whole bandwidth, so it was not delayed.
         var length = FrameCodec.LengthOf(frames[0]);
         long[] expected = [Latency, Latency + (length * 100L), Latency + (length * 200L)];
         Assert.Equal(expected, frames.Select((_, number) => (long)world.Deliveries.Micros(0, number)));
     }
 
     [Fact]
-    public void Whose_first_frame_gets_lost_is_linked_all_the_same()
+    public void A_link_opens_even_if_its_first_frame_is_lost()
     {
         var world = Joining(Options with { Loss = 0.99 });
         Assert.DoesNotContain(world.Workers[0].Pending(), item => item.Content is FindNodeFrame);
@@ -97,7 +97,7 @@ public sealed class SimulatedPeerTests
     }
 
     [Fact]
-    public void Who_has_crashed_takes_nothing_and_whoever_comes_back_knows_nothing()
+    public void A_crashed_peer_receives_nothing_and_restarts_without_contacts()
     {
         var world = Joining(Options);
         Run(world, until: 3_000_000);
@@ -118,7 +118,7 @@ public sealed class SimulatedPeerTests
     }
 
     [Fact]
-    public void Who_is_down_publishes_nothing()
+    public void A_peer_that_is_down_publishes_nothing()
     {
         var world = Joining(Options);
         world.Deliveries = new DeliveryLog(3, 1);

@@ -8,7 +8,7 @@ public sealed class LinkSumTests
     [InlineData(1)]
     [InlineData(5.4)]
     [InlineData(20)]
-    public void So_many_links_as_fit_have_that_percentile(double links) =>
+    public void LinksWithin_is_the_inverse_of_P99Of(double links) =>
         Assert.Equal(links, LinkSum.LinksWithin(LinkSum.P99Of(links)), 9);
 
     [Fact]

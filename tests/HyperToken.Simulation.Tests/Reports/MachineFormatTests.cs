@@ -48,7 +48,7 @@ public sealed class MachineFormatTests
         ResultsJson.Format([WithLookups]));
 
     [Fact]
-    public void A_stopped_run_says_so_and_has_null_for_what_it_has_not()
+    public void A_stopped_run_says_so_and_has_null_for_missing_figures()
     {
         var json = ResultsJson.Format([Sample.Stopped()]);
 
@@ -85,7 +85,7 @@ public sealed class MachineFormatTests
     }
 
     [Fact]
-    public void What_a_scenario_calls_a_run_is_quoted_in_the_csv_where_it_has_to_be()
+    public void A_case_name_is_quoted_in_the_csv_where_necessary()
     {
         var lines = ResultsCsv.Format([Sample.Result() with { Case = "links, \"ten\" at once" }]).Split('\n');
 
@@ -93,7 +93,7 @@ public sealed class MachineFormatTests
     }
 
     [Fact]
-    public void In_the_csv_what_a_stopped_run_has_not_is_empty()
+    public void Missing_figures_of_a_stopped_run_are_empty_in_the_csv()
     {
         var lines = ResultsCsv.Format([Sample.Stopped()]).Split('\n');
 

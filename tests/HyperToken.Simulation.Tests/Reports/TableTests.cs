@@ -9,7 +9,7 @@ namespace HyperToken.Simulation.Tests.Reports;
 public sealed class TableTests
 {
     [Fact]
-    public void The_seeds_table_has_a_line_for_each_result()
+    public void The_results_table_has_a_line_for_each_result()
     {
         var table = SimulationBatch.FormatResultsTable([Sample.Result(100, Topology.Naive), Sample.Result(10_000)]);
 
@@ -39,7 +39,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public void A_stopped_run_is_marked_and_what_it_has_not_is_a_dash()
+    public void A_stopped_run_is_marked_and_its_missing_figures_are_dashes()
     {
         var table = SimulationBatch.FormatResultsTable([Sample.Result(), Sample.Stopped(2_000)]);
 
@@ -52,7 +52,7 @@ public sealed class TableTests
     [InlineData(0.99999996, "99.9999 %")]
     [InlineData(0.29, "29.00 %")]
     [InlineData(0, "0.00 %")]
-    public void Less_than_all_never_reads_as_all(double delivery, string text) =>
+    public void An_incomplete_delivery_is_never_rounded_to_100_percent(double delivery, string text) =>
         Assert.Contains($" {text} ", SimulationBatch.FormatResultsTable([Sample.Result() with { DeliveryRate = delivery }]));
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class TableTests
         Assert.Contains("Messages and copies are per broadcast and live peer.", Report(Sample.Result()));
 
     [Fact]
-    public void The_seeds_expected_figures_stand_beside_the_measured_ones_with_the_reason_where_they_differ()
+    public void Figures_of_the_original_design_stand_beside_the_measured_ones_with_the_reason_for_a_difference()
     {
         var report = Report(Sample.Result(100) with { Connections = new MinAvgMax(50, 95, 99) });
 
@@ -80,14 +80,14 @@ public sealed class TableTests
     }
 
     [Fact]
-    public void What_was_not_run_has_no_line() => Assert.DoesNotContain("supernode", Report(Sample.Result()));
+    public void A_simulation_that_was_not_run_has_no_line() => Assert.DoesNotContain("supernode", Report(Sample.Result()));
 
     [Fact]
-    public void Sizes_the_seed_does_not_speak_of_are_not_compared() =>
+    public void Sizes_outside_the_original_design_are_not_compared() =>
         Assert.DoesNotContain("Beside the original design", Report(Sample.Result(1_234)));
 
     [Fact]
-    public void Networks_the_seed_does_not_speak_of_are_not_compared() =>
+    public void Networks_outside_the_original_design_are_not_compared() =>
         Assert.DoesNotContain(
             "Beside the original design", SimulationReport.Format([new SimulationOptions { Crash = 0.5 }], [Sample.Result()]));
 

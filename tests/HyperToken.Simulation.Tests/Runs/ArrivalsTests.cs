@@ -12,7 +12,7 @@ public sealed class ArrivalsTests
     private static readonly SimulationOptions Options = Fault.Quiet with { Broadcasts = 2, Build = NetworkBuild.Warm };
 
     [Fact]
-    public void All_is_there_once_everybody_else_has_what_was_published()
+    public void Arrivals_are_complete_once_all_other_peers_have_every_broadcast()
     {
         var world = Started(Options);
         var arrivals = new Arrivals(world, Instant.Never);
@@ -49,7 +49,7 @@ public sealed class ArrivalsTests
     [Theory]
     [InlineData(100, true)]
     [InlineData(60, false)]
-    public void Who_is_cut_off_is_waited_for_unless_it_is_until_the_end(int seconds, bool isExplained)
+    public void A_partitioned_peer_is_awaited_unless_the_partition_outlasts_the_run(int seconds, bool isExplained)
     {
         var options = Options with { Partition = new PartitionOptions(0.5, TimeSpan.Zero, TimeSpan.FromSeconds(seconds)) };
         var world = Started(options);
@@ -97,7 +97,7 @@ public sealed class ArrivalsTests
     }
 
     [Fact]
-    public void A_run_in_which_somebody_stays_without_goes_on_to_its_end()
+    public void A_run_with_a_missing_delivery_continues_to_its_end()
     {
         var options = Fault.Quiet with { Loss = 0.95, Duration = TimeSpan.FromSeconds(2) };
         var run = new SimulationRun(options, null, default);

@@ -14,7 +14,7 @@ public sealed class BroadcastCostTests
 {
     /// <summary>
     /// A simulation of millions of events must not spend its time on garbage collection. Every peer keeps each message for
-    /// repair. A tree additionally needs a frame and a region per payload, and has only a tenth of an epidemic's events to
+    /// repair. A tree additionally needs a frame and a subtree per payload, and has only a tenth of an epidemic's events to
     /// spread this cost over.
     /// </summary>
     [Theory]

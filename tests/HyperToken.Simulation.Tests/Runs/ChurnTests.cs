@@ -94,7 +94,7 @@ public sealed class ChurnTests
     }
 
     [Fact]
-    public void Whoever_comes_back_knows_a_few_others_that_were_up_at_the_start()
+    public void A_returning_peer_gets_bootstrap_peers_that_were_up_at_the_start()
     {
         Contact[] contacts = [.. Enumerable.Range(0, 40).Select(i => new Contact(PeerId.Derive(1, (ulong)i)))];
         int[] up = [.. Enumerable.Range(0, 20)];
@@ -162,7 +162,7 @@ public sealed class ChurnTests
     }
 
     [Fact]
-    public void Who_crashes_for_good_does_not_come_back()
+    public void Churn_does_not_restart_a_permanently_crashed_peer()
     {
         var options = Fault.Quiet with
         {

@@ -19,7 +19,7 @@ public sealed class DeliveryLogTests
     }
 
     [Fact]
-    public void What_was_published_when_and_by_whom_is_known()
+    public void The_log_records_the_time_and_origin_of_each_broadcast()
     {
         Assert.False(_log.IsPublished(0));
         _log.Published(0, origin: 2, new Instant(7));

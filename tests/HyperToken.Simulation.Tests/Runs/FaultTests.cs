@@ -30,7 +30,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public void Who_crashes_at_the_instant_of_sending_sends_and_takes_nothing()
+    public void A_peer_that_crashes_at_the_time_of_the_broadcast_sends_and_receives_nothing()
     {
         var options = Fault.Quiet with { Crash = 0.5, Broadcasts = 1 };
         var run = new SimulationRun(options, null, default);
@@ -47,7 +47,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public void Who_crashes_before_is_missed_by_those_who_stay_and_maintain()
+    public void Maintenance_removes_peers_that_crashed_before_the_broadcasts()
     {
         var result = new GossipSimulator(Fault.Quiet with { Crash = 0.5, CrashBefore = true, Settle = 3 }).Run();
         Assert.Equal(1, result.DeliveryRate);
@@ -121,7 +121,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public void Who_is_cut_off_misses_what_the_others_send_meanwhile_and_that_is_explained()
+    public void Deliveries_missed_because_of_a_partition_count_as_explained()
     {
         var options = Fault.Quiet with { Partition = new PartitionOptions(0.4, TimeSpan.Zero, TimeSpan.FromHours(1)) };
         var result = new GossipSimulator(options).Run();
@@ -145,7 +145,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public void What_gets_lost_was_sent_and_not_received()
+    public void Lost_frames_count_as_sent_but_not_as_received()
     {
         var result = new GossipSimulator(Fault.Quiet with { Plan = BroadcastPlan.Epidemic, Loss = 0.2, Broadcasts = 20 }).Run();
         Assert.InRange(result.CopiesPerPeer!.Value / result.PayloadsSentPerPeer!.Value, 0.79, 0.81);

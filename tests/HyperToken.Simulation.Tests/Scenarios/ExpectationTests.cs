@@ -29,7 +29,7 @@ public sealed class ExpectationTests
         Single("""{ "atMost": { "hopsMax": 7 } }""").Expected.BrokenBy(Sample.Result() with { Hops = null }));
 
     [Fact]
-    public void What_a_run_expects_wins_over_the_defaults_figure_by_figure()
+    public void The_expectations_of_a_run_override_the_defaults_figure_by_figure()
     {
         var runs = Scenario.Parse(
             """
@@ -61,7 +61,7 @@ public sealed class ExpectationTests
     }
 
     [Fact]
-    public void What_a_stopped_run_did_not_reach_breaks_nothing()
+    public void The_limits_of_a_stopped_run_are_not_checked()
     {
         var check = new ExpectationCheck(Scenario.Parse("""{ "atLeast": { "deliveryRate": 1 } }""", "s.json").ToRuns(), [Sample.Stopped()]);
         Assert.Equal(0, check.Checked);

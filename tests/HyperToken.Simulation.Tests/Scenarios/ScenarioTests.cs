@@ -142,7 +142,8 @@ public sealed class ScenarioTests
     [Theory]
     [InlineData("""{ "maxLinks": "none", "duration": "default", "plan": "default" }""")]
     [InlineData("""{ "maxLinks": 128, "duration": 5.5, "plan": "epidemic" }""")]
-    public void What_can_be_left_to_its_default_says_so_by_a_text(string json) => Assert.Single(Scenario.Parse(json, "s.json").ToOptions());
+    public void An_optional_setting_has_a_text_that_selects_its_default(string json) =>
+        Assert.Single(Scenario.Parse(json, "s.json").ToOptions());
 
     [Fact]
     public void Too_many_runs_are_refused()
@@ -157,11 +158,11 @@ public sealed class ScenarioTests
     [InlineData("no-such-file.json")]
     [InlineData("")]
     [InlineData("/")]
-    public void What_cannot_be_read_is_refused_with_the_names_that_can(string path) =>
+    public void An_unreadable_scenario_is_refused_with_the_names_of_the_built_in_ones(string path) =>
         Assert.Contains("seed-batch", Assert.Throws<ScenarioException>(() => Scenario.Load(path)).Message);
 
     [Fact]
-    public void The_seeds_batch_is_built_in()
+    public void The_batch_of_the_original_design_is_built_in()
     {
         var options = Scenario.Load("seed-batch").ToOptions();
 

@@ -20,7 +20,8 @@ public sealed class FaultSearchTests
     /// Here the simulator itself was wrong: links to dead peers stayed open, and all peers in a full mesh went on naming them.
     /// </summary>
     [Fact]
-    public void What_was_once_found_is_not_found_again() => Assert.Empty(new InvariantRun(RandomScenario.PlainOf(20113), default).Run());
+    public void A_random_seed_that_once_failed_keeps_every_invariant() =>
+        Assert.Empty(new InvariantRun(RandomScenario.PlainOf(20113), default).Run());
 
     [Fact]
     public void A_seed_really_sends_packs_chunks_and_contradictions()

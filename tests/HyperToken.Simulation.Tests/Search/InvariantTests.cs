@@ -162,7 +162,7 @@ public sealed class InvariantTests
     }
 
     [Fact]
-    public void Who_was_not_reached_though_nothing_went_wrong_is_found()
+    public void A_missed_delivery_in_a_full_mesh_without_faults_is_found()
     {
         var run = new SimulationRun(Fault.Quiet with { Topology = Topology.Naive, TimeToLive = 1 }, null, default);
         var ledger = new PayloadLedger(run.World);
@@ -177,7 +177,7 @@ public sealed class InvariantTests
     [Theory]
     [InlineData(Overlay.Strategy.BroadcastPlan.Tree, "a tree without faults reaches everybody")]
     [InlineData(Overlay.Strategy.BroadcastPlan.Epidemic, "an epidemic without faults reaches 99.9 %")]
-    public void Who_was_not_reached_by_a_plan_over_tables_is_found(Overlay.Strategy.BroadcastPlan plan, string invariant)
+    public void A_missed_delivery_under_a_plan_that_uses_routing_tables_is_found(Overlay.Strategy.BroadcastPlan plan, string invariant)
     {
         var run = new SimulationRun(Fault.Quiet with { Plan = plan }, null, default);
         var ledger = new PayloadLedger(run.World);
@@ -190,7 +190,7 @@ public sealed class InvariantTests
     }
 
     [Fact]
-    public void Who_misses_in_the_end_what_somebody_has_is_found()
+    public void A_message_that_was_never_repaired_is_found()
     {
         Assert.DoesNotContain(EverybodyHasEverything, FoundInTheEnd(Instant.Zero));
         World.Deliveries!.Forget(7);
@@ -198,7 +198,7 @@ public sealed class InvariantTests
     }
 
     [Fact]
-    public void What_nobody_has_any_more_is_missed_by_nobody()
+    public void A_message_that_no_live_peer_has_does_not_count_as_missing()
     {
         foreach (var peer in World.Peers)
             World.Deliveries!.Forget(peer.Index);
@@ -214,7 +214,7 @@ public sealed class InvariantTests
     [Theory]
     [InlineData(600, false)]
     [InlineData(30, true)]
-    public void Who_was_cut_off_for_longer_than_messages_are_kept_may_miss_them(int seconds, bool isFound)
+    public void A_peer_cut_off_for_longer_than_the_retention_may_miss_messages(int seconds, bool isFound)
     {
         var options = _options with { Partition = new PartitionOptions(0.5, TimeSpan.Zero, TimeSpan.FromSeconds(seconds)) };
         var run = new SimulationRun(options with { Duration = TimeSpan.FromSeconds(1) }, null, default);

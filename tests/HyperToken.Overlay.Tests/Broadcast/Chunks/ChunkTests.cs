@@ -41,7 +41,7 @@ public sealed class ChunkTests
     }
 
     [Fact]
-    public void A_chunk_should_not_pass_for_another_one()
+    public void A_chunk_with_a_changed_index_count_length_or_path_should_not_match()
     {
         var chunks = Chunk.Split(Whole(new RandomSource(5)), First);
         var chunk = chunks[1].Chunk!;

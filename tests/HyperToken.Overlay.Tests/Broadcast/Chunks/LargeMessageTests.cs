@@ -9,7 +9,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Chunks;
 
-/// <summary>Whole networks in which somebody publishes messages that do not fit into one frame.</summary>
+/// <summary>Whole networks in which a peer publishes messages that do not fit into one frame.</summary>
 public sealed class LargeMessageTests
 {
     private const PlanSet Released = PlanSet.Naive | PlanSet.Epidemic | PlanSet.Tree | PlanSet.Supernode;

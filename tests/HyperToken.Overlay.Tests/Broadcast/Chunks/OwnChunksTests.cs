@@ -65,7 +65,7 @@ public sealed class OwnChunksTests
     }
 
     [Fact]
-    public void The_application_should_hear_no_more_of_parts_when_the_message_has_come_whole_meanwhile()
+    public void Parts_should_not_be_reported_after_the_whole_message_has_arrived()
     {
         var film = new EnvelopeBody(Ids.Of(1), 1, 1, 0, "film", new byte[100_000]);
         var chunks = Overlay.Broadcast.Chunks.Chunk.Split(film, first: 1);

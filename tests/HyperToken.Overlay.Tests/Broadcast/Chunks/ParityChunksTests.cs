@@ -38,7 +38,7 @@ public sealed class ParityChunksTests
     }
 
     [Fact]
-    public void A_computed_chunk_should_be_kept_for_others_and_told_to_the_application()
+    public void A_computed_chunk_should_be_kept_for_others_and_reported_to_the_application()
     {
         var chunks = Chunk.Split(Whole(new RandomSource(1), chunks: 60), 41);
         foreach (var chunk in (EnvelopeBody[])[.. ParityChunks.Of(chunks), .. chunks[..^1]])

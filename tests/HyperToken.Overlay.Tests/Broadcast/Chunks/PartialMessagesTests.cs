@@ -56,7 +56,7 @@ public sealed class PartialMessagesTests
     }
 
     [Fact]
-    public void What_never_becomes_whole_should_be_given_up_after_the_repair_window()
+    public void An_incomplete_message_should_be_given_up_after_the_repair_window()
     {
         _partial.Add(Cut(origin: 1)[0], _now, _output);
         Pass(Settings.Window - TimeSpan.FromSeconds(1));
@@ -68,7 +68,7 @@ public sealed class PartialMessagesTests
     }
 
     [Fact]
-    public void One_origin_should_get_half_of_the_room_and_all_of_them_no_more_than_there_is()
+    public void Partial_messages_should_stay_within_the_capacity_and_one_origin_within_half_of_it()
     {
         for (ulong message = 1; message <= 5; message++)
             _partial.Add(Chunk.Split(Whole(origin: 1) with { Sequence = message }, 100 * message)[0], _now, _output);

@@ -23,7 +23,7 @@ public sealed class PublishGateTests
         Assert.Equal(verdict, _gate.Enter(1, new FanOutLoad(links, full, unacknowledged), Instant.Zero));
 
     [Fact]
-    public void One_more_than_may_wait_should_be_told_that_the_peer_is_busy()
+    public void A_publisher_should_be_refused_as_busy_when_the_queue_is_full()
     {
         Assert.Equal(PublishVerdict.Wait, _gate.Enter(1, Full, Instant.Zero));
         Assert.Equal(PublishVerdict.Wait, _gate.Enter(2, Full, Instant.Zero));
@@ -32,7 +32,7 @@ public sealed class PublishGateTests
     }
 
     [Fact]
-    public void Those_that_wait_should_go_in_order_and_before_any_other()
+    public void Waiting_publishers_should_be_released_in_order_and_before_new_ones()
     {
         _gate.Enter(1, Full, Instant.Zero);
         Assert.Equal(PublishVerdict.Wait, _gate.Enter(2, Free, Instant.Zero));
@@ -45,7 +45,7 @@ public sealed class PublishGateTests
     }
 
     [Fact]
-    public void Those_that_have_waited_too_long_should_be_given_up_one_by_one()
+    public void Waiting_publishers_should_time_out_one_by_one()
     {
         Assert.Equal(Instant.Never, _gate.NextDeadline);
         Assert.False(_gate.TryExpire(Instant.Never, out _));

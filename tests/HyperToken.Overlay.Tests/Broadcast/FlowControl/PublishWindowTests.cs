@@ -58,7 +58,7 @@ public sealed class PublishWindowTests
     }
 
     [Fact]
-    public void A_long_way_is_not_a_busy_network()
+    public void A_constant_high_latency_should_not_count_as_congestion()
     {
         Acknowledge(100, millis: 700, underWay: 1000);
 
@@ -66,7 +66,7 @@ public sealed class PublishWindowTests
     }
 
     [Fact]
-    public void It_should_recover_when_the_way_has_become_longer()
+    public void The_window_should_recover_after_a_lasting_rise_in_latency()
     {
         Acknowledge(100, millis: 20, underWay: 1000);
         Acknowledge(500, millis: 700, underWay: 1000);

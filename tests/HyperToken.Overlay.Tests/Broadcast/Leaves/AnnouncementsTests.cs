@@ -38,7 +38,7 @@ public sealed class AnnouncementsTests
     }
 
     [Fact]
-    public void Those_that_told_of_a_message_should_be_asked_in_turn()
+    public void Standbys_that_announced_a_message_should_be_asked_in_turn()
     {
         foreach (var standby in Ids.Peers(3))
             _announcements.OnHave(standby, Message(1).Id, _now);

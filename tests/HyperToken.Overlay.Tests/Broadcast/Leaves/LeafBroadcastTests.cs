@@ -77,7 +77,7 @@ public sealed class LeafBroadcastTests
     }
 
     [Fact]
-    public void Who_says_that_it_is_no_supernode_any_more_should_not_be_taken_for_one()
+    public void A_peer_that_announces_itself_as_a_leaf_should_not_count_as_a_supernode()
     {
         BecomeSupernode();
         _peer.Handle(new SelfChanged(Self), _now, _output);
@@ -185,7 +185,7 @@ public sealed class LeafBroadcastTests
     }
 
     [Fact]
-    public void What_the_primary_brings_should_be_delivered_and_neither_acknowledged_nor_passed_on()
+    public void A_message_from_the_primary_should_be_delivered_and_neither_acknowledged_nor_passed_on()
     {
         BecomeLeaf();
         var body = Body();
@@ -195,7 +195,7 @@ public sealed class LeafBroadcastTests
     }
 
     [Fact]
-    public void What_a_standby_tells_of_should_be_asked_for_only_when_the_primary_does_not_bring_it()
+    public void A_message_announced_by_a_standby_should_be_requested_only_if_the_primary_does_not_send_it()
     {
         BecomeLeaf();
         var (brought, missing) = (Body(1), Body(2));

@@ -58,7 +58,7 @@ public sealed class PackCodecTests
 
     [Theory]
     [MemberData(nameof(FaultNames))]
-    public void A_pack_should_be_refused_with(string fault)
+    public void A_malformed_pack_should_be_refused(string fault)
     {
         var envelope = Messages.Envelope.Parser.ParseFrom(PackCodec.Encode(Arbitrary(new RandomSource(1)).AsSpan(0, 2), proof: null));
         Faults[fault](envelope.Pack);

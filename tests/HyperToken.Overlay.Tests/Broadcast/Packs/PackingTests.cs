@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Packs;
 
-/// <summary>Which of Alice's messages go together, and when they leave for Bob.</summary>
+/// <summary>How Alice's messages are packed, and when the packs are sent to Bob.</summary>
 public sealed class PackingTests : IDisposable
 {
     private readonly SignedPeer _alice = new("alice", new PeerSettings());
@@ -30,7 +30,7 @@ public sealed class PackingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_said_meanwhile_should_wait_for_the_acknowledgement_but_not_for_a_whole_round_trip()
+    public void Later_messages_should_wait_for_the_acknowledgement_but_not_for_a_whole_round_trip()
     {
         for (var i = 0; i < 3; i++)
             _alice.Peer.BroadcastPacked("line", default, _now);
@@ -52,7 +52,7 @@ public sealed class PackingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_said_until_the_links_have_room_should_share_a_signature_an_acknowledgement_and_an_entry()
+    public void Messages_that_queue_for_the_links_should_share_a_signature_an_acknowledgement_and_an_entry()
     {
         Say(10);
         _alice.Peer.Advance(_now);
@@ -128,7 +128,7 @@ public sealed class PackingTests : IDisposable
     }
 
     [Fact]
-    public void Packs_should_keep_the_distance_that_linger_asks_for()
+    public void Packs_should_be_sent_one_linger_interval_apart()
     {
         var settings = new PeerSettings
         {

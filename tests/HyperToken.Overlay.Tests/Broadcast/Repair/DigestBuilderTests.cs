@@ -69,7 +69,7 @@ public sealed class DigestBuilderTests
     }
 
     [Fact]
-    public void What_is_older_than_the_window_should_not_be_told_of()
+    public void A_digest_should_omit_messages_older_than_the_window()
     {
         var window = new MessageRing();
         window.Add(new HeldMessage(Sealed(1, 1), At(10), TimeSpan.FromSeconds(100)));

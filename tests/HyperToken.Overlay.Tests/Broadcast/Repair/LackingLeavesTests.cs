@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Repair;
 
-/// <summary>Leaves hear only from their supernodes, and after a crash many of them lack messages.</summary>
+/// <summary>Leaves receive messages only from their supernodes, so many of them miss messages after a crash.</summary>
 public sealed class LackingLeavesTests : RepairTestKit
 {
     private static readonly DigestFrame Lacking = Digest(Offer(1, 4_000, (1, 1)));
@@ -60,7 +60,7 @@ public sealed class LackingLeavesTests : RepairTestKit
     }
 
     [Fact]
-    public void What_a_leaf_missed_a_while_ago_should_be_found_by_its_digest_of_all_it_keeps()
+    public void A_full_digest_should_reveal_an_old_message_that_a_leaf_missed()
     {
         Pass(TimeSpan.FromSeconds(20));
         _supernode.Exchange.OnDigest(Leaves[0], WholeDigest(Offer(1, 24_000, (1, 1))), Turn);
@@ -71,14 +71,14 @@ public sealed class LackingLeavesTests : RepairTestKit
     }
 
     [Fact]
-    public void What_came_before_all_that_a_leaf_has_should_be_found_as_well()
+    public void A_digest_should_reveal_a_missed_message_before_the_first_one_that_a_leaf_has()
     {
         _supernode.Exchange.OnDigest(Leaves[0], Digest(Offer(1, 3_000, (2, 2))), Turn);
         Assert.Equal([new SequenceRange(1, 1)], Assert.Single(Assert.Single(_output.TakeSent<DigestFrame>()).Frame.Streams).Ranges);
     }
 
     [Fact]
-    public void A_digest_of_what_the_other_lacks_should_not_be_taken_for_one_of_all_its_sender_has()
+    public void A_digest_of_missing_messages_should_not_be_mistaken_for_a_full_digest()
     {
         _supernode.Exchange.OnDigest(Leaves[0], Lacking, Turn);
         var (_, told) = Assert.Single(_output.TakeSent<DigestFrame>());
@@ -90,7 +90,7 @@ public sealed class LackingLeavesTests : RepairTestKit
     }
 
     [Fact]
-    public void What_a_burst_hides_should_be_found_by_a_digest_of_all_also_when_the_leaf_was_told_of_all_just_before()
+    public void A_full_digest_should_reveal_a_gap_in_a_burst_even_right_after_the_leaf_received_a_full_digest()
     {
         for (var i = 1; i <= 300; i++)
             Hold(_supernode, Message(2, i));

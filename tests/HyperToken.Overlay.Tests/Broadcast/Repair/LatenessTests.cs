@@ -11,7 +11,7 @@ public sealed class LatenessTests : RepairTestKit
     private readonly Side _side = new();
 
     [Fact]
-    public void Who_gets_everything_late_should_be_told_later_of_what_it_lacks()
+    public void A_lagging_peer_should_be_notified_of_missing_messages_later()
     {
         Hold(_side, Message(1, 1));
         Hold(_side, Message(2, 1));
@@ -25,7 +25,7 @@ public sealed class LatenessTests : RepairTestKit
     }
 
     [Fact]
-    public void Who_gets_everything_late_should_ask_later_for_what_others_have()
+    public void A_lagging_peer_should_fetch_missing_messages_later()
     {
         Hold(_side, Message(1, 1));
         _side.Exchange.OnDigest(Other, Digest(Offer(1, 4_000, (1, 1)), Offer(2, 3_000, (1, 1))), Turn);

@@ -45,7 +45,7 @@ public sealed class MessageArchiveTests
     }
 
     [Fact]
-    public void A_log_that_starts_should_get_archived_messages_that_leave_the_memory_before_its_first_news()
+    public void A_log_that_starts_should_get_archived_messages_that_leave_the_memory_before_it_reads_them()
     {
         for (var number = 1; number <= 200; number++)
             Keep(_memory, number, 20_000, Instant.Zero);

@@ -56,7 +56,7 @@ public sealed class MessageMemoryTests
     }
 
     /// <summary>
-    /// A peer that has just started would take a message that seems older than itself for one from before its time, and never ask for it.
+    /// A peer that has just started never requests a message that seems to predate its start.
     /// </summary>
     [Fact]
     public void A_message_should_not_seem_older_than_it_is_however_many_peers_pass_it_on_late()
@@ -78,7 +78,7 @@ public sealed class MessageMemoryTests
     [Theory]
     [InlineData(1, 0.3)]
     [InlineData(5, 4)]
-    public void The_age_that_a_digest_told_should_count_unless_the_frame_says_much_more(int toldSeconds, double expected)
+    public void The_age_from_a_digest_should_count_unless_the_frame_says_much_more(int toldSeconds, double expected)
     {
         var memory = Memory();
         var envelope = Message(1, 1);
@@ -131,7 +131,7 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void What_its_origin_made_long_before_its_newest_message_should_be_too_old()
+    public void A_message_created_long_before_the_newest_of_its_origin_should_be_too_old()
     {
         var memory = Memory();
         Hold(memory, Message(1, 9, created: 1_000), 0, out _);
@@ -151,7 +151,7 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void What_was_missing_for_the_retention_should_be_too_old_whatever_its_origin_says()
+    public void A_message_missing_for_the_whole_retention_should_be_too_old_whatever_its_timestamp()
     {
         var memory = Memory();
         Hold(memory, Message(1, 1), 0, out _);
@@ -161,7 +161,7 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void A_new_stream_should_be_refused_while_there_is_no_room_and_known_ones_should_not()
+    public void Only_new_streams_should_be_refused_at_the_stream_limit()
     {
         var memory = Memory(Small);
         for (var origin = 1; origin <= 5; origin++)
@@ -172,7 +172,7 @@ public sealed class MessageMemoryTests
         Assert.Equal(MemoryVerdict.New, Hold(memory, Message(5, 2), 60, out _));
         Assert.Equal(MemoryVerdict.NoRoom, Hold(memory, Message(6, 1), 249, out _));
 
-        // The first stream has been silent for 240 s, so it makes room.
+        // The first stream has been silent for 240 s, so it is evicted.
         Assert.Equal(MemoryVerdict.New, Hold(memory, Message(6, 1), 251, out _));
         Assert.Equal(MemoryVerdict.Known, Hold(memory, Message(2, 1), 251, out _));
         Assert.Equal(5, memory.Streams);
@@ -198,7 +198,7 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void Streams_that_fell_silent_should_make_room_before_the_table_grows()
+    public void Idle_streams_should_be_evicted_before_the_table_grows()
     {
         var memory = Memory();
         for (var i = 1; i <= 2_000; i++)
@@ -227,7 +227,7 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void A_silent_stream_should_take_its_gaps_along()
+    public void Evicting_an_idle_stream_should_remove_its_gaps()
     {
         var memory = Memory(Small);
         Hold(memory, Message(1, 1), 0, out _);
@@ -266,7 +266,7 @@ public sealed class MessageMemoryTests
     }
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 100, EndSize = 300)]
-    public void With_room_enough_every_message_should_be_taken_once_in_whatever_order(byte[] steps)
+    public void With_enough_capacity_every_message_should_be_accepted_once_in_any_order(byte[] steps)
     {
         var memory = Memory();
         var taken = new HashSet<(int, int)>();
@@ -281,7 +281,7 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void An_id_seen_before_should_be_told_without_allocation()
+    public void An_id_seen_before_should_be_recognised_without_allocation()
     {
         var memory = Memory();
         var ids = Enumerable.Range(1, 1_000).Select(i => Message(i % 7, i)).Select(envelope =>
@@ -298,7 +298,7 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void A_memory_of_nothing_should_weigh_next_to_nothing()
+    public void An_empty_memory_should_allocate_at_most_280_bytes()
     {
         var memories = new MessageMemory[1_000];
         var counters = new PeerCounters();
@@ -319,7 +319,7 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void Settings_without_room_should_be_refused()
+    public void Settings_outside_their_range_should_be_refused()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => Memory(Small with { Window = TimeSpan.Zero }));
         Assert.Throws<ArgumentOutOfRangeException>(() => Memory(Small with { Window = TimeSpan.FromSeconds(121) }));

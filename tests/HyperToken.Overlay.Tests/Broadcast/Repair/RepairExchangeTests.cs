@@ -15,7 +15,7 @@ public sealed class RepairExchangeTests : RepairTestKit
         Assert.Equal(Instant.Never, new Side().Exchange.NextDeadline);
 
     [Fact]
-    public void For_some_seconds_after_a_message_others_should_be_told_of_it_twice_a_second_but_not_at_once()
+    public void A_new_message_should_trigger_digests_twice_a_second_for_ten_seconds_after_a_delay()
     {
         var side = new Side();
         Hold(side, Message(1, 1));
@@ -30,7 +30,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void A_digest_should_say_for_how_long_it_names_all_that_came()
+    public void A_digest_should_state_the_time_span_for_which_it_is_complete()
     {
         var side = new Side();
         side.Exchange.OnStarted(_now);
@@ -45,7 +45,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void What_a_digest_leaves_out_should_not_count_as_named()
+    public void The_time_span_of_a_digest_should_exclude_omitted_messages()
     {
         var side = new Side(new RepairSettings { MaxLatestMessages = 20, MaxMessages = 50 });
         for (var i = 1; i <= 100; i++)
@@ -64,7 +64,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void Peers_that_heard_at_the_same_time_should_not_tell_at_the_same_time()
+    public void The_time_of_the_first_digest_should_have_jitter()
     {
         var first = Enumerable.Range(1, 20).Select(seed =>
         {
@@ -76,7 +76,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void What_is_younger_than_a_second_should_not_be_told_of()
+    public void A_digest_should_omit_messages_younger_than_a_second()
     {
         var side = new Side();
         for (var i = 1; i <= 200; i++)
@@ -93,7 +93,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void The_nearest_neighbours_should_be_told_in_turn_others_half_as_often_and_suspects_never()
+    public void The_nearest_neighbours_should_get_digests_in_turn_others_half_as_often_and_suspects_never()
     {
         var table = Tables.Of(Ids.Of(0), new KademliaSettings(), Others);
         var near = table.Snapshot().Closest(Ids.Of(0), 20).Select(contact => contact.Id).ToList();
@@ -123,7 +123,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     /// none.
     /// </summary>
     [Fact]
-    public void The_closest_neighbours_should_all_be_told_of_one_message_the_nearer_the_sooner()
+    public void The_closest_neighbours_should_all_get_a_digest_of_a_message_nearest_first()
     {
         var near = _neighbours.Table.Closest(Ids.Of(0), 16).Select(contact => contact.Id).ToList();
         var side = new Side();
@@ -136,7 +136,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void Now_and_then_somebody_should_be_told_of_all_that_is_kept()
+    public void A_full_digest_should_be_sent_periodically()
     {
         var side = new Side();
         Hold(side, Message(1, 1));
@@ -154,7 +154,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void What_is_missing_should_be_fetched_and_what_is_there_should_not()
+    public void Only_missing_messages_should_be_fetched()
     {
         var side = new Side();
         Hold(side, Message(1, 2));
@@ -171,7 +171,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void What_one_neighbour_was_asked_for_should_not_be_asked_of_another_before_the_time_out()
+    public void A_pending_fetch_should_not_be_repeated_at_another_neighbour_before_the_time_out()
     {
         var side = new Side();
         side.Exchange.OnDigest(Other, Digest(Offer(1, 10, (1, 2))), Turn);
@@ -188,7 +188,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void What_is_fetched_should_be_sent_again_once_with_no_hop_left()
+    public void A_fetched_message_should_be_sent_again_once_with_no_hop_left()
     {
         var side = new Side();
         var messages = Enumerable.Range(1, 5).Select(i => Message(1, i)).ToList();
@@ -205,7 +205,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void A_contact_that_was_away_should_get_all_and_be_asked_for_all_part_by_part()
+    public void A_returning_contact_should_be_synchronized_in_both_directions_in_several_parts()
     {
         var (here, there) = (new Side(), new Side(seed: 2));
         for (var i = 1; i <= 3_000; i++)
@@ -224,7 +224,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_is_older_than_the_peer_should_be_fetched_only_on_request(bool catchesUp)
+    public void Messages_older_than_the_peer_should_be_fetched_only_if_it_catches_up(bool catchesUp)
     {
         var side = new Side(catchesUp: catchesUp);
         side.Exchange.OnStarted(_now);
@@ -237,7 +237,7 @@ public sealed class RepairExchangeTests : RepairTestKit
 
     /// <summary>A digest reports one age for messages that arrived within a second: that of the oldest.</summary>
     [Fact]
-    public void What_was_published_just_after_the_start_should_be_fetched_though_the_message_before_it_is_older()
+    public void A_message_published_just_after_the_start_should_be_fetched_though_the_message_before_it_is_older()
     {
         var (old, young) = (new Side(), new Side(seed: 2));
         Hold(old, Message(1, 1));
@@ -258,7 +258,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     [Theory]
     [InlineData(16_000, true)]
     [InlineData(18_000, false)]
-    public void What_was_published_after_the_start_should_be_fetched_though_it_is_listed_with_what_came_long_before(
+    public void A_message_published_after_the_start_should_be_fetched_though_it_is_listed_with_much_older_ones(
         uint newestAge, bool isFetched)
     {
         var side = new Side();
@@ -273,7 +273,7 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
-    public void What_is_older_than_the_peer_should_be_taken_above_the_first_message_it_received_of_the_stream()
+    public void Messages_older_than_the_peer_should_be_fetched_if_they_follow_the_first_one_received_of_their_stream()
     {
         var side = new Side();
         side.Exchange.OnStarted(_now);

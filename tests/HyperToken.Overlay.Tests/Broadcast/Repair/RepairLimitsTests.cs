@@ -69,7 +69,7 @@ public sealed class RepairLimitsTests : RepairTestKit
     }
 
     [Fact]
-    public void Many_that_come_back_at_once_should_be_told_all_that_is_kept_and_not_from_the_start_again_and_again()
+    public void Many_returning_contacts_should_get_the_parts_of_a_full_digest_without_starting_over()
     {
         var side = new Side();
         for (var i = 1; i <= 3_000; i++)
@@ -107,7 +107,7 @@ public sealed class RepairLimitsTests : RepairTestKit
     }
 
     [Fact]
-    public void Who_asks_for_a_digest_again_and_again_should_get_it_now_and_then()
+    public void Repeated_digest_requests_should_be_rate_limited()
     {
         var side = new Side();
         Hold(side, Message(1, 1));
@@ -120,7 +120,7 @@ public sealed class RepairLimitsTests : RepairTestKit
     }
 
     [Fact]
-    public void Of_many_contacts_that_come_back_at_once_a_few_should_be_compared_with_one_after_the_other()
+    public void Only_a_few_of_many_returning_contacts_should_be_synchronized_one_after_the_other()
     {
         var side = new Side();
         foreach (var other in Others)

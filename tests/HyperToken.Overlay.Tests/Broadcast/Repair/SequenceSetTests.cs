@@ -22,7 +22,7 @@ public sealed class SequenceSetTests
     }
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 500, EndSize = 100)]
-    public void What_is_missing_should_be_what_a_plain_set_lacks_above_the_floor(byte[] order, byte from, byte to, byte limit)
+    public void Missing_ranges_should_match_a_plain_set_above_the_floor(byte[] order, byte from, byte to, byte limit)
     {
         var set = default(SequenceSet);
         foreach (var step in order)
@@ -72,7 +72,7 @@ public sealed class SequenceSetTests
     }
 
     [Fact]
-    public void What_comes_in_order_should_be_one_run()
+    public void Consecutive_sequence_numbers_should_be_one_run()
     {
         var set = default(SequenceSet);
         for (var i = 57UL; i < 10_000; i++)
@@ -94,7 +94,7 @@ public sealed class SequenceSetTests
     }
 
     [Fact]
-    public void What_is_missing_for_the_retention_should_be_given_up_and_not_before()
+    public void A_gap_should_be_given_up_only_after_the_retention()
     {
         var set = default(SequenceSet);
         AddAt(ref set, 1, 0);

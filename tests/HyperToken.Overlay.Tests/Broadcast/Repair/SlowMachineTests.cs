@@ -15,7 +15,7 @@ public sealed class SlowMachineTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void What_is_late_should_not_be_sent_again_and_again_until_nothing_is_in_time_any_more(ulong seed)
+    public void Retransmissions_of_late_messages_should_not_cause_a_congestion_collapse(ulong seed)
     {
         // This uses 60 % of the machine.
         var cost = TimeSpan.FromMicroseconds(250);

@@ -47,7 +47,7 @@ public sealed class ClosedClusterTests : IDisposable
     }
 
     [Fact]
-    public void A_member_should_sign_for_good_once_it_has_met_somebody_else()
+    public void A_member_should_always_sign_once_it_has_met_a_non_member()
     {
         _alice.Peer.Peer.OnLinkUp(_olga.Contact, LinkTrust.Cluster, LinkAbilities.All, Now, _alice.Host);
         _alice.Restart(Now);

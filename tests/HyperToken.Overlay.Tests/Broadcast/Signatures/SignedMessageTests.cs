@@ -98,7 +98,7 @@ public sealed class SignedMessageTests : IDisposable
     [Fact]
     public void A_genuine_message_with_a_changed_signature_should_be_refused()
     {
-        // Otherwise Bob would pass it on, and others would take him for the forger. The two messages have the same signature.
+        // Otherwise Bob would pass it on, and others would treat him as the forger. The two messages have the same signature.
         for (var i = 0; i < 2; i++)
             _alice.Peer.Peer.BroadcastPacked("line", default, clientId: null, _now, _alice.Host);
 
@@ -117,7 +117,7 @@ public sealed class SignedMessageTests : IDisposable
     [Fact]
     public void A_genuine_message_with_another_key_should_be_refused()
     {
-        // Those who already know Alice's key do not need the one in the message, but others do.
+        // Peers that already know Alice's key do not need the one in the message, but others do.
         _alice.Peer.Broadcast("line", default, _now);
         _alice.Peer.Broadcast("line", default, _now);
         var frames = Broadcasts();
@@ -152,7 +152,7 @@ public sealed class SignedMessageTests : IDisposable
     [Fact]
     public void A_message_for_another_peer_should_be_passed_on_only_if_its_origin_has_written_it()
     {
-        // Otherwise Carol, the target, would take Bob for the forger.
+        // Otherwise Carol, the target, would treat Bob as the forger.
         using var carol = new SignedPeer("carol");
         _alice.Meet(carol.Contact, _now);
         _bob.Meet(carol.Contact, _now);

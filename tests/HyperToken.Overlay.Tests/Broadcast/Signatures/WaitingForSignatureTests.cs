@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Tests.Broadcast.Signatures;
 
 /// <summary>
-/// However much a peer has said, nothing waits for company while nothing else is on its way. No time passes in these tests.
+/// A message is never held back for batching while nothing is in flight, however many came before. No time passes in these tests.
 /// </summary>
 public sealed class WaitingForSignatureTests : IDisposable
 {

@@ -16,7 +16,7 @@ public sealed class DelegateChoiceTests
     private readonly NeighbourScores _scores = new();
 
     [Fact]
-    public void Only_those_in_no_doubt_should_be_chosen()
+    public void Only_trusted_contacts_should_be_chosen()
     {
         var candidates = Contacts.Select((contact, i) => Candidate(contact, trust: (Trust)(i % 3))).ToArray();
         var trusted = candidates.Where(candidate => candidate.Trust == Trust.Trusted).Select(candidate => candidate.Contact.Id).ToHashSet();
@@ -38,7 +38,7 @@ public sealed class DelegateChoiceTests
     }
 
     [Fact]
-    public void Those_that_are_as_near_as_each_other_should_be_chosen_alike()
+    public void Equally_near_contacts_should_be_chosen_equally_often()
     {
         var chosen = Chosen(Contacts.Select(contact => Candidate(contact)).ToArray(), NoDial);
         Assert.All(Contacts, contact => Assert.InRange(chosen.GetValueOrDefault(contact.Id), 100, 200));
@@ -59,7 +59,7 @@ public sealed class DelegateChoiceTests
         Assert.Equal([Contacts[0].Id], Chosen(ByDistance(), NoDial with { DelegateSample = 255 }).Keys);
 
     [Fact]
-    public void Who_forwards_much_should_be_taken_for_farther()
+    public void A_heavily_loaded_contact_should_count_as_farther_away()
     {
         Candidate[] candidates = [Candidate(Contacts[0], micros: 10_000, load: 1.25f), Candidate(Contacts[1], micros: 30_000, load: 1)];
         Assert.Equal(Contacts[1], Choose(candidates, NoDial));
@@ -68,14 +68,14 @@ public sealed class DelegateChoiceTests
     }
 
     [Fact]
-    public void Who_says_that_it_forwards_nothing_should_not_be_chosen_whatever_its_distance()
+    public void A_distant_contact_should_not_be_chosen_just_because_it_reports_no_load()
     {
         Candidate[] candidates = [Candidate(Contacts[0], micros: 100_000, load: 0), Candidate(Contacts[1], micros: 1_000, load: 1)];
         Assert.Equal(Contacts[1], Choose(candidates, NoDial));
     }
 
     [Fact]
-    public void Who_has_to_be_dialled_should_be_taken_for_farther()
+    public void A_contact_without_a_link_should_count_as_farther_away()
     {
         _neighbours.Opened(Contacts[1]);
         Candidate[] candidates = [Candidate(Contacts[0], micros: 10_000), Candidate(Contacts[1], micros: 20_000)];
@@ -85,7 +85,7 @@ public sealed class DelegateChoiceTests
     }
 
     [Fact]
-    public void Who_broke_its_word_should_be_chosen_only_if_all_others_did_so_more_often()
+    public void A_contact_with_faults_should_be_chosen_only_if_all_others_have_more()
     {
         foreach (var contact in Contacts)
             _scores.RecordFault(contact.Id, Instant.Zero);

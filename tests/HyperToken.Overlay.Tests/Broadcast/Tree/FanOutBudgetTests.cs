@@ -15,7 +15,7 @@ public sealed class FanOutBudgetTests
     [InlineData(1_110, 1_000, 13)]
     [InlineData(2_100, 1_000, 6)]
     [InlineData(60_000, 1_000, 6)]
-    public void Whoever_has_forwarded_more_than_others_should_divide_less(double load, double mean, int expected) =>
+    public void A_peer_with_more_than_the_mean_load_should_use_a_smaller_fan_out(double load, double mean, int expected) =>
         Assert.Equal(expected, FanOutBudget.Of(Settings.FanOut, load, mean, hops: 1, below: PeerId.Bits));
 
     [Theory]
@@ -43,7 +43,7 @@ public sealed class FanOutBudgetTests
     [InlineData(1_000, 1_701, 6)]
     [InlineData(20, 230, 16)]
     [InlineData(20, 231, 6)]
-    public void Whoever_is_overloaded_should_be_spared_even_then(double mean, double load, int expected) =>
+    public void An_overloaded_peer_should_limit_its_fan_out_even_after_many_hops(double mean, double load, int expected) =>
         Assert.Equal(expected, FanOutBudget.Of(Settings.FanOut, load, mean, hops: 3, PeerId.Bits));
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class OfferRoundTests
     public OfferRoundTests() => _round.Begin(Instant.Zero);
 
     [Fact]
-    public void Those_asked_should_be_silent_until_they_answer()
+    public void Offers_should_be_pending_until_they_are_answered()
     {
         Ask(0, 1, 2);
         Assert.Equal(3, _round.Pending);
@@ -48,7 +48,7 @@ public sealed class OfferRoundTests
     }
 
     [Fact]
-    public void The_delegate_should_be_left_out_where_others_are_counted()
+    public void Counting_responses_should_skip_the_excluded_contact()
     {
         Ask(0, 1, 2);
         foreach (var contact in Contacts[..3])
@@ -60,7 +60,7 @@ public sealed class OfferRoundTests
     }
 
     [Fact]
-    public void Whoever_cannot_be_reached_should_not_be_silent_and_have_no_tries_left()
+    public void An_unreachable_contact_should_not_be_pending_and_should_have_no_tries_left()
     {
         Ask(0, 1);
         _round.Unreachable(Contacts[0]);

@@ -68,7 +68,7 @@ public sealed class ReachReportsTests
     }
 
     [Fact]
-    public void A_part_should_be_told_to_the_parent_when_it_is_served()
+    public void The_reach_of_a_served_subtree_should_be_reported_to_the_parent()
     {
         var body = _rig.Body(Ids.Of(50));
         _rig.Receive(Parent, body, height: 256, wantsReach: true);
@@ -81,7 +81,7 @@ public sealed class ReachReportsTests
     }
 
     [Fact]
-    public void A_parent_that_asks_again_should_hear_how_far_it_is_and_others_that_the_message_is_here()
+    public void A_repeated_offer_should_return_the_progress_to_the_parent_and_a_have_frame_to_others()
     {
         var body = _rig.Body(Ids.Of(50));
         _rig.Receive(Parent, body, height: 256, wantsReach: true);

@@ -27,7 +27,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void Nothing_known_should_be_waited_for_as_the_settings_say() => AssertMillis(250);
+    public void An_unknown_contact_should_get_the_configured_time_out() => AssertMillis(250);
 
     [Fact]
     public void One_round_trip_should_be_followed_by_twice_as_long()
@@ -57,7 +57,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void What_only_the_table_knows_should_be_used()
+    public void The_round_trip_from_the_routing_table_should_be_used_without_a_measurement()
     {
         TableKnows(120);
         AssertMillis(180);
@@ -72,7 +72,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void What_the_table_knows_should_count_though_the_contact_was_silent_or_has_told_its_load()
+    public void The_round_trip_from_the_routing_table_should_still_count_after_a_time_out_or_a_load_report()
     {
         TableKnows(120);
         _timeouts.RecordLoad(Contact, 5);
@@ -83,7 +83,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void Each_silence_after_the_first_should_double_it_up_to_the_most()
+    public void Each_time_out_after_the_first_should_double_the_wait_up_to_the_maximum()
     {
         // The first silence may be a lost frame.
         foreach (var millis in new[] { 250, 500, 1_000, 2_000, 2_000 })
@@ -100,7 +100,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void It_should_never_be_shorter_than_the_least()
+    public void A_time_out_should_never_be_shorter_than_the_minimum()
     {
         var timeouts = new ResponseTimeouts(Settings with { MinTimeout = TimeSpan.FromMilliseconds(100) });
         timeouts.RecordRoundTrip(Contact, TimeSpan.FromMilliseconds(1), _neighbours.Table, Instant.Zero);
@@ -108,7 +108,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void Whoever_was_silent_should_be_in_doubt_until_heard()
+    public void A_contact_that_timed_out_should_be_a_suspect_until_it_is_marked_alive()
     {
         _timeouts.RecordTimeout(Contact, Instant.Zero);
         _timeouts.RecordTimeout(Contact, Instant.Zero);
@@ -143,7 +143,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void What_the_table_thinks_should_count_too()
+    public void Failures_in_the_routing_table_should_lower_the_trust_too()
     {
         // Two consecutive pings may get lost.
         for (var failure = 0; failure < 2; failure++)
@@ -167,7 +167,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void The_table_should_be_told_of_what_it_does_not_know_or_knows_otherwise()
+    public void Only_a_new_or_clearly_changed_round_trip_should_be_reported_to_the_routing_table()
     {
         Assert.True(_timeouts.RecordRoundTrip(Contact, TimeSpan.FromMilliseconds(100), _neighbours.Table, Instant.Zero));
         TableKnows(100);
@@ -181,7 +181,7 @@ public sealed class ResponseTimeoutsTests
     }
 
     [Fact]
-    public void A_candidate_should_be_what_was_measured()
+    public void A_candidate_should_have_the_measured_round_trip_and_load()
     {
         Assert.Equal((250_000, 1f), Assess());
         TableKnows(60);
@@ -212,7 +212,7 @@ public sealed class ResponseTimeoutsTests
     [Theory]
     [InlineData(20, true)]
     [InlineData(90, false)]
-    public void A_longer_way_should_stop_counting_as_a_busy_network(int seconds, bool areLate)
+    public void A_lasting_rise_in_latency_should_stop_counting_as_congestion(int seconds, bool areLate)
     {
         Measure(10);
         for (var second = 1; second <= seconds; second++)

@@ -30,7 +30,7 @@ public sealed class SubtreeFailoverTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Anybody_who_has_served_as_much_should_end_it(bool isDelegate)
+    public void Any_contact_that_has_served_the_same_height_should_end_the_failover(bool isDelegate)
     {
         var (silent, id) = PublishToSilent();
         _rig.Receive(isDelegate ? silent : Others(silent)[0], new HaveFrame(id, Height));
@@ -59,7 +59,7 @@ public sealed class SubtreeFailoverTests
     }
 
     [Fact]
-    public void Two_that_want_it_should_switch_at_once()
+    public void Two_contacts_that_want_the_message_should_replace_the_delegate_at_once()
     {
         var (silent, id) = PublishToSilent();
         var others = Others(silent);
@@ -73,7 +73,7 @@ public sealed class SubtreeFailoverTests
     }
 
     [Fact]
-    public void One_that_wants_it_should_get_it_once_the_delegate_had_its_time()
+    public void A_single_contact_that_wants_the_message_should_get_it_after_the_delegate_times_out_again()
     {
         var (silent, id) = PublishToSilent();
         var other = Others(silent)[0];
@@ -144,7 +144,7 @@ public sealed class SubtreeFailoverTests
     }
 
     [Fact]
-    public void Where_all_have_it_and_serve_less_one_should_be_asked_to_serve()
+    public void One_contact_should_be_asked_to_serve_if_all_have_the_message_at_a_lower_height()
     {
         var (silent, id) = PublishToSilent();
         var offered = _rig.TakeOffers().Select(sent => sent.To).Where(to => to != silent).ToList();
@@ -177,7 +177,7 @@ public sealed class SubtreeFailoverTests
     }
 
     [Fact]
-    public void One_that_wants_it_should_be_preferred_to_those_that_have_it_and_serve_less()
+    public void A_contact_that_wants_the_message_should_be_preferred_to_those_that_have_it_at_a_lower_height()
     {
         var (silent, id) = PublishToSilent();
         var others = Others(silent);
@@ -190,7 +190,7 @@ public sealed class SubtreeFailoverTests
     }
 
     [Fact]
-    public void A_silent_one_that_was_asked_to_serve_should_be_replaced()
+    public void A_silent_contact_that_was_asked_to_serve_should_be_replaced()
     {
         var (silent, id) = PublishToSilent();
         foreach (var (to, _) in _rig.TakeOffers().Where(sent => sent.To != silent))
@@ -272,7 +272,7 @@ public sealed class SubtreeFailoverTests
     }
 
     [Fact]
-    public void Somebody_who_wants_it_again_and_again_and_never_takes_it_should_be_passed_over()
+    public void A_contact_that_keeps_requesting_the_message_and_never_acknowledges_it_should_be_skipped()
     {
         var (silent, id) = PublishToSilent();
         var payloads = 1;
@@ -307,7 +307,7 @@ public sealed class SubtreeFailoverTests
     }
 
     [Fact]
-    public void Several_silent_ones_should_lead_to_the_nearest_child_that_has_acknowledged()
+    public void A_silent_subtree_should_be_handed_to_the_nearest_child_that_has_acknowledged()
     {
         var rig = TwoBuckets(out var id, out var child);
         AnswerNothing(rig);

@@ -106,7 +106,7 @@ public sealed class TreeBroadcastsTests
     }
 
     [Fact]
-    public void A_larger_height_asked_of_one_who_has_the_message_should_be_served_by_offers_only()
+    public void A_duplicate_with_a_larger_height_should_be_served_by_offers_only()
     {
         var rig = new TreeRig([.. Far, .. TreeTables.InBucket(240, 2)]);
         var body = rig.Body(Ids.Of(50));
@@ -133,7 +133,7 @@ public sealed class TreeBroadcastsTests
     }
 
     [Fact]
-    public void An_offer_should_be_answered_by_what_is_here()
+    public void An_offer_should_be_answered_with_a_want_or_a_have_frame()
     {
         var rig = new TreeRig([]);
         var body = rig.Body(Ids.Of(50));
@@ -188,7 +188,7 @@ public sealed class TreeBroadcastsTests
     [Theory]
     [InlineData(BroadcastPlan.Repair)]
     [InlineData(BroadcastPlan.Tree)]
-    public void Whoever_gets_an_old_message_should_be_told_its_age(BroadcastPlan plan)
+    public void An_old_message_should_be_sent_with_its_age(BroadcastPlan plan)
     {
         var rig = new TreeRig(TreeTables.InBucket(245, 6));
         var body = rig.Body(Ids.Of(50));
@@ -255,7 +255,7 @@ public sealed class TreeBroadcastsTests
     }
 
     [Fact]
-    public void A_request_to_serve_what_nobody_is_known_in_or_what_is_not_here_should_leave_nothing_open()
+    public void A_request_to_serve_an_unknown_subtree_or_message_should_leave_nothing_open()
     {
         var rig = new TreeRig(Near);
         var body = rig.Body(Ids.Of(50));

@@ -14,7 +14,7 @@ public sealed class TreeMessageTests
     private readonly TreeMessage _message = new(new HeldMessage(Envelope, Instant.Zero, TimeSpan.Zero), default);
 
     [Fact]
-    public void Of_subtrees_that_a_contact_lies_in_the_one_of_the_height_should_be_found()
+    public void The_subtree_of_a_contact_should_be_found_by_its_height()
     {
         var (wide, narrow) = (Subtree(Far, 1), Subtree(Far, 9));
         Assert.Same(wide, _message.OpenSubtreeOf(Far, wide.Height, isServe: false));
@@ -32,7 +32,7 @@ public sealed class TreeMessageTests
     }
 
     [Fact]
-    public void A_subtree_that_a_contact_of_another_was_asked_to_serve_should_be_found_for_an_answer_to_that_only()
+    public void A_subtree_delegated_to_an_outside_contact_should_match_only_the_response_to_the_serve_request()
     {
         var (own, asked) = (Subtree(Near, 2), Subtree(Far, 2));
         (asked.Phase, asked.Delegate) = (SubtreePhase.AskedToServe, Near);

@@ -42,7 +42,7 @@ internal sealed class ForwardingRoom
 
     public VirtualVisitor Leaf => Branch.Socket.Children.First();
 
-    /// <summary>All that the relays have sent to pages, with the heads of the WebSocket frames.</summary>
+    /// <summary>The bytes that the relays have sent to pages, including WebSocket frame headers.</summary>
     public long RelayBytes { get; set; }
 
     /// <summary>Lets pages enter, and waits until their links are open.</summary>
@@ -64,7 +64,7 @@ internal sealed class ForwardingRoom
 
     public void Wait(double seconds) => Network.RunFor(TimeSpan.FromSeconds(seconds));
 
-    /// <summary>Has the speaker broadcast, and returns how many copies of each broadcast the relays have sent meanwhile.</summary>
+    /// <summary>Broadcasts from the speaker, and returns how many copies of each broadcast the relays have sent meanwhile.</summary>
     public double Publish(int broadcasts, double pause = 1)
     {
         var before = RelayBytes;

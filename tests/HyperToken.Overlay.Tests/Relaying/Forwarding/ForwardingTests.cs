@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>What forwarding saves, and whom the relay chooses for it.</summary>
+/// <summary>The traffic that forwarding saves, and how the relay chooses forwarders.</summary>
 public sealed class ForwardingTests(ITestOutputHelper output)
 {
     [Fact]

@@ -133,7 +133,7 @@ internal sealed class VirtualForwarder(ForwardingRoom room, VirtualVisitor visit
         if (!IsUp(link) || link.HasFailed)
             return;
 
-        // The queue is empty if a page is sent what the relay has not announced to it.
+        // The queue is empty if a page receives a payload that the relay has not announced to it.
         var (number, hash) = link.Expected.Dequeue();
         link.HasFailed = visitor.Fault == PageFault.Accuses || room.HashOf(content) != hash;
         if (link.HasFailed)

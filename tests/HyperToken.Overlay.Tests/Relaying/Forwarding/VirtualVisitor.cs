@@ -14,7 +14,7 @@ internal sealed class VirtualVisitor
 
     public PageFault Fault { get; set; }
 
-    /// <summary>How many signals of other pages it has got.</summary>
+    /// <summary>The number of signals received from other pages.</summary>
     public int Signals { get; set; }
 
     public VirtualVisitor? Parent => Socket.Uplink?.Parent?.Visitor;
@@ -29,7 +29,7 @@ public enum PageFault
     Corrupts,
     Unreachable,
 
-    /// <summary>It says that each parent has changed a payload.</summary>
+    /// <summary>The page reports that each parent has changed a payload.</summary>
     Accuses,
     NeverConfirms,
 }
