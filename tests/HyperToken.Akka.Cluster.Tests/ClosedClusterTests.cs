@@ -4,7 +4,7 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Clustering.Tests;
 
-/// <summary>Members of a cluster that nobody else can join send no signatures. Whoever needs them later still gets everything.</summary>
+/// <summary>Members of a closed cluster send no signatures. A node that needs them later still gets every message.</summary>
 [Trait("Category", "Slow")]
 public sealed class ClosedClusterTests : IAsyncLifetime
 {
@@ -96,7 +96,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// Counts the objects that a node keeps. It stops the peer first, because only that may read its memory while it runs.
+    /// Counts the objects that a node keeps. Stops the peer first, because a running peer's memory is private to it.
     /// </summary>
     private static async Task<(int Signed, int Unsigned)> StopAndCountAsync(ClusterNode node)
     {

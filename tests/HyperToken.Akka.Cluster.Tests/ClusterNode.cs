@@ -34,7 +34,7 @@ internal sealed class ClusterNode : IAsyncDisposable
 
     public IActorRef Subscriber { get; }
 
-    /// <summary>What the node's subscriber has received, in order.</summary>
+    /// <summary>The objects that the node's subscriber has received, in order.</summary>
     public ConcurrentQueue<object> Received { get; } = new();
 
     public ActorSystem System { get; }
@@ -83,10 +83,10 @@ internal sealed class ClusterNode : IAsyncDisposable
         }
     }
 
-    /// <summary>Lets nothing pass between this node and another, in both directions.</summary>
+    /// <summary>Blocks all traffic between this node and another, in both directions.</summary>
     public Task BlackholeAsync(ClusterNode other) => ThrottleAsync(other, Blackhole.Instance);
 
-    /// <summary>Lets everything pass again.</summary>
+    /// <summary>Unblocks the traffic.</summary>
     public Task PassThroughAsync(ClusterNode other) => ThrottleAsync(other, Unthrottled.Instance);
 
     public Task PublishAsync(object message) => Peer.Topics.PublishAsync("topic", message);

@@ -25,7 +25,7 @@ public sealed class ExitTests
     [InlineData(false, "")]
     [InlineData(true, "")]
     [InlineData(true, "hypertoken.link.cluster-port = 0")]
-    public async Task What_a_node_publishes_in_each_phase_should_arrive(bool usesMediator, string settings)
+    public async Task Messages_published_in_each_shutdown_phase_should_arrive(bool usesMediator, string settings)
     {
         // So many that the last ones are still on their way when the cluster removes the node.
         const int perPhase = 3000;
@@ -76,7 +76,7 @@ public sealed class ExitTests
     }
 
     [Fact]
-    public async Task A_node_that_has_given_only_the_earlier_phase_time_for_its_leave_wait_should_leave_in_that()
+    public async Task A_node_should_leave_in_the_earlier_phase_if_only_that_phase_covers_its_leave_wait()
     {
         await using var other = await ClusterNode.StartAsync();
         await using var node = await ClusterNode.StartAsync(

@@ -142,7 +142,7 @@ public sealed class StartAndStopTests
     }
 
     [Fact]
-    public async Task What_a_node_publishes_before_it_has_joined_should_wait_and_arrive_in_order()
+    public async Task Messages_published_before_the_join_should_wait_and_arrive_in_order()
     {
         await using var other = await ClusterNode.StartAsync();
         using var system = ActorSystem.Create("shop", ClusterNode.Config);
@@ -178,7 +178,7 @@ public sealed class StartAndStopTests
         await log.WaitForTextAsync("PeerOptions.Address");
     }
 
-    /// <summary>Waits for a task, and returns the longest time for which the test did not get to look at it.</summary>
+    /// <summary>Waits for a task, and returns the longest interval between two polls of it.</summary>
     private static async Task<TimeSpan> LongestStallAsync(Task running)
     {
         var clock = Stopwatch.StartNew();

@@ -4,7 +4,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Commands.Tests;
 
-/// <summary>The commands that do more than look.</summary>
+/// <summary>The commands that change state.</summary>
 public sealed class ChangeTests
 {
     private const string Allowed = "hypertoken.cmd.allow-changes = on";

@@ -2,7 +2,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Commands.Tests;
 
-/// <summary>The commands that look, as somebody types them into pbm.</summary>
+/// <summary>The read-only commands, as a user types them into pbm.</summary>
 public sealed class PaletteTests : IAsyncLifetime
 {
     private readonly Terminal _pbm = new();

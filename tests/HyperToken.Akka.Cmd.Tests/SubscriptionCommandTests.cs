@@ -3,7 +3,7 @@ using HyperToken.Topics;
 
 namespace HyperToken.Commands.Tests;
 
-/// <summary>The commands that list and steer subscriptions.</summary>
+/// <summary>The commands that list and manage subscriptions.</summary>
 public sealed class SubscriptionCommandTests
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);

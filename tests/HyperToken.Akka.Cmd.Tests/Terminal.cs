@@ -7,7 +7,7 @@ using Petabridge.Cmd.Host;
 
 namespace HyperToken.Commands.Tests;
 
-/// <summary>A client of pbm, and the actor system that it looks into.</summary>
+/// <summary>A client of pbm, and the actor system that it inspects.</summary>
 internal sealed partial class Terminal : IAsyncDisposable
 {
     private readonly ActorSystem _system;

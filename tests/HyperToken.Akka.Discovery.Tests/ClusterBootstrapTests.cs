@@ -34,7 +34,7 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
     }
 
     [Fact]
-    public async Task The_others_should_form_the_cluster_if_the_node_dies_that_was_to_form_it()
+    public async Task The_remaining_nodes_should_form_the_cluster_if_the_chosen_founder_dies()
     {
         const string DiesAsInACrash = "akka.coordinated-shutdown.run-by-actor-system-terminate = off";
         var nodes = Enumerable.Range(0, 4).Select(_ => network.StartNode("dying", requiredNodes: 3, DiesAsInACrash)).ToList();
@@ -150,7 +150,7 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
     }
 
     [Fact]
-    public async Task Nodes_should_be_told_of_one_that_asks_though_it_is_not_registered()
+    public async Task An_unregistered_node_that_sends_a_request_should_be_listed_as_a_candidate()
     {
         var node = network.StartNode("askers", requiredNodes: 2);
         var asked = node.System.ActorOf(Props.Create<BootstrapActor>(TimeProvider.System));

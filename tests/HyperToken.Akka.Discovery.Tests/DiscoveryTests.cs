@@ -92,7 +92,7 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     }
 
     [Fact]
-    public async Task Those_without_the_secret_should_find_nothing()
+    public async Task A_node_without_the_secret_should_find_nothing()
     {
         var (insider, stranger) = (network.Start(), network.Start("akka.discovery.hypertoken.secret = another-secret-of-16"));
         await RegisterAsync(insider, new Lookup("secret"), new ResolvedTarget("10.0.0.5", 1));
@@ -101,7 +101,7 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     }
 
     [Fact]
-    public async Task A_lookup_should_not_take_longer_than_it_may()
+    public async Task A_lookup_should_fail_at_its_timeout()
     {
         var late = await Assert.ThrowsAsync<TimeoutException>(() =>
             Akka.Discovery.Discovery.Get(network.Start()).Default.Lookup("late", TimeSpan.Zero));

@@ -14,7 +14,7 @@ public sealed class Network : IAsyncLifetime
     private OverlayListener? _listener;
     private HyperTokenPeer? _first;
 
-    /// <summary>Where the first peer listens.</summary>
+    /// <summary>The address of the first peer.</summary>
     public string Address => $"{_listener!.Endpoint}";
 
     public async Task InitializeAsync()
@@ -26,7 +26,7 @@ public sealed class Network : IAsyncLifetime
         await _first.JoinAsync();
     }
 
-    /// <summary>Makes one network of this and another one, as when a cut has healed.</summary>
+    /// <summary>Merges this network with another, as when a partition heals.</summary>
     public async Task MergeAsync(Network other) => await _first!.JoinAsync(await _first.IntroduceAsync(other.Address));
 
     public async Task DisposeAsync()

@@ -46,7 +46,7 @@ public sealed class ServiceKeysTests : IDisposable
         Assert.Null(_keys.Open(Claim.Sign(_author, Claim.KeyOf("slot"), new byte[length], Tomorrow)));
 
     [Fact]
-    public void Names_should_not_run_into_each_other()
+    public void Names_that_concatenate_to_the_same_text_should_have_different_keys()
     {
         Lookup[] services = [new("ab"), new("a", "b"), new("a", null, "b"), new("a", "b", "c"), new("a", "bc")];
         var keys = services.SelectMany(service =>

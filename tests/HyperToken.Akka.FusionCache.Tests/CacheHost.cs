@@ -54,7 +54,7 @@ internal sealed class CacheHost : IAsyncDisposable, ILoggerProvider, ILogger
 
     public Task StartAsync() => Task.Run(() => _host.StartAsync()).WaitAsync(Poll.Timeout);
 
-    /// <summary>Starts the host, has its node form a cluster or join that of another, and waits for the subscription.</summary>
+    /// <summary>Starts the host and waits for the subscription. Its node forms a cluster or joins the cluster of another host.</summary>
     public async Task<CacheHost> JoinAsync(CacheHost? seed = null)
     {
         _ = Cache;

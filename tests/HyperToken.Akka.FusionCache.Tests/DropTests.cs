@@ -31,7 +31,7 @@ public sealed class DropTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_lost_clear_should_count_once_the_second_level_answers(bool allowFailSafe)
+    public async Task A_missed_clear_should_apply_once_the_second_level_responds(bool allowFailSafe)
     {
         var shared = new SecondLevel();
         await using var a = await new CacheHost(FaultyTopics.Register, shared).JoinAsync();
@@ -159,7 +159,7 @@ public sealed class DropTests
         Assert.Throws<FusionCacheBackplaneException>(() => a.Cache.Remove("tea", entry => entry.ReThrowBackplaneExceptions = true));
     }
 
-    /// <summary>Advances a host's clock until something holds.</summary>
+    /// <summary>Advances a host's clock until a condition holds.</summary>
     private static Task UntilAsync(CacheHost host, Func<bool> holds) => Poll.UntilAsync(
         () =>
         {

@@ -36,7 +36,7 @@ internal sealed class Visitor : IAsyncDisposable
 
     public Task<string> NextAsync() => _heard.Reader.ReadAsync().AsTask().WaitAsync(Poll.Timeout);
 
-    /// <summary>Returns all that it has heard since the last call, up to the latest message of one node.</summary>
+    /// <summary>Returns the messages received since the last call, up to the latest message of one node.</summary>
     public async Task<List<string>> TakeReceivedAsync(HubHost sender)
     {
         await sender.Clients.Client(Id).SendAsync(Say, End);

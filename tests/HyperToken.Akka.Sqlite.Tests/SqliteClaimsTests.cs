@@ -37,7 +37,7 @@ public sealed class SqliteClaimsTests : IDisposable
         Assert.Single(again.Read(Peer));
     }
 
-    /// <summary>Files are a promise: this one was written by the first version that had any.</summary>
+    /// <summary>Old files must stay readable. This one was written by the first version that had claim files.</summary>
     [Fact]
     public void The_format_should_be_the_one_that_others_have_on_their_disks()
     {

@@ -3,7 +3,7 @@ using HyperToken.Configuration;
 
 namespace HyperToken.Tests;
 
-/// <summary>What the peers rely on and a later version of Akka.NET could change, on the dispatcher that they run on.</summary>
+/// <summary>Behaviour that peers rely on and that a later Akka.NET could change, tested on the peers' dispatcher.</summary>
 public sealed class AkkaBehaviourTests : LiveTestKit
 {
     /// <summary>The extension brings the dispatcher.</summary>
@@ -60,7 +60,7 @@ public sealed class AkkaBehaviourTests : LiveTestKit
         await teller.Ask("tell them", WaitTimeout);
         await AwaitConditionAsync(() => Task.FromResult(Volatile.Read(ref served) == count), WaitTimeout);
 
-        // Threads that work side by side may swap neighbours, never the ends.
+        // Parallel threads may reorder adjacent actors, but never the first and the last ones.
         Assert.True(order[..100].Average() < order[^100..].Average(), "Those told last were served first.");
     }
 

@@ -76,7 +76,7 @@ public sealed class KeyFileTests : IDisposable
     [InlineData("not a key")]
     [InlineData("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")]
     [InlineData("-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n")]
-    public void What_is_no_key_should_be_refused_and_left_as_it_is(string content)
+    public void A_file_without_a_valid_key_should_be_rejected_and_left_unchanged(string content)
     {
         KeyFile.LoadOrCreate(KeyPath).Dispose();
         File.WriteAllText(KeyPath, content);
@@ -85,7 +85,7 @@ public sealed class KeyFileTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_that_is_not_there_should_be_told() =>
+    public void A_missing_folder_should_be_reported() =>
         Assert.Contains(
             "cannot be used",
             Assert.Throws<KeyFileException>(() => KeyFile.LoadOrCreate(Path.Combine(_folder, "none", "peer.key"))).Message);

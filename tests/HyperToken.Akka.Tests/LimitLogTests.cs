@@ -2,7 +2,7 @@ using Akka.Event;
 
 namespace HyperToken.Tests;
 
-/// <summary>Operators hear of limits that are reached, and are not flooded with it.</summary>
+/// <summary>A peer logs the limits that it reaches, without flooding the log.</summary>
 public sealed class LimitLogTests : LiveTestKit
 {
     [Fact]

@@ -42,7 +42,7 @@ public abstract class LiveTestKit : TestKit
             Settings = settings,
         });
 
-    /// <summary>Peers of which the first is the only contact the others are given.</summary>
+    /// <summary>Starts peers, with the first as the only bootstrap peer.</summary>
     protected async Task<HyperTokenPeer[]> StartNetworkAsync(int count, string? hoconOfFirst = null)
     {
         var peers = new HyperTokenPeer[count];
@@ -53,7 +53,7 @@ public abstract class LiveTestKit : TestKit
             Assert.True(i == 0 || joined.Contacts > 0, $"Peer {i} found nobody.");
         }
 
-        // Everybody has now worked in what the others told while they joined.
+        // After this round trip, every peer has processed the messages that it received during the joins.
         await Task.WhenAll(peers.Select(peer => peer.InspectAsync()));
         return peers;
     }

@@ -18,7 +18,7 @@ public sealed class LookupAndSendTests : LiveTestKit
     }
 
     [Fact]
-    public async Task A_message_for_one_peer_should_arrive_or_be_known_not_to()
+    public async Task A_message_for_one_peer_should_arrive_or_report_no_route()
     {
         var peers = await StartNetworkAsync(60);
         var probe = CreateTestProbe();

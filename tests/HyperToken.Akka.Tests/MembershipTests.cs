@@ -41,7 +41,7 @@ public sealed class MembershipTests : LiveTestKit
     }
 
     [Fact]
-    public async Task A_maintenance_round_should_clear_the_killed_from_every_table()
+    public async Task A_maintenance_round_should_remove_killed_peers_from_every_table()
     {
         var peers = await StartNetworkAsync(60);
         await Task.WhenAll(peers[..18].Select(peer => peer.KillAsync()));

@@ -10,7 +10,7 @@ public sealed class PeerStreamsTests : LiveTestKit
     private static readonly (string, ReadOnlyMemory<byte>)[] Lines = [("a", new byte[1]), ("b", new byte[2]), ("c", new byte[3])];
 
     [Fact]
-    public async Task What_one_peers_sink_takes_should_come_out_of_anothers_source()
+    public async Task Messages_written_to_a_sink_should_come_out_of_the_source_of_another_peer()
     {
         var peers = await StartNetworkAsync(3);
         var (subscribed, received) = peers[2].ReceivedMessages().Take(Lines.Length)
@@ -23,7 +23,7 @@ public sealed class PeerStreamsTests : LiveTestKit
     }
 
     [Fact]
-    public async Task What_a_topics_sink_takes_should_come_out_of_a_source_for_its_type_in_order()
+    public async Task Objects_written_to_a_topic_sink_should_come_out_of_a_source_for_their_type_in_order()
     {
         const int Count = 5_000;
         var topics = await Task.WhenAll((await StartNetworkAsync(2)).Select(HyperTokenTopics.StartAsync));

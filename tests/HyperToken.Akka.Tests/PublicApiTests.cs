@@ -2,7 +2,7 @@ using HyperToken.Tests.Shared;
 
 namespace HyperToken.Tests;
 
-/// <summary>What users build on changes only on purpose.</summary>
+/// <summary>Guards the public API against accidental changes.</summary>
 public sealed class PublicApiTests
 {
     [Fact]

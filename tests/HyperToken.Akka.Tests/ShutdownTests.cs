@@ -30,7 +30,7 @@ public sealed class ShutdownTests : LiveTestKit
     }
 
     [Fact]
-    public async Task Everybody_who_has_a_peer_leave_should_learn_that_it_has_left()
+    public async Task Concurrent_calls_to_leave_should_all_complete()
     {
         var peers = await StartNetworkAsync(2);
 

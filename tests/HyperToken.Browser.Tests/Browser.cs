@@ -34,10 +34,10 @@ public sealed class Browser : IAsyncLifetime
         var other => throw new InvalidOperationException($"HYPERTOKEN_BROWSER is '{other}', not 'chromium' or 'firefox'."),
     };
 
-    /// <summary>Why there can be none here; null if there can.</summary>
+    /// <summary>Why the browser cannot run on this machine, or null if it can.</summary>
     public static string? SkipReason { get; } = Find(Program) is null ? $"{Program} is not installed" : Machines.SkipReason;
 
-    /// <summary>The words to put before a command, so that it runs on the browser's machine.</summary>
+    /// <summary>The prefix that runs a command on the browser's machine.</summary>
     internal string[] Machine => _machine!.On(0);
 
     /// <summary>
@@ -100,7 +100,7 @@ public sealed class Browser : IAsyncLifetime
 
     internal Task ClosePagesAsync() => Task.WhenAll(_browser!.Contexts.Select(context => context.CloseAsync()));
 
-    /// <summary>Drops, without a word to anybody, all that pages send each other directly. What coturn relays gets through.</summary>
+    /// <summary>Silently drops all direct traffic between pages. Traffic through coturn still passes.</summary>
     internal void BlockDirectPaths()
     {
         UnblockDirectPaths();
@@ -108,7 +108,7 @@ public sealed class Browser : IAsyncLifetime
         Run("nft", $"add rule inet direct output udp sport != {TurnPort}-{LastTurnPort} udp dport != {TurnPort}-{LastTurnPort} drop");
     }
 
-    /// <summary>Lets it through again, if it is blocked.</summary>
+    /// <summary>Unblocks direct traffic, if it is blocked.</summary>
     internal void UnblockDirectPaths()
     {
         Run("nft", "add table inet direct");

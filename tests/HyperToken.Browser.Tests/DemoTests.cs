@@ -67,7 +67,7 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
 
     private static async Task<Uri> InvitationAsync(IPage page) => new((await page.GetAttributeAsync("aside a[href]", "href"))!);
 
-    /// <summary>Waits until the page lists so many others, each as another animal.</summary>
+    /// <summary>Waits until the page lists the given number of other visitors, each as a different animal.</summary>
     private static Task SeesOthersAsync(IPage page, int count) => Poll.UntilAsync(
         async () =>
             await page.EvaluateAsync<int>(

@@ -1,6 +1,6 @@
 namespace HyperToken.Browser.Tests;
 
-/// <summary>What pages remember of their messages.</summary>
+/// <summary>The memory that pages use for past messages.</summary>
 public sealed class MemoryTests(Browser browser) : PageTests(browser)
 {
     private const int Megabyte = 1 << 20;
@@ -18,7 +18,7 @@ public sealed class MemoryTests(Browser browser) : PageTests(browser)
             await second.UntilReceivedAsync(first, said += 1000);
         }
 
-        // They keep the last two megabytes or so for those who have missed some of them.
+        // Pages keep about the last two megabytes, for peers that have missed messages.
         Assert.InRange(await first.HeapAsync() - ofFirst, long.MinValue, 8 * Megabyte);
         Assert.InRange(await second.HeapAsync() - ofSecond, long.MinValue, 8 * Megabyte);
     }

@@ -1,6 +1,6 @@
 namespace HyperToken.Browser.Tests;
 
-/// <summary>Tests that open pages, and have relays of their own. Nothing of both is left for the next test.</summary>
+/// <summary>Tests that open pages and start their own relays. No page or relay is left for the next test.</summary>
 /// <param name="browser">Opens the pages.</param>
 /// <param name="address">Where the relays listen.</param>
 [Collection(nameof(Browser))]

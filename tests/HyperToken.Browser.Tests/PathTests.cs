@@ -116,7 +116,7 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     /// <summary>
-    /// While something happens, one page counts for the other, and that one for everybody. They hear every number once and in order.
+    /// During an action, the first page sends numbers to the second, which broadcasts its own. Each must arrive once and in order.
     /// </summary>
     private static async Task LoseNothingAsync(Visitor first, Visitor second, Func<Task> happens)
     {

@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace HyperToken.Browser.Tests;
 
-/// <summary>Visitors who go away as people do. The others must hear it from the page or its browser, not from a time-out.</summary>
+/// <summary>Visitors leave as real users do. The page or its browser must notify the other visitors, without a time-out.</summary>
 public sealed class PresenceTests(Browser browser) : PageTests(browser), IDisposable
 {
     private readonly string _config = Path.GetTempFileName();
@@ -13,7 +13,7 @@ public sealed class PresenceTests(Browser browser) : PageTests(browser), IDispos
     [BrowserFact]
     public async Task A_visitor_should_leave_with_a_link_a_reload_and_a_closed_tab()
     {
-        // A visitor whom the relay expects back would outlast the test's patience.
+        // If the relay waited for the visitor to resume, the test would time out.
         await File.WriteAllTextAsync(_config, "hypertoken.relay.resume-limit = 30 minutes");
         await Relays.StartAsync(2, "--config", _config);
         Func<IPage, Task>[] ways = [FollowLinkAsync, page => page.ReloadAsync(), page => page.CloseAsync(new() { RunBeforeUnload = true })];

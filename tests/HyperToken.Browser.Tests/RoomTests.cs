@@ -24,7 +24,7 @@ public sealed class RoomTests(Browser browser) : PageTests(browser, Browser.Addr
         await Task.WhenAll(all.SelectMany(hearer =>
             all.Where(speaker => speaker != hearer).Select(speaker => hearer.UntilReceivedAsync(speaker, Messages))));
 
-        // The original client hears nothing of what pages tell each other, and the pages do not show its offers to the application.
+        // The original client receives none of the pages' internal messages, and the pages hide its offers from the application.
         Assert.Empty(await original.ReceivedAsync());
         Assert.DoesNotContain("webrtc-offer", await first.ReceivedAsync());
     }

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace HyperToken.Browser.Tests;
 
-/// <summary>coturn on the browser's machine. It lets those in who have a password made from its secret, as relays do.</summary>
+/// <summary>coturn on the browser's machine. It accepts the passwords that relays derive from its secret.</summary>
 internal sealed class TurnServer : IDisposable
 {
     private const string Secret = "known-to-relays-and-coturn";

@@ -27,7 +27,7 @@ internal sealed class Visitor
         };
     }
 
-    /// <summary>What others see as the sender of its messages.</summary>
+    /// <summary>The sender id of its messages.</summary>
     public string Id { get; private set; } = "";
 
     public IPage Page => _page;
@@ -37,7 +37,7 @@ internal sealed class Visitor
 
     /// <param name="browser">Where to open the page.</param>
     /// <param name="relay">Serves it, and takes its client.</param>
-    /// <param name="options">Those of the client, as an object of JavaScript.</param>
+    /// <param name="options">The client's options, as a JavaScript object.</param>
     public static async Task<Visitor> OpenAsync(Browser browser, NodeProcess relay, string options = "{}")
     {
         // The browser lets a page connect to this machine only if the page itself came from here. Any page of the relay will do.
@@ -60,19 +60,19 @@ internal sealed class Visitor
     /// <summary>The code of the room that it is in.</summary>
     public Task<string> RoomAsync() => AskAsync<string>("room()");
 
-    /// <summary>Says further numbers to one peer, or to all.</summary>
+    /// <summary>Sends the next numbers to one peer, or to all.</summary>
     /// <param name="numbers">How many.</param>
-    /// <param name="peer">Who hears them; null for all.</param>
-    /// <param name="length">How much longer than needed the messages are, in characters.</param>
+    /// <param name="peer">The receiver, or null for all.</param>
+    /// <param name="length">The padding of each message, in characters.</param>
     public Task CountAsync(int numbers, Visitor? peer = null, int length = 0) =>
         DoAsync($"count({numbers}, {JsonSerializer.Serialize(peer?.Id)}, 'x'.repeat({length}))");
 
-    /// <summary>Says two hundred numbers a second, to one peer or to all, until it is told to stop.</summary>
+    /// <summary>Sends two hundred numbers a second, to one peer or to all, until it is stopped.</summary>
     public Task StartCountingAsync(Visitor? peer = null) => DoAsync($"startCounting({JsonSerializer.Serialize(peer?.Id)})");
 
     public Task StopCountingAsync() => DoAsync("stopCounting()");
 
-    /// <summary>How many numbers it has said.</summary>
+    /// <summary>How many numbers it has sent.</summary>
     public Task<int> SentCountAsync() => AskAsync<int>("said");
 
     /// <summary>The types of events and messages that it has received, except the numbers.</summary>
@@ -85,10 +85,10 @@ internal sealed class Visitor
     /// <summary>From now on, its browser does not know at first where the path to a peer leads.</summary>
     public Task KnowsPathsLateAsync() => DoAsync("knowPathsLate()");
 
-    /// <summary>From now on, its browser learns the addresses of a peer only when the connection stands.</summary>
+    /// <summary>From now on, its browser learns the addresses of a peer only after the connection is established.</summary>
     public Task TakesCandidatesLateAsync() => DoAsync("takeCandidatesLate()");
 
-    /// <summary>Waits until it has heard another count so far. No number may be missing, come twice or come out of order.</summary>
+    /// <summary>Waits for the given count of numbers from a peer. No number may be missing, duplicated or out of order.</summary>
     public Task UntilReceivedAsync(Visitor peer, int numbers) => UntilAsync(
         async () =>
         {
@@ -151,7 +151,7 @@ internal sealed class Visitor
 
     private void Complain(string text) => _complaints.AddOrUpdate(text, 1, static (_, times) => times + 1);
 
-    /// <summary>What the browser has written to the page's console.</summary>
+    /// <summary>The output of the page's console.</summary>
     private string Complaints() => string.Join('\n', _complaints.Select(complaint => $"{complaint.Value} times: {complaint.Key}"));
 
     private static string Read(string script)

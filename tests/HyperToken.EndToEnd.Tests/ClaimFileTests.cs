@@ -80,7 +80,7 @@ public sealed class ClaimFileTests(ITestOutputHelper output) : IDisposable
         return peer;
     }
 
-    /// <summary>Reads a copy: opening a file mends it, and that is for the node to do.</summary>
+    /// <summary>Reads a copy, because opening a file recovers it, and the node must do that itself.</summary>
     private List<PeerId> KeysIn(int node)
     {
         foreach (var part in Directory.GetFiles(_folder, $"{node}.db*"))

@@ -24,7 +24,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [MachinesFact]
-    public async Task Who_can_only_hear_a_peer_should_be_heard_by_it_through_others()
+    public async Task Messages_should_bypass_a_one_way_partition_through_other_peers()
     {
         await StartAsync();
         foreach (var other in (int[])[2, 3])
@@ -134,7 +134,7 @@ public sealed class FaultTests : IDisposable
         _peers[1].Kill();
         _peers[4].Kill();
 
-        // Nobody can say whether those two still got rid of their last line.
+        // The two killed peers may or may not have sent their last line.
         await HeardAsync(lines, static (speaker, hearer) => speaker is not (1 or 4) && hearer is not (1 or 4));
     }
 
@@ -160,8 +160,8 @@ public sealed class FaultTests : IDisposable
     }
 
     /// <param name="peer">Which one.</param>
-    /// <param name="before">The words to put before its command.</param>
-    /// <param name="options">More options than it needs.</param>
+    /// <param name="before">The prefix of its command.</param>
+    /// <param name="options">Additional options.</param>
     private async Task StartAsync(int peer, string[]? before = null, string[]? options = null)
     {
         string[] join = peer == 0 ? [] : ["--join", $"{Machines.AddressOf(0)}:4100"];
@@ -195,7 +195,7 @@ public sealed class FaultTests : IDisposable
         return lines;
     }
 
-    /// <summary>Waits until the lines are heard, and checks that nobody has heard any line twice.</summary>
+    /// <summary>Waits until the lines have arrived, and checks that no peer has received a line twice.</summary>
     private async Task HeardAsync(string[] lines, Func<int, int, bool>? isExpected = null)
     {
         var missing = AllPairs().Where(pair =>

@@ -40,7 +40,7 @@ internal sealed partial class LoadBalancer : IDisposable
         }
         """);
 
-    /// <summary>Waits until it can be connected to.</summary>
+    /// <summary>Waits until it accepts connections.</summary>
     public Task ReadyAsync() => Poll.UntilAsync(
         async () =>
         {

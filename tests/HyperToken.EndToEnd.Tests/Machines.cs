@@ -32,7 +32,7 @@ internal sealed class Machines : IDisposable
         Connect();
     }
 
-    /// <summary>Why there can be none here; null if there can.</summary>
+    /// <summary>Why network namespaces are unavailable here, or null if they are available.</summary>
     public static string? SkipReason { get; } = Try("nft", "--version") is { } missing ? $"no nftables: {missing}"
         : Try("ip", $"netns add ht-try{Environment.ProcessId}") is { } obstacle ? $"no network namespaces: {obstacle}"
         : Try("ip", $"netns del ht-try{Environment.ProcessId}");
@@ -40,26 +40,26 @@ internal sealed class Machines : IDisposable
     /// <summary>The address of a machine.</summary>
     public static string AddressOf(int machine) => $"10.91.0.{machine + 1}";
 
-    /// <summary>The words to put before a command, so that it runs on a machine.</summary>
+    /// <summary>The prefix that runs a command on a machine.</summary>
     public string[] On(int machine) => ["ip", "netns", "exec", $"{_name}-{machine}"];
 
     /// <summary>Connects all machines with each other.</summary>
     public void Connect() => Split(_count);
 
-    /// <summary>Parts the network in two: nothing gets from the machines below a number to the others, or back.</summary>
+    /// <summary>Partitions the network between the machines below a number and the rest, in both directions.</summary>
     public void Split(int first)
     {
         for (var machine = 0; machine < _count; machine++)
             Ip($"-n {_name} link set port{machine} master {(machine < first ? "left" : "right")} up");
     }
 
-    /// <summary>Drops all that one machine sends to another, but not what that one sends.</summary>
+    /// <summary>Drops the packets from one machine to another, in that direction only.</summary>
     public void Mute(int from, int to) => Ip($"-n {_name}-{from} route add blackhole {AddressOf(to)}");
 
-    /// <summary>Lets it through again.</summary>
+    /// <summary>Unblocks the traffic.</summary>
     public void Unmute(int from, int to) => Ip($"-n {_name}-{from} route del blackhole {AddressOf(to)}");
 
-    /// <summary>Lets only so much a second through to a machine.</summary>
+    /// <summary>Limits the bandwidth to a machine.</summary>
     public void SlowDown(int machine, int kilobits) =>
         Ip($"netns exec {_name} tc qdisc replace dev port{machine} root tbf rate {kilobits}kbit burst 16kb latency 500ms");
 

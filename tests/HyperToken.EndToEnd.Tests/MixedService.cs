@@ -80,7 +80,7 @@ internal sealed class MixedService : IAsyncDisposable
         return UntilAsync($"{node} has published", () => node.Accepted.Count >= total);
     }
 
-    /// <summary>Waits until the named subscriptions of some nodes have heard all messages that were accepted so far.</summary>
+    /// <summary>Waits until the named subscriptions of some nodes have received all messages that were accepted so far.</summary>
     public Task UntilReceivedAsync(params ServiceNode[] nodes)
     {
         Number[] accepted = [.. Accepted];

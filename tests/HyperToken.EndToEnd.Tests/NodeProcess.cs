@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>One <c>hypertoken</c> as a process of its own, that says in JSON what happens.</summary>
+/// <summary>A <c>hypertoken</c> process that reports its events as JSON.</summary>
 internal sealed class NodeProcess : IDisposable
 {
     private readonly Process _process;
@@ -41,37 +41,37 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>Whether it has ended.</summary>
     public bool HasExited { get; private set; }
 
-    /// <summary>How often it has reported a line that somebody said.</summary>
+    /// <summary>How often it has received a line.</summary>
     public int TimesReceived(string line) => _received.GetValueOrDefault(line);
 
     /// <summary>Lines it has reported more than once.</summary>
     public IEnumerable<string> Duplicates() =>
         _received.Where(received => received.Value > 1).Select(received => $"{received.Key}: {received.Value} times");
 
-    /// <summary>Says a line to all, as somebody who types it.</summary>
+    /// <summary>Broadcasts a line, as if a user had typed it.</summary>
     public Task BroadcastAsync(string line) => _process.StandardInput.WriteLineAsync(line);
 
     public static NodeProcess Start(params string[] arguments) => StartOn([], arguments);
 
     /// <summary>Starts it on one of several <see cref="Machines"/>.</summary>
-    /// <param name="machine">What comes before the command.</param>
+    /// <param name="machine">The prefix of the command.</param>
     /// <param name="arguments">The command line of <c>hypertoken</c>.</param>
     public static NodeProcess StartOn(string[] machine, params string[] arguments) => Launch(machine, AppContext.BaseDirectory, arguments);
 
     /// <summary>Starts the program in a folder, such as one of the <c>ReleasedPrograms</c>.</summary>
     public static NodeProcess StartFrom(string folder, params string[] arguments) => Launch([], folder, arguments);
 
-    /// <summary>Waits until it can be connected to.</summary>
-    /// <returns>What it says of itself.</returns>
+    /// <summary>Waits until it accepts connections.</summary>
+    /// <returns>Its ready event.</returns>
     public Task<JsonElement> ReadyAsync() => SaidAsync(_ready, "start");
 
     /// <summary>Waits until it has entered its network.</summary>
     public Task JoinedAsync() => SaidAsync(_joined, "join");
 
-    /// <summary>SIGKILL: nobody is told.</summary>
+    /// <summary>SIGKILL: the process notifies no peer.</summary>
     public void Kill() => _process.Kill();
 
-    /// <summary>SIGTERM: it takes leave, then it ends.</summary>
+    /// <summary>SIGTERM: the process shuts down gracefully.</summary>
     public void Terminate() => Machines.Run("kill", $"{_process.Id}");
 
     public void Dispose()

@@ -2,11 +2,11 @@ using System.Diagnostics;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>The sample in <c>src/samples/Nullifier</c>, which tells a story and ends.</summary>
+/// <summary>The sample in <c>src/samples/Nullifier</c>, which runs a fixed scenario and exits.</summary>
 public sealed class NullifierTests
 {
     [Fact]
-    public async Task A_coin_that_is_spent_on_both_sides_of_a_cut_should_be_told_to_all_shops_afterwards()
+    public async Task A_coin_spent_on_both_sides_of_a_partition_should_be_reported_to_all_shops_afterwards()
     {
         // Libraries that belong to ASP.NET Core are not copied into this folder, because the other programs in it use ASP.NET Core.
         string[] command = ["exec", "--runtimeconfig", PathOf("Shop.runtimeconfig.json"), PathOf("Nullifier.dll")];

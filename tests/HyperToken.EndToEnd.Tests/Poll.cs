@@ -1,16 +1,16 @@
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Waits for what takes a moment, and not for ever.</summary>
+/// <summary>Polls a condition, with a time-out.</summary>
 internal static class Poll
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
-    /// <param name="condition">What has to become true.</param>
-    /// <param name="state">Says how far it is, where it does not.</param>
+    /// <param name="condition">The condition to wait for.</param>
+    /// <param name="state">Describes the current state after a time-out.</param>
     public static Task UntilAsync(Func<bool> condition, Func<string> state) => UntilAsync(() => Task.FromResult(condition()), state);
 
-    /// <param name="condition">What has to become true.</param>
-    /// <param name="state">Says how far it is, where it does not.</param>
+    /// <param name="condition">The condition to wait for.</param>
+    /// <param name="state">Describes the current state after a time-out.</param>
     public static async Task UntilAsync(Func<Task<bool>> condition, Func<string> state)
     {
         var deadline = DateTime.UtcNow + Timeout;

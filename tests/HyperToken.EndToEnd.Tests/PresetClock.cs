@@ -10,22 +10,22 @@ internal sealed class PresetClock : IDisposable
 
     public PresetClock() => Advance(hours: 0);
 
-    /// <summary>The library that does it; null where it is not installed.</summary>
+    /// <summary>The path of libfaketime, or null if it is not installed.</summary>
     public static string? Library { get; } =
         Directory.GetDirectories("/usr/lib", "*-linux-gnu*")
             .Select(folder => $"{folder}/faketime/libfaketimeMT.so.1")
             .FirstOrDefault(File.Exists);
 
-    /// <summary>The words to put before the process's command.</summary>
+    /// <summary>The prefix of the process's command.</summary>
     public string[] CommandPrefix =>
         ["env", $"LD_PRELOAD={Library}", $"FAKETIME_TIMESTAMP_FILE={_file}", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"];
 
-    /// <summary>Returns the words for a process whose clock is off by a fixed time. There are none without the library.</summary>
+    /// <summary>Returns the command prefix for a process whose clock has a fixed offset. It is empty without the library.</summary>
     public static string[] CommandPrefixFor(TimeSpan offset) => offset == TimeSpan.Zero || Library is null
         ? []
         : ["env", $"LD_PRELOAD={Library}", $"FAKETIME={offset.TotalSeconds:+0;-0}", "FAKETIME_DONT_FAKE_MONOTONIC=1", NoSpinning];
 
-    /// <summary>Sets it so many hours before or after the machine's.</summary>
+    /// <summary>Sets the offset from the machine's clock, in hours.</summary>
     public void Advance(int hours)
     {
         // The process reads the file all the time, and must never find it empty.

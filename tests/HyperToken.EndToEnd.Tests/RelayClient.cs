@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>A client of a relay that counts how often it hears what others count aloud.</summary>
+/// <summary>A client of a relay that counts how often it receives each number that other clients broadcast.</summary>
 internal sealed class RelayClient : IDisposable
 {
     private readonly ClientWebSocket _socket = new();
@@ -17,7 +17,7 @@ internal sealed class RelayClient : IDisposable
 
     public string Id { get; private set; } = "";
 
-    /// <summary>Numbers it has said.</summary>
+    /// <summary>How many numbers it has sent.</summary>
     public int SentCount => _sentCount;
 
     /// <summary>Ends with the connection.</summary>
@@ -36,17 +36,17 @@ internal sealed class RelayClient : IDisposable
         return client;
     }
 
-    /// <summary>Whether it takes another to be there.</summary>
+    /// <summary>Whether it considers another client connected.</summary>
     public bool Sees(RelayClient other) => _others.GetValueOrDefault(other.Id);
 
-    /// <summary>How many different numbers it has heard from another.</summary>
+    /// <summary>How many different numbers it has received from another client.</summary>
     public int ReceivedFrom(RelayClient other) => _received.Keys.Count(entry => entry.From == other.Id);
 
-    /// <summary>What it has heard more than once.</summary>
+    /// <summary>The numbers that it has received more than once.</summary>
     public IEnumerable<string> Duplicates() =>
         _received.Where(entry => entry.Value > 1).Select(entry => $"{entry.Key}: {entry.Value} times");
 
-    /// <summary>Says so many further numbers to all.</summary>
+    /// <summary>Broadcasts the next numbers.</summary>
     public async Task CountAsync(int numbers)
     {
         using var limit = new CancellationTokenSource(Poll.Timeout);

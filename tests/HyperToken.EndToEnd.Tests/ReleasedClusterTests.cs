@@ -4,7 +4,7 @@ using specs::HyperToken.MultiNode.Service;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Today's members send each other no signatures. A released node that joins them must still hear everything, once.</summary>
+/// <summary>Current members send each other no signatures. A released node that joins them must still get every message once.</summary>
 public sealed class ReleasedClusterTests : IAsyncLifetime
 {
     private const string Plain = $"{PlainProgram.IsChosen} = on";
@@ -35,7 +35,7 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
 
         await PublishAsync(first, count: 1, Short);
 
-        // A new node skips what older publishers have said before the first message that reaches it.
+        // A new node skips the messages that older publishers sent before the first one that reaches it.
         Number[] due = [.. released.Accepted, .. nodes[..2].SelectMany(member => member.Accepted.SkipWhile(released.Plain.Lacks))];
         await _service.UntilAsync("the released node hears everything since its first", () => !due.Any(released.Plain.Lacks));
         await _service.UntilAsync("the members hear everything", () => !nodes[..2].Any(node => _service.Accepted.Any(node.Plain.Lacks)));

@@ -85,7 +85,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
 
     public Task DisposeAsync() => _service.DisposeAsync().AsTask();
 
-    /// <summary>Two subscribers stop in order and miss some messages. Their publisher is killed, which leaves a WAL behind.</summary>
+    /// <summary>Two subscribers stop gracefully and miss some messages. Their publisher is killed, which leaves a WAL behind.</summary>
     private async Task GoOnFromFilesAsync(Libraries before, Libraries after)
     {
         var (publisher, subscriber) = (_service.Add("publisher", hasFile: true), _service.Add("subscriber", hasFile: true));

@@ -13,7 +13,7 @@ using Xunit.Abstractions;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Today's peers send packs and encrypt. Released peers know neither, and must still hear and pass on every message.</summary>
+/// <summary>Current peers send packs and encrypt. Released peers do neither, and must still receive and forward every message.</summary>
 public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 {
     /// <summary>More lines than a link queues frames, so that unpacked packs and their acknowledgements could overflow it.</summary>
@@ -217,7 +217,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         return ["--config", file];
     }
 
-    /// <summary>Waits until the peers are one network: each has heard a line of every other.</summary>
+    /// <summary>Waits until the peers are one network: each has received a line from every other.</summary>
     private async Task GreetAsync()
     {
         await Task.WhenAll(_peers.Select(peer => peer.ReadyAsync()));
@@ -256,7 +256,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await system.Terminate();
     }
 
-    /// <summary>Lets all peers say lines at the same time, and waits until the others have heard them.</summary>
+    /// <summary>Broadcasts lines from all peers at the same time, and waits until the other peers have received them.</summary>
     private Task AllSayAsync(int count) => Task.WhenAll(_peers.Select(async speaker =>
     {
         var lines = NewLines(count);
@@ -266,7 +266,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
     private string[] NewLines(int count) => [.. Enumerable.Range(0, count).Select(_ => $"line {++_lines}")];
 
-    /// <summary>Repair could hide refused signatures from the hearers, so this reads the counters too.</summary>
+    /// <summary>Repair could hide rejected signatures from the receivers, so this reads the counters too.</summary>
     private async Task AssertNoneRefusedOrHeardAgainAsync(params NodeProcess[] checkers)
     {
         foreach (var peer in checkers)

@@ -18,7 +18,7 @@ public sealed class RestartTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Whatever_restarts_there_is_one_network_again_and_everybody_hears_what_was_said_once(bool hasFiles)
+    public async Task After_any_restart_the_network_reconnects_and_every_peer_receives_each_line_once(bool hasFiles)
     {
         int[][] rounds = [[.. Enumerable.Range(0, _nodes.Length)], [0], [1, 2, 5], [.. Enumerable.Range(0, _nodes.Length).Reverse()]];
         foreach (var (round, restarting) in rounds.Index())
@@ -28,7 +28,7 @@ public sealed class RestartTests(ITestOutputHelper output) : IDisposable
             foreach (var node in restarting)
                 _nodes[node] = NodeProcess.Start(ArgumentsOf(node, hasFiles));
 
-            // They speak before they have found each other.
+            // The peers broadcast before they have found each other.
             NodeProcess[] peers = [.. _nodes[Relays..].Select(peer => peer!)];
             await Task.WhenAll(_nodes.Select(node => node!.ReadyAsync()));
             var began = Stopwatch.GetTimestamp();

@@ -43,7 +43,7 @@ public sealed class BroadcastTrackerTests
     }
 
     [Fact]
-    public void What_all_peers_see_of_a_message_should_come_together()
+    public void The_observations_of_all_peers_should_be_combined_for_each_message()
     {
         var origin = _tracker.Observe(0);
         var other = _tracker.Observe(1);

@@ -113,7 +113,7 @@ public sealed class ClaimVerbTests
         Assert.Equal(end, UntilOption.TryParse(text, Now)?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'"));
 
     [Fact]
-    public void The_same_value_by_two_authors_should_read_as_that()
+    public void The_same_value_by_two_authors_should_be_shown_as_a_contradiction()
     {
         var claims = new ClaimsEvent("find", "coin17", ["to Bob", "to Bob"], 3, 3);
 

@@ -63,7 +63,7 @@ public sealed class ConfigFileTests
     [InlineData("petabridge.cmd.port = 9110\nrelay { url = \"x\" }\nLogging { LogLevel { Default = x } }")]
     [InlineData("{ hypertoken.strategy = naive } # all\n")]
     [InlineData("akka.loglevel = INFO }\n")]
-    public void What_belongs_to_others_or_is_used_by_the_file_should_be_left_alone(string hocon) => Assert.False(Read(hocon).IsEmpty);
+    public void Foreign_settings_and_values_that_the_file_references_should_be_accepted(string hocon) => Assert.False(Read(hocon).IsEmpty);
 
     [Fact]
     public void The_settings_of_Akka_and_our_own_should_have_no_mistake()

@@ -50,7 +50,7 @@ public sealed class EnvironmentOptionsTests
     }
 
     [Fact]
-    public async Task What_has_no_effect_should_be_named_and_the_command_run_nevertheless()
+    public async Task Settings_without_effect_should_cause_warnings_but_not_stop_the_command()
     {
         using var settings = new TemporaryFile("hypertoken.kademlia.k = ${HYPERTOKEN_BUCKET}\nOur settings\nakka.loglevel = ERROR");
         var environment = new Dictionary<string, string>

@@ -101,7 +101,7 @@ public sealed class EventShapeTests
     }
 
     [Fact]
-    public void Where_peers_have_roles_these_should_be_in_ready_and_summary()
+    public void Ready_summary_and_stats_should_include_the_roles_if_peers_have_any()
     {
         ProgramEvent[] withRoles =
         [

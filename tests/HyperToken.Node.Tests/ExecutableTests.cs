@@ -76,7 +76,7 @@ public sealed class ExecutableTests
     }
 
     [Fact]
-    public async Task What_does_not_reach_everybody_should_cost_exit_code_1()
+    public async Task An_incomplete_broadcast_should_cause_exit_code_1()
     {
         using var config = new TemporaryFile(
             "hypertoken.broadcast { plan = epidemic, repair { active-for = 0 s, window-interval = 1 h } }");

@@ -36,7 +36,8 @@ public sealed class FigureTests
     [InlineData(0.57, "57 %")]
     [InlineData(0.5, "50 %")]
     [InlineData(0, "0 %")]
-    public void Less_than_all_should_never_read_as_all(double share, string text) => Assert.Equal(text, Figure.Percent(share));
+    public void A_rate_below_100_percent_should_never_be_rounded_up_to_it(double share, string text) =>
+        Assert.Equal(text, Figure.Percent(share));
 
     [Fact]
     public void Figures_that_nothing_was_measured_for_should_read_as_a_dash()

@@ -5,7 +5,7 @@ namespace HyperToken.Node.Tests;
 public sealed class IdleCollectorTests
 {
     [Fact]
-    public void It_should_never_collect_under_load_and_ever_more_rarely_after_it()
+    public void The_collector_should_never_run_under_load_and_back_off_while_idle()
     {
         var (collector, total) = (new IdleCollector(), 0L);
         int[] LooksThatCollect(long bytesEach) => [.. Enumerable.Range(1, 20).Where(_ => collector.IsDue(total += bytesEach))];

@@ -109,7 +109,7 @@ public sealed class InputTests
     }
 
     [Fact]
-    public async Task An_editor_should_take_an_empty_line_for_a_slip()
+    public async Task An_editor_should_ignore_blank_lines()
     {
         var editor = new LineEditor();
         Press(editor, ConsoleKey.Enter);

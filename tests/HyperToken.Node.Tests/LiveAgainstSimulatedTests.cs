@@ -6,7 +6,7 @@ using HyperToken.Simulation.Results;
 namespace HyperToken.Node.Tests;
 
 /// <summary>
-/// Holds the simulator to the truth: a network of peers that run as actors in a process of their own, and the same peers in
+/// Validates the simulator: compares a network of peers that run as actors in a process of their own with the same peers in
 /// virtual time.
 /// </summary>
 [Trait("Category", "Slow")]
@@ -15,7 +15,7 @@ public sealed class LiveAgainstSimulatedTests
     private const int Peers = 300;
     private const int Broadcasts = 20;
 
-    /// <summary>As of hypertoken.max-links.</summary>
+    /// <summary>The value of hypertoken.max-links.</summary>
     private const int MaxLinks = 128;
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class LiveAgainstSimulatedTests
         AssertClose(Average(live, "contacts"), simulated.Contacts.Avg, 0.05);
     }
 
-    /// <summary>What the network says of itself after its broadcasts.</summary>
+    /// <summary>The figures that the network reports after its broadcasts.</summary>
     private static async Task<JsonElement> LiveAsync()
     {
         var lines = Enumerable.Range(1, Broadcasts).Select(line => $"{line}").Append("/stats");

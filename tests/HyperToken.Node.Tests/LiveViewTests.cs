@@ -29,7 +29,7 @@ public sealed class LiveViewTests
     }
 
     [Fact]
-    public async Task What_is_reported_last_should_be_shown_before_it_ends()
+    public async Task The_last_report_should_be_shown_before_the_view_closes()
     {
         await using (IUpOutput view = new LiveView(Terminal(), null))
             view.Report(new ErrorEvent("the last words"));

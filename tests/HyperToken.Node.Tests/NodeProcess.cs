@@ -126,7 +126,7 @@ internal sealed class NodeProcess : IDisposable
         return _process.ExitCode;
     }
 
-    /// <summary>Ends it as a machine that loses its power does.</summary>
+    /// <summary>Kills the process without a graceful shutdown.</summary>
     public void Kill() => _process.Kill();
 
     public int ExitCode => _process.ExitCode;

@@ -13,7 +13,7 @@ public sealed class PeerEventTests
     [InlineData("0082a474797065a463686174a77061796c6f616481a16b01", """{"type":"chat","payload":{"k":1},"fromPeerId":"peer-x"}""")]
     [InlineData("7b2274797065223a2263686174227d", """{"type":"chat"}""")]
     [InlineData("00ff", "\0\ufffd")]
-    public void What_a_client_has_said_should_be_shown_as_text(string payload, string text)
+    public void A_client_message_should_be_shown_as_text(string payload, string text)
     {
         var body = new EnvelopeBody(PeerId.Derive(1, 1), 1, 1, 0, "chat", Convert.FromHexString(payload), ClientId: "peer-x");
         Assert.Equal($"peer-x: {text}", Assert.Single(PeerMessageEvent.Of(body, hops: 1).ToLines()));

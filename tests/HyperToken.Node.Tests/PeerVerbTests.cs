@@ -157,7 +157,7 @@ public sealed class PeerVerbTests
     }
 
     [Fact]
-    public async Task A_port_in_use_should_be_told_in_one_line()
+    public async Task A_port_in_use_should_be_reported_in_one_line()
     {
         using var first = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--json");
         await first.ShowsAsync("\"event\":\"ready\"");

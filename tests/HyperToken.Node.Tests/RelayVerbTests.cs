@@ -134,7 +134,7 @@ public sealed class RelayVerbTests
     }
 
     [Fact]
-    public async Task A_relay_that_reaches_nobody_should_never_be_ready_nor_in_one_piece()
+    public async Task A_relay_that_reaches_no_peer_should_never_be_ready_and_report_that_it_is_alone()
     {
         var (listen, admin) = ($"127.0.0.1:{Ports.Free()}", $"127.0.0.1:{Ports.Free()}");
         using var relay = NodeProcess.Start("relay", "--listen", listen, "--admin", admin, "--join", $"127.0.0.1:{Ports.Free()}");
@@ -230,7 +230,7 @@ public sealed class RelayVerbTests
     }
 
     [Fact]
-    public async Task A_certificate_that_cannot_be_used_should_be_told_in_one_line()
+    public async Task An_unusable_certificate_should_be_reported_in_one_line()
     {
         using var relay = await NodeProcess.RunAsync([], "relay", "--listen", "127.0.0.1:0", "--certificate", "none.pem");
         Assert.Equal(2, relay.ExitCode);

@@ -14,7 +14,7 @@ public sealed class RolesTests
         """;
 
     [Fact]
-    public async Task Ready_roles_and_summary_should_tell_supernodes_and_loads()
+    public async Task The_ready_roles_and_summary_events_should_count_supernodes_and_leaves()
     {
         var (exitCode, events) = await RunAsync(40, "hello", "/roles", "/roles 3", "/table 3", "/peers", "/stats");
 
@@ -45,7 +45,7 @@ public sealed class RolesTests
     [Theory]
     [InlineData("/kill supernodes 50%")]
     [InlineData("/kill leaves 50%")]
-    public async Task A_kill_of_one_role_should_stop_that_share_of_it_and_the_rest_hear_everything(string kill)
+    public async Task Killing_by_role_should_stop_the_given_share_and_the_survivors_should_receive_everything(string kill)
     {
         string[] lines = [.. Enumerable.Range(0, 20).Select(line => $"before {line}"), "/roles", kill, .. Enumerable.Range(0, 20)
             .Select(line => $"after {line}")];
@@ -60,7 +60,7 @@ public sealed class RolesTests
     }
 
     [Fact]
-    public async Task A_kill_now_should_not_wait_and_spare_those_who_publish()
+    public async Task Kill_now_should_act_at_once_and_spare_peers_with_a_broadcast_in_flight()
     {
         string[] lines = [.. Enumerable.Range(0, 16).Select(line => $"before {line}"), "/kill leaves 20% now", "after"];
         var (exitCode, events) = await RunAsync(40, lines);

@@ -41,7 +41,7 @@ internal static class Run
         return (exitCode, output.Events);
     }
 
-    /// <summary>The answer of the last of these commands.</summary>
+    /// <summary>Returns the response to the last of these commands.</summary>
     public static async Task<ProgramEvent> AnswerAsync(int peers, params string[] lines)
     {
         var (_, events) = await OfAsync(peers, lines);

@@ -78,7 +78,7 @@ public sealed class SavedFileTests
     [Theory]
     [InlineData("{ \"case\": \"für\", \"loss\": NaN }", "on: 'NaN }'")]
     [InlineData("", "on: something is missing there")]
-    public async Task What_is_not_json_in_a_scenario_should_be_shown(string json, string said)
+    public async Task Invalid_json_in_a_scenario_should_be_shown(string json, string said)
     {
         using var file = new TemporaryFile(json);
         Assert.EndsWith(said, await Verb.RefusalOfAsync("simulate", "--scenario", file.Path));

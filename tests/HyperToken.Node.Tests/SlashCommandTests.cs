@@ -127,7 +127,7 @@ public sealed class SlashCommandTests
     }
 
     [Fact]
-    public async Task A_claim_should_be_found_and_a_second_one_found_out()
+    public async Task A_claim_should_be_found_and_a_conflicting_claim_detected()
     {
         var (exitCode, events) = await Run.OfAsync(10, "/claim coin17 to Bob", "/find coin17", "/claim coin17 to Carol", "/find coin18");
 
@@ -150,7 +150,7 @@ public sealed class SlashCommandTests
     }
 
     [Fact]
-    public async Task Lines_should_be_broadcast_while_peers_join_now_to_those_that_had_joined()
+    public async Task A_broadcast_during_spawn_now_should_expect_only_the_peers_that_had_joined()
     {
         var (exitCode, events) = await Run.OfAsync(10, "/spawn 200 now", "hello", "/spawn 5 now", "/peers", "everybody");
 
@@ -161,7 +161,7 @@ public sealed class SlashCommandTests
     }
 
     [Fact]
-    public async Task Any_peer_may_be_killed_and_what_is_named_then_should_say_so()
+    public async Task A_command_that_names_a_killed_peer_should_report_that_it_was_killed()
     {
         var (_, events) = await Run.OfAsync(2, "/kill 50%", "/peers", "/table 0", "/table 1");
 

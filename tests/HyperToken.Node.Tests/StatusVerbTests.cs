@@ -25,7 +25,7 @@ public sealed class StatusVerbTests
     }
 
     [Fact]
-    public async Task Nobody_there_should_be_one_line_and_a_failure()
+    public async Task An_unreachable_endpoint_should_fail_with_one_line()
     {
         var error = new CapturedText();
 

@@ -102,7 +102,7 @@ public sealed class SubscriptionRunTests
     }
 
     [Fact]
-    public async Task What_follows_quit_should_not_be_done()
+    public async Task Input_after_quit_should_be_ignored()
     {
         var (exitCode, events) = await Run.OfAsync(2, "/quit", "too late");
 

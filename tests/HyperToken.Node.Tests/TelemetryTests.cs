@@ -48,7 +48,7 @@ public sealed class TelemetryTests : IDisposable
     [InlineData("OTEL_TRACES_EXPORTER", "none", "/v1/metrics")]
     [InlineData("OTEL_METRICS_EXPORTER", "none", "/v1/traces")]
     [InlineData("OTEL_TRACES_SAMPLER", "parentbased_always_off", "/v1/metrics")]
-    public async Task What_is_turned_off_should_not_be_sent(string variable, string value, string other)
+    public async Task Disabled_telemetry_should_not_be_sent(string variable, string value, string other)
     {
         using var peer = await PublishAsync((variable, value));
         await GotAsync(other, "publish");

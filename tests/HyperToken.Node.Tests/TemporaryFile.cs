@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Tests;
 
-/// <summary>A text file that goes when the test does.</summary>
+/// <summary>A text file that is deleted when the test ends.</summary>
 internal sealed class TemporaryFile : IDisposable
 {
     public TemporaryFile(string content)

@@ -36,7 +36,7 @@ public sealed class TrackedBroadcastTests
     }
 
     [Fact]
-    public void It_should_be_everywhere_when_every_peer_expected_has_it()
+    public void AllDelivered_should_complete_when_every_expected_peer_has_the_message()
     {
         var broadcast = new TrackedBroadcast(peers: 3);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
@@ -50,7 +50,7 @@ public sealed class TrackedBroadcastTests
     }
 
     [Fact]
-    public void It_should_be_everywhere_too_when_deliveries_come_before_the_publishers_call_returns()
+    public void AllDelivered_should_complete_even_if_deliveries_precede_the_return_of_the_publish_call()
     {
         var broadcast = new TrackedBroadcast(peers: 3);
         broadcast.DeliveredTo(1);
@@ -77,7 +77,7 @@ public sealed class TrackedBroadcastTests
     }
 
     [Fact]
-    public void The_publisher_and_those_that_join_while_it_is_under_way_should_not_stand_in_for_somebody_who_lacks_it()
+    public void Deliveries_to_the_publisher_and_to_late_joiners_should_not_count()
     {
         var broadcast = new TrackedBroadcast(peers: 5);
         broadcast.DeliveredTo(4);
@@ -93,7 +93,7 @@ public sealed class TrackedBroadcastTests
     }
 
     [Fact]
-    public void Whoever_was_killed_before_it_had_the_message_should_not_be_expected_to_get_it()
+    public void A_peer_killed_before_delivery_should_not_be_expected_to_get_the_message()
     {
         var broadcast = new TrackedBroadcast(peers: 5);
         broadcast.OnKilled([1]);

@@ -76,7 +76,7 @@ public sealed class UpSettingsTests
     [Theory]
     [InlineData("hocon/consistency.conf", 32, 16, true)]
     [InlineData("hocon/speed.conf", 8, 10, false)]
-    public void The_ends_of_the_trade_off_of_gossip_should_be_right(string path, int fanOut, int timeToLive, bool catchesUp)
+    public void The_example_gossip_configurations_should_have_the_expected_values(string path, int fanOut, int timeToLive, bool catchesUp)
     {
         var config = UpSettings.Compose(Repository.PathOf(path), null, null, null, null, null);
         var broadcast = HyperTokenSettings.Create(config).Peer.Broadcast;

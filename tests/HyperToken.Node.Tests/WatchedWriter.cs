@@ -2,7 +2,7 @@ using System.Text;
 
 namespace HyperToken.Node.Tests;
 
-/// <summary>Keeps what is written, and tells when it holds a text.</summary>
+/// <summary>Records its output, and lets a test wait for a text in it.</summary>
 internal sealed class WatchedWriter : TextWriter
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);

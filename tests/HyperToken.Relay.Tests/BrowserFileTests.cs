@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.Relay.Tests;
 
-/// <summary>What web pages get from a relay by plain HTTP.</summary>
+/// <summary>The files that a relay serves to web pages over plain HTTP.</summary>
 public sealed class BrowserFileTests : IAsyncLifetime
 {
     private readonly HttpClient _browser = new();

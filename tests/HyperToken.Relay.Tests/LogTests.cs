@@ -9,7 +9,7 @@ using HyperToken.Seeds;
 
 namespace HyperToken.Relay.Tests;
 
-/// <summary>What operators read in the log: how a peer came into its network, and why it or a client did not.</summary>
+/// <summary>Log messages for operators: how a peer joined its network, and why a peer or a client could not.</summary>
 public sealed class LogTests : TestKit
 {
     private readonly KeyPair _keys = KeyPair.Generate();

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.Relay.Tests;
 
-/// <summary>Whoever is connected to a peer or relay hears of it when the actor system or the web server around it stops.</summary>
+/// <summary>A peer or relay notifies its neighbours and clients when its actor system or web server stops.</summary>
 public sealed class ShutdownTests
 {
     private static readonly TimeSpan HostShutdownTimeout = TimeSpan.FromMinutes(2);

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Clustering.Tests.Hosts;
 
-/// <summary>A host gets its topics, its settings and its admin endpoint in the ways of .NET.</summary>
+/// <summary>A host gets its topics, its settings and its admin endpoint through the usual .NET mechanisms.</summary>
 public sealed class AddHyperTokenTests
 {
     private const string Secret = "a-\"secret\"-\\-${with}-<#marks>";

@@ -6,12 +6,12 @@ using HyperToken.Peers;
 
 namespace HyperToken.Clustering.Tests.Hosts;
 
-/// <summary>A service that starts and stops in order logs no dead letter that HyperToken has caused.</summary>
+/// <summary>A service that starts and stops gracefully logs no dead letter that HyperToken has caused.</summary>
 public sealed class DeadLetterTests
 {
     private readonly ConcurrentQueue<string> _letters = [];
 
-    /// <summary>Most dead letters come of races that no run of a cluster is sure to meet.</summary>
+    /// <summary>Most dead letters result from races that a cluster test cannot reproduce reliably.</summary>
     [Fact]
     public void Every_message_among_our_own_actors_should_be_left_out_of_the_log_of_dead_letters()
     {
@@ -71,7 +71,7 @@ public sealed class DeadLetterTests
         protected override void OnReceive(object message) => (message as Confirmable)?.Confirm();
     }
 
-    /// <summary>It is no actor, so it hears the letters of the last moment too.</summary>
+    /// <summary>This is not an actor, so it also receives the last dead letters of a shutdown.</summary>
     private sealed class Recorder(ActorSystem system, ConcurrentQueue<string> letters) : MinimalActorRef
     {
         public override ActorPath Path { get; } = system.DeadLetters.Path / $"recorder-{Guid.NewGuid():N}";

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace HyperToken.Clustering.Tests.Hosts;
 
-/// <summary>A node has one peer, with the application's options, whoever needs it first.</summary>
+/// <summary>A node has one peer, with the application's options, whichever component needs it first.</summary>
 public sealed class EarlyPeerTests
 {
     private const string Extension =

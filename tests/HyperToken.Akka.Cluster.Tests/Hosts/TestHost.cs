@@ -26,7 +26,7 @@ internal sealed class TestHost : IAsyncDisposable
 
     public Task StartAsync() => Task.Run(() => (_host ??= Builder.Build()).StartAsync()).WaitAsync(Poll.Timeout);
 
-    /// <summary>Starts the host, and has its node form a cluster or join that of another.</summary>
+    /// <summary>Starts the host. Its node forms a cluster or joins the cluster of another host.</summary>
     public async Task JoinAsync(TestHost? seed = null)
     {
         await StartAsync();

@@ -7,7 +7,7 @@ using Akka.Event;
 
 namespace HyperToken.Clustering.Tests.Mediators;
 
-/// <summary>Runs one script against Akka.NET's mediator, against ours, and against the pairs that meet while a cluster moves.</summary>
+/// <summary>Runs one script against Akka.NET's mediator, against ours, and against the mixed pairs of a migration.</summary>
 public sealed class MediatorTests
 {
     private const string Original = "original";
@@ -58,7 +58,7 @@ public sealed class MediatorTests
     }
 
     [Fact]
-    public async Task Subscribing_publishing_and_leaving_should_happen_in_the_order_of_telling()
+    public async Task Subscribe_publish_and_unsubscribe_should_take_effect_in_the_order_sent()
     {
         await using var one = await Node.StartAsync("off", seed: null);
         await using var other = await Node.StartAsync("off", one);

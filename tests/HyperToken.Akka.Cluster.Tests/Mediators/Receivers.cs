@@ -69,7 +69,7 @@ internal sealed class Receivers : IDisposable
         await StartAsync(node, number);
     }
 
-    /// <summary>Ends when all have handled what is in their mailboxes.</summary>
+    /// <summary>Completes when all receivers have drained their mailboxes.</summary>
     public Task FlushAsync() => Task.WhenAll(_actors.Values.Select(actor => actor.Ask(new Ping(), Poll.Timeout)));
 
     public void Dispose() => Runs.TryRemove(_run, out _);

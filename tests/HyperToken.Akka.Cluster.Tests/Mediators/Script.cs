@@ -41,7 +41,7 @@ internal sealed record Step(Verb Verb, int Node)
 
     public SenderKind Sender { get; init; }
 
-    /// <summary>Whether the next step is told before this one has had its effect.</summary>
+    /// <summary>Whether the next step is sent before this one has taken effect.</summary>
     public bool IsHasty { get; init; }
 
     /// <summary>Whether the mediator chooses among several nodes, so that the node of the receiver says nothing.</summary>
@@ -98,7 +98,7 @@ internal sealed class Script(int seed, int nodes)
         };
     }
 
-    /// <summary>An object goes to those who listen when the mediator gets to it, not to those of a moment later.</summary>
+    /// <summary>An object goes to the subscribers that exist when the mediator handles it, not to later ones.</summary>
     private IEnumerable<Step> AmongPublications(Step step)
     {
         var plain = new Step(Verb.Subscribe, step.Node) { Topic = step.Topic, Receiver = step.Receiver, IsHasty = true };

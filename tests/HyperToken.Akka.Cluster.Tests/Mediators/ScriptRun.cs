@@ -23,7 +23,7 @@ internal sealed class ScriptRun : IDisposable
         _receivers = new Receivers(cluster.Nodes, _name);
     }
 
-    /// <summary>Whether every object goes to all who could get it, so that no choice is made.</summary>
+    /// <summary>Whether every object goes to all possible receivers, so that the mediator makes no choice.</summary>
     public bool RoutesToAll => _cluster.Nodes[0].Settings.Config.GetString("akka.cluster.pub-sub.routing-logic") == "broadcast";
 
     private int Answers =>
@@ -126,7 +126,7 @@ internal sealed class ScriptRun : IDisposable
         });
     }
 
-    /// <summary>Ends when all that was told has arrived. The second round follows objects to subscribers that are on other nodes.</summary>
+    /// <summary>Waits until all sent messages have arrived. The second round follows objects to subscribers on other nodes.</summary>
     private async Task FlushAsync()
     {
         for (var round = 0; round < 2; round++)
@@ -149,7 +149,9 @@ internal sealed class ScriptRun : IDisposable
             await _cluster.Nodes[node].ActorSelection(each).Ask(new Identify(null), Poll.Timeout);
     }
 
-    /// <summary>Ends when all nodes know who listens on one. They learn that in order, so a new topic shows it.</summary>
+    /// <summary>
+    /// Waits until all nodes know the subscribers of one node. Updates arrive in order, so a new topic serves as a marker.
+    /// </summary>
     private async Task SpreadAsync(int changed)
     {
         var marker = $"marker-{_markers++}-{_name}";

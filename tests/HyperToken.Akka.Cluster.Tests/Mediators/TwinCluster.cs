@@ -6,7 +6,7 @@ using Akka.Event;
 
 namespace HyperToken.Clustering.Tests.Mediators;
 
-/// <summary>Nodes that each run Akka.NET's mediator and ours, which do not hear each other.</summary>
+/// <summary>Nodes that each run Akka.NET's mediator and ours. The two exchange no messages.</summary>
 internal sealed class TwinCluster : IAsyncDisposable
 {
     private const string Config = $$"""

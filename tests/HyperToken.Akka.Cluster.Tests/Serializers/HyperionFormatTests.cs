@@ -105,7 +105,7 @@ public sealed class HyperionFormatTests(HyperionSystem shop) : IClassFixture<Hyp
         Assert.All(traps, trap => Fails("Trap is not on", () => shop.Read(trap)));
         Assert.Equal(0, _trapsCreated);
 
-        // The trap does spring where it is allowed, and that changes nothing for other actor systems.
+        // An actor system that allows the type does create it, and that changes nothing for other actor systems.
         using var trusting = ActorSystem.Create("trusting", HyperionSystem.Quiet + HyperionSystem.Naming(typeof(Trap)));
         trusting.Serialization.Deserialize(traps[0], HyperionSystem.SerializerId, "");
         Assert.Equal(1, _trapsCreated);

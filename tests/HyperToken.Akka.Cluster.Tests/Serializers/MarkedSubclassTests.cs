@@ -24,7 +24,7 @@ public sealed class MarkedSubclassTests : IDisposable
     }
 
     [Fact]
-    public void A_generic_one_should_too_in_a_topic()
+    public void A_marked_generic_class_should_travel_through_Hyperion_in_a_topic()
     {
         Assert.NotEqual(HyperionSystem.SerializerId, SerializerOf(new Parcel(1)));
         Assert.All([typeof(int), typeof(long), typeof(string), typeof(bool), typeof(char), typeof(Guid), typeof(Line)], content =>

@@ -30,7 +30,7 @@ public sealed class ClockTests : LogPeerTest
     [InlineData(-3 * Day, true)]
     [InlineData(3 * Day, false)]
     [InlineData(-3 * Day, false)]
-    public void An_entry_should_stay_for_keep_for_when_the_clock_jumps(int jump, bool restarts)
+    public void An_entry_should_stay_for_its_retention_time_when_the_clock_jumps(int jump, bool restarts)
     {
         var log = Open(settings: ForAnHour);
         Add(log, 1, second: 10 * Day);

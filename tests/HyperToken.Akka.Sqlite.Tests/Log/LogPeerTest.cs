@@ -62,7 +62,7 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
         return peer;
     }
 
-    /// <summary>Leaves messages of a publisher that has gone in a file, and in nobody's memory. So repair cannot bring them.</summary>
+    /// <summary>Leaves the messages of a stopped publisher in a file and in no peer's memory, so repair cannot deliver them.</summary>
     protected async Task ArchiveAsync(string file, params string[] texts)
     {
         var archive = await StartAsync(file);

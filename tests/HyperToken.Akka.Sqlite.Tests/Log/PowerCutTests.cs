@@ -6,13 +6,13 @@ using Xunit.Abstractions;
 
 namespace HyperToken.Sqlite.Tests;
 
-/// <summary>A peer publishes until the power fails. Its next life begins with the files that the disk has kept.</summary>
+/// <summary>A peer publishes until the power fails. It restarts with the files that the disk has kept.</summary>
 public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
 {
     private const string Log = "log";
     private const int KeepBytes = 1 << 20;
 
-    /// <summary>More than the extra room that a full file makes, so each commit of such a message deletes others.</summary>
+    /// <summary>More than the extra space that a full file frees, so each commit of such a message deletes others.</summary>
     private const int LargeBytes = 40_000;
 
     private readonly Random _random = new(1);
@@ -56,7 +56,7 @@ public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
     /// <summary>Returns the accepted messages that are missing, and not because of <c>keep-bytes</c>.</summary>
     private async Task<int[]> LiveUntilCutAsync(int cut, bool sync)
     {
-        // Some lives begin without a file, so that cuts also hit its creation and its growth.
+        // Some runs begin without a file, so that power cuts also hit its creation and its growth.
         if (cut % 50 is 0 or 1 or 2)
             (_files, _accepted, _isFull) = ([], [], false);
 
@@ -92,7 +92,7 @@ public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
         var sizes = new Random(_random.Next());
         for (var round = 0; round < 30 && !disk.IsCut; round++)
         {
-            // The calls of a round share commits. They take one way, so that they stay in order.
+            // The calls of a round share commits. They all use the same API, so that they stay in order.
             Func<string, Task> publish = round % 2 == 0
                 ? text => topics.PublishAsync("orders", text)
                 : text => peer.BroadcastAsync("line", Encoding.UTF8.GetBytes(text));

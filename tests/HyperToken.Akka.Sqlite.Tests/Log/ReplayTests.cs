@@ -53,7 +53,7 @@ public sealed class ReplayTests : LogPeerTest
     [Fact]
     public async Task A_late_joiner_without_a_file_should_start_at_the_beginning_or_at_a_time()
     {
-        // Peers tell each other ages, which are off by a message's way. So the time lies far from every message.
+        // Peers exchange message ages, which are off by the network latency. So the start time lies far from every message.
         var clock = Actors.HyperToken().Clock;
         clock.WallClock = new LateClock(TimeSpan.FromHours(2));
         await ArchiveAsync("archive", "one");

@@ -179,7 +179,7 @@ public sealed class SmallDiskTests : LogPeerTest
         Assert.Equal(Enumerable.Range(3, _last - 2), Numbers(log));
     }
 
-    /// <summary>That version commits until the -wal file has taken the room that a checkpoint would need.</summary>
+    /// <summary>That version commits until the -wal file has taken the space that a checkpoint would need.</summary>
     private void FillAsEarlierVersion(int bytes, int checkpointPages)
     {
         CreateOldFile(Log);

@@ -16,12 +16,12 @@ internal sealed class SmallDisk : IDisposable
         Assert.Null(Mount(_folder));
     }
 
-    /// <summary>Why there can be none here; null if there can.</summary>
+    /// <summary>Why this machine cannot mount one, or null if it can.</summary>
     public static string? SkipReason { get; } = FindSkipReason();
 
     private string Filler => Path.Combine(_folder, "filler");
 
-    /// <summary>Takes all free room, as another program might.</summary>
+    /// <summary>Takes all free space, as another program might.</summary>
     public void Fill()
     {
         using var file = new FileStream(Filler, FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
@@ -46,7 +46,7 @@ internal sealed class SmallDisk : IDisposable
 
     private static string? Mount(string folder) => Try("mount", "-t", "tmpfs", "-o", $"size={Bytes}", "tmpfs", folder);
 
-    /// <summary>Runs a program, and returns its complaint if it fails.</summary>
+    /// <summary>Runs a program, and returns its error message if it fails.</summary>
     private static string? Try(string program, params string[] arguments)
     {
         try

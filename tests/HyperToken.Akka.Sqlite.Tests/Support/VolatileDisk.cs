@@ -27,7 +27,7 @@ internal sealed class VolatileDisk : IDisposable
         VolatileVfs.Attach(folder, this);
     }
 
-    /// <summary>The fates of the changes that were not synced.</summary>
+    /// <summary>The possible outcomes for changes that were not synced.</summary>
     public enum Fate { AllLost, SomeLost, SomeTorn }
 
     private enum Kind { Write, Extend, Truncate, Delete }

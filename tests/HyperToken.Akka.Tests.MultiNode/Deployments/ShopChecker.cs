@@ -52,7 +52,7 @@ internal sealed partial class ShopChecker
 
     public ServiceHistory History { get; } = new() { Retention = TimeSpan.FromDays(1) };
 
-    /// <summary>Prints the figures, or the broken promises. Returns the exit code.</summary>
+    /// <summary>Prints the figures, or the violated guarantees. Returns the exit code.</summary>
     public static int Run(string folder, string until)
     {
         var judge = new ShopChecker(ShopLogs.Read(folder), LogLine.TimeOf(until));

@@ -2,7 +2,7 @@ using HyperToken.Simulation.Checking;
 
 namespace HyperToken.MultiNode.Deployments;
 
-/// <summary>The scripts in <c>docker/shop</c> are only as good as their judge, so it has to find what they look for.</summary>
+/// <summary>The scripts in <c>docker/shop</c> rely on their checker, so it must detect the faults that they look for.</summary>
 public sealed class ShopJudgeTests
 {
     private const string Id = "00000000-0000-0000-0000-000000000001";

@@ -37,7 +37,7 @@ internal sealed class FaultPlan
         _service = $"{string.Join(", ", Nodes.Select(node => node.Describe()))}; {(IsSelective ? "a selective topic" : "a topic")}, " +
             $"kept for {Retention.TotalSeconds} s, max-unconfirmed {window}{(moves ? ", new addresses" : "")}";
 
-        // Most promises hold only for nodes that have been calm for a while, so the faults seldom begin at once.
+        // Most guarantees hold only for nodes that have been free of faults for a while, so the faults seldom begin at once.
         var at = TimeSpan.FromSeconds(_dice.OneOf(3, 12, 12, 12));
         for (var faults = _dice.OneOf(3, 4, 5); faults > 0; faults--, at += _dice.UpTo(_dice.OneOf(2, 10, 25)))
             Draw(at);

@@ -7,7 +7,7 @@ namespace HyperToken.MultiNode.Faults;
 /// <summary>Tells the simulator's checker what real processes have reported.</summary>
 internal sealed class Replay
 {
-    /// <summary>Longer than subscribers need to report the gap of a publisher that has ended unheard.</summary>
+    /// <summary>Longer than subscribers need to report the gap of a publisher that has ended unnoticed.</summary>
     private static readonly TimeSpan GapDelay = TimeSpan.FromSeconds(65);
 
     private readonly Report[] _reports;

@@ -6,7 +6,7 @@ using HyperToken.Overlay;
 
 namespace HyperToken.MultiNode.Faults;
 
-/// <summary>Keeps a node running as a process supervisor does, and does the faults to it. It notes each among the node's reports.</summary>
+/// <summary>Keeps a node running as a process supervisor does, and injects faults. It adds each fault to the node's reports.</summary>
 internal sealed class SupervisedNode
 {
     /// <summary>The split-brain resolver keeps its default times, because the checker counts on them.</summary>
@@ -53,7 +53,7 @@ internal sealed class SupervisedNode
 
     public bool IsRunning { get; private set; }
 
-    /// <summary>Whether its process has a peer, and so obeys.</summary>
+    /// <summary>Whether its process has a peer, and so accepts commands.</summary>
     public bool HasStarted { get; private set; }
 
     /// <summary>Whether its process is or was a member that is up.</summary>

@@ -20,7 +20,7 @@ internal sealed class ConductorClient
     /// <summary>Which of the spec's nodes this is.</summary>
     public int Index { get; }
 
-    /// <summary>Does what another node wants this one to do.</summary>
+    /// <summary>Executes a command from another node.</summary>
     public Func<string, Task> CommandHandler { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Runs a node to its end.</summary>
@@ -49,13 +49,13 @@ internal sealed class ConductorClient
         }
     }
 
-    /// <summary>Says where this node is.</summary>
-    /// <returns>Where all are.</returns>
+    /// <summary>Announces the address of this node.</summary>
+    /// <returns>The addresses of all nodes.</returns>
     public async Task<string[]> StartAsync(string address) => (await RequestAsync("start", address).ConfigureAwait(false)).Split(' ');
 
     public Task EnterAsync(string barrier) => RequestAsync("enter", barrier);
 
-    /// <summary>Has another node do something. The task ends when it has.</summary>
+    /// <summary>Sends a command to another node, and waits until that node has executed it.</summary>
     public Task AskAsync(int node, string command) => RequestAsync($"ask-{Interlocked.Increment(ref _asked)}", $"{node} {command}");
 
     private Task<string> RequestAsync(string request, string text)
@@ -72,7 +72,7 @@ internal sealed class ConductorClient
             _out.WriteLine($"{request}\t{text}");
     }
 
-    /// <summary>Ends the process when the one that runs the spec is gone.</summary>
+    /// <summary>Ends this process when the process that runs the spec has exited.</summary>
     private void Listen()
     {
         while (Console.ReadLine() is { } line)

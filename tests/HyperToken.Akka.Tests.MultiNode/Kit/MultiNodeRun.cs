@@ -5,8 +5,8 @@ using System.Threading.Channels;
 namespace HyperToken.MultiNode.Kit;
 
 /// <summary>
-/// Runs a spec: starts a process for each node, and is their conductor. It lets them pass barriers together, and passes on what one wants
-/// another to do.
+/// Runs a spec: starts a process for each node, and is their conductor. It lets them pass barriers together, and forwards commands
+/// between them.
 /// </summary>
 internal sealed class MultiNodeRun : IAsyncDisposable
 {
@@ -116,7 +116,7 @@ internal sealed class MultiNodeRun : IAsyncDisposable
         }
     }
 
-    /// <summary>Lets the waiting nodes go on, if all have come to the same place.</summary>
+    /// <summary>Releases the waiting nodes if all have reached the same barrier.</summary>
     private bool TryLetPass()
     {
         if (_waiting.Values.Select(at => at.Request == "enter" ? at.Text : at.Request).Distinct().ToArray() is not [var place])

@@ -10,7 +10,7 @@ namespace HyperToken.MultiNode.Kit;
 /// passes a barrier before all are there.
 /// </summary>
 /// <remarks>
-/// The words are those of Akka.NET's multi-node test kit, so a spec moves there by changing its base class. That kit is a separate package,
+/// The API follows Akka.NET's multi-node test kit, so a spec migrates there by changing its base class. That kit is a separate package,
 /// which not everybody who builds this project can get.
 /// </remarks>
 public abstract class MultiNodeSpec : TestKitBase
@@ -39,23 +39,23 @@ public abstract class MultiNodeSpec : TestKitBase
     /// <summary>Cuts links between nodes, and ends nodes.</summary>
     protected TestConductor TestConductor { get; }
 
-    /// <summary>Does something on some of the nodes only.</summary>
+    /// <summary>Runs an action on the given nodes only.</summary>
     public void RunOn(Action thunk, params RoleName[] nodes)
     {
         if (nodes.Contains(Myself))
             thunk();
     }
 
-    /// <summary>Does something on some of the nodes only.</summary>
+    /// <summary>Runs an action on the given nodes only.</summary>
     public Task RunOnAsync(Func<Task> thunk, params RoleName[] nodes) => nodes.Contains(Myself) ? thunk() : Task.CompletedTask;
 
-    /// <summary>Waits until all nodes have come to the same place.</summary>
+    /// <summary>Waits until all nodes have reached the same barrier.</summary>
     public Task EnterBarrierAsync(string name) => TestConductor.EnterAsync(name);
 
-    /// <summary>Waits until all nodes have come to the same place.</summary>
+    /// <summary>Waits until all nodes have reached the same barrier.</summary>
     public void EnterBarrier(string name) => EnterBarrierAsync(name).GetAwaiter().GetResult();
 
-    /// <summary>Where a node can be reached.</summary>
+    /// <summary>Returns the root actor path of a node.</summary>
     public ActorPath Node(RoleName role) => new RootActorPath(_addresses[Roles.ToList().IndexOf(role)]);
 
     /// <summary>Starts the node again at its address, after its actor system has terminated.</summary>

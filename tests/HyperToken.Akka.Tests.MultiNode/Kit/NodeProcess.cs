@@ -14,7 +14,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <param name="arguments">The command line of this program that runs the node.</param>
     /// <param name="logPath">The file for the node's standard error.</param>
     /// <param name="receive">Gets each line of the node's standard output, and null at its end.</param>
-    /// <param name="command">The words that start this program, if not <see cref="Command"/>.</param>
+    /// <param name="command">The command that starts this program, if not <see cref="Command"/>.</param>
     public NodeProcess(string[] arguments, string logPath, Action<string?> receive, string[]? command = null)
     {
         command ??= Command;
@@ -41,7 +41,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>The words that start this program.</summary>
+    /// <summary>The command that starts this program.</summary>
     public static string[] Command => ["dotnet", typeof(NodeProcess).Assembly.Location];
 
     /// <summary>Adds a line to the log. The time comes first, so that sorting merges the logs of several nodes.</summary>

@@ -1,5 +1,5 @@
 namespace HyperToken.MultiNode.Kit;
 
 /// <summary>One of the nodes of a spec.</summary>
-/// <param name="Name">What the spec calls it.</param>
+/// <param name="Name">Its name in the spec.</param>
 public sealed record RoleName(string Name);

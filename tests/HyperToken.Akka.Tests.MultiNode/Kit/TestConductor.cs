@@ -19,18 +19,18 @@ public sealed class TestConductor
     /// <summary>The actor system that the node runs now.</summary>
     internal ActorSystem System { get; set; }
 
-    /// <summary>Lets nothing pass between a node and another.</summary>
+    /// <summary>Blocks the traffic between two nodes.</summary>
     /// <param name="node">The node that drops what it sends, receives, or both.</param>
     /// <param name="target">The other node.</param>
-    /// <param name="direction">What it drops.</param>
+    /// <param name="direction">The direction of the dropped traffic.</param>
     public Task Blackhole(RoleName node, RoleName target, ThrottleTransportAdapter.Direction direction) =>
         Throttle(node, target, direction, 0);
 
-    /// <summary>Lets everything pass again.</summary>
+    /// <summary>Unblocks the traffic.</summary>
     public Task PassThrough(RoleName node, RoleName target, ThrottleTransportAdapter.Direction direction) =>
         Throttle(node, target, direction, -1);
 
-    /// <summary>Limits what passes between a node and another, in megabits a second.</summary>
+    /// <summary>Limits the bandwidth between two nodes, in megabits a second.</summary>
     public Task Throttle(RoleName node, RoleName target, ThrottleTransportAdapter.Direction direction, float rateMBit) =>
         _client.AskAsync(IndexOf(node), FormattableString.Invariant($"throttle {IndexOf(target)} {direction} {rateMBit}"));
 
@@ -39,7 +39,7 @@ public sealed class TestConductor
     /// <param name="exitValue">Has no effect here: the process is not asked.</param>
     public Task Exit(RoleName node, int exitValue) => _client.AskAsync(IndexOf(node), "exit");
 
-    /// <summary>Tells the other nodes where this one is, and waits until all have.</summary>
+    /// <summary>Announces this node's address, and waits for the addresses of all other nodes.</summary>
     internal IReadOnlyList<Address> Start()
     {
         _client.CommandHandler = ObeyAsync;
@@ -51,7 +51,7 @@ public sealed class TestConductor
 
     private int IndexOf(RoleName role) => _roles.ToList().IndexOf(role);
 
-    /// <summary>Does what a node wants this one to do: <c>throttle TARGET DIRECTION RATE</c>.</summary>
+    /// <summary>Executes a command from a node: <c>throttle TARGET DIRECTION RATE</c>.</summary>
     private Task ObeyAsync(string command)
     {
         var words = command.Split(' ');

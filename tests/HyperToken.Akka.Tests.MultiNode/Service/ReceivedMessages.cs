@@ -1,6 +1,6 @@
 namespace HyperToken.MultiNode.Service;
 
-/// <summary>The messages that one subscription has heard, in all lives of its node.</summary>
+/// <summary>The messages that one subscription has received, across all restarts of its node.</summary>
 internal sealed class ReceivedMessages
 {
     private readonly HashSet<Number> _received = [];
@@ -10,7 +10,7 @@ internal sealed class ReceivedMessages
 
     public int Repeated { get; private set; }
 
-    /// <summary>The messages that came after one from the next life of their publisher.</summary>
+    /// <summary>The messages that arrived after a message from their publisher's next process.</summary>
     public int Overtaken { get; private set; }
 
     /// <summary>The first message that was repeated without a mark, or came out of order.</summary>

@@ -20,7 +20,7 @@ internal sealed class ServiceNode(string name, string logs)
     /// <summary>The log file of its latest process.</summary>
     public string LogPath => Path.Combine(logs, $"{this}.log");
 
-    /// <summary>The words that start its next process.</summary>
+    /// <summary>The command that starts its next process.</summary>
     public string[] Command { get; set; } = NodeProcess.Command;
 
     /// <summary>If set, it gets the reports, and this class neither adds them up nor judges them.</summary>
@@ -89,7 +89,7 @@ internal sealed class ServiceNode(string name, string logs)
     /// <summary>Gives a <see cref="PlainProgram"/> a named subscription from the beginning of the log.</summary>
     public void Replay() => _process!.Send("replay", "");
 
-    /// <summary>Begins an orderly shutdown.</summary>
+    /// <summary>Begins a graceful shutdown.</summary>
     public void Stop()
     {
         MayEnd = true;

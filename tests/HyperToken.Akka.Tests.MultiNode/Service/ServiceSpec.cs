@@ -56,7 +56,7 @@ internal abstract class ServiceSpec(string logs, TextWriter output, int nodes = 
         return UntilAsync("all nodes are ready", () => Nodes.All(node => node.IsReady));
     }
 
-    /// <summary>Waits until the named subscription of every node has heard some messages.</summary>
+    /// <summary>Waits until the named subscription of every node has received some messages.</summary>
     protected async Task UntilReceivedAsync(IReadOnlyList<Number> numbers)
     {
         foreach (var node in Nodes)

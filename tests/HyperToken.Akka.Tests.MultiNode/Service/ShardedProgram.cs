@@ -12,7 +12,7 @@ namespace HyperToken.MultiNode.Service;
 
 /// <summary>
 /// One process of a service with Cluster.Sharding and a singleton. A group feeds numbers to the entities, which keep them in memory and
-/// publish them only as they stop. So a number is heard only if that last message gets out.
+/// publish them only as they stop. So a number arrives only if that last message gets out.
 /// </summary>
 internal sealed class ShardedProgram(ActorSystem system, ITopics topics, Reports reports, Number published)
 {

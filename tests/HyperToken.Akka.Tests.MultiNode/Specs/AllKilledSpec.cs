@@ -4,7 +4,7 @@ namespace HyperToken.MultiNode.Specs;
 
 /// <summary>
 /// Nodes with log files publish a burst, and are all killed at a random moment of it. They start again and publish the next burst while
-/// they catch up. In the end, every node has heard every message that was accepted.
+/// they catch up. In the end, every node has received every message that was accepted.
 /// </summary>
 internal sealed class AllKilledSpec(string logs, TextWriter output) : ServiceSpec(logs, output)
 {

@@ -8,7 +8,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.MultiNode.Specs;
 
-/// <summary>A node of a cluster that publishes numbers, and takes down what it hears of the others'.</summary>
+/// <summary>A node of a cluster that publishes numbers, and records the numbers that it receives from other nodes.</summary>
 public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNodeSpec(config, spec)
 {
     /// <summary>
@@ -44,7 +44,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
         await Peer.Peer.SubscribeAsync(LogMembership);
     }
 
-    /// <summary>Has all nodes join, the first one first, and waits until everybody knows and hears everybody.</summary>
+    /// <summary>Joins all nodes, starting with the first, and waits until each knows all others and receives their messages.</summary>
     protected async Task JoinAllAsync()
     {
         await RunOnAsync(() => JoinClusterAsync(), Roles[0]);
@@ -57,7 +57,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
     }
 
     /// <summary>
-    /// Has every node hear one object of every other. A new node begins with the first object of a publisher that reaches it, and leaves
+    /// Sends one object from every node to every other. A new node begins with the first object of a publisher that reaches it, and leaves
     /// out earlier ones. So only the objects after this one are promised to it.
     /// </summary>
     protected async Task GreetAsync()
@@ -67,7 +67,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
         await EnterBarrierAsync("everybody has greeted everybody");
     }
 
-    /// <summary>Waits until this node's peer knows so many others.</summary>
+    /// <summary>Waits until this node's peer knows the given number of other peers.</summary>
     protected Task KnowAsync(int others) => EventuallyAsync(async () => Assert.Equal(others, (await Peer.Peer.InspectAsync()).Table.Count));
 
     /// <summary>Waits until this node's peer is linked to these nodes, and no others.</summary>
@@ -86,7 +86,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
     /// <summary>Publishes a last number.</summary>
     protected Task PublishLastAsync() => Peer.Topics.PublishAsync("numbers", new Number(Myself.Name, ++_published, [], IsLast: true));
 
-    /// <summary>Waits until this node has heard the numbers of others up to one, and checks that each came once and in order.</summary>
+    /// <summary>Waits for the numbers of other nodes up to a given value, and checks that each arrived once and in order.</summary>
     protected async Task UntilReceivedAsync(int upTo, params IEnumerable<RoleName> publishers)
     {
         foreach (var publisher in publishers)
@@ -97,7 +97,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
     }
 
     /// <summary>
-    /// Waits until this node has heard the last number of others, and checks that each since the first that it has heard came once and in
+    /// Waits for the last number of other nodes, and checks that each number since the first one received has arrived once and in
     /// order.
     /// </summary>
     protected async Task HearToTheEndAsync(params IEnumerable<RoleName> publishers)
@@ -110,7 +110,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
         }
     }
 
-    /// <summary>The numbers that this node has heard of another so far.</summary>
+    /// <summary>The numbers that this node has received from another so far.</summary>
     protected IReadOnlyList<int> HeardOf(RoleName publisher) => _heard.Of(publisher);
 
     /// <summary>The node on which a peer runs.</summary>

@@ -49,7 +49,7 @@ public sealed class DownedNodeSpec : ClusterSpec
         await KnowAsync(Roles.Count - 1);
         await EnterBarrierAsync("it is back");
 
-        // Its messages count anew, and must not be taken for those of its earlier life.
+        // Its sequence numbers start again, so its messages must not be mistaken for those from before the restart.
         await PublishLastAsync();
         await HearToTheEndAsync(Roles);
         RunOn(() => Assert.Equal(51, HeardOf(_nodes.CutOff).Count), _nodes.Staying);

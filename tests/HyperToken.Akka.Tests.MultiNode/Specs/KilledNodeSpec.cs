@@ -14,7 +14,7 @@ public sealed class KilledNodeSpec : ClusterSpec
     private KilledNodeSpec(Nodes nodes) : base(nodes, typeof(KilledNodeSpec)) => _nodes = nodes;
 
     [MultiNodeFact]
-    public async Task The_others_should_lose_nothing_that_they_say_to_each_other()
+    public async Task The_survivors_should_lose_no_messages_among_themselves()
     {
         await JoinAllAsync();
         await PublishAsync(50);

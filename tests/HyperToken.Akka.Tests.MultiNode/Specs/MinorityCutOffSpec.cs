@@ -15,12 +15,12 @@ public class MinorityCutOffSpec : ClusterSpec
 
     /// <param name="nodes">The nodes.</param>
     /// <param name="spec">The spec.</param>
-    /// <param name="direction">What the majority drops of its traffic with the minority.</param>
+    /// <param name="direction">The direction in which the majority drops its traffic with the minority.</param>
     protected MinorityCutOffSpec(CutNodes nodes, Type spec, ThrottleTransportAdapter.Direction direction)
         : base(nodes, spec) => (_nodes, _direction) = (nodes, direction);
 
     [MultiNodeFact]
-    public async Task Everybody_should_get_everything_once_after_the_heal()
+    public async Task Every_node_should_get_every_message_once_after_the_partition_heals()
     {
         await JoinAllAsync();
         await PublishAsync(50);

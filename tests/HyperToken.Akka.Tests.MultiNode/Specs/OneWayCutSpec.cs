@@ -2,7 +2,7 @@ using Akka.Remote.Transport;
 
 namespace HyperToken.MultiNode.Specs;
 
-/// <summary>The same as in <see cref="MinorityCutOffSpec"/>, but the majority still hears the minority.</summary>
+/// <summary>The same as <see cref="MinorityCutOffSpec"/>, but the majority still receives from the minority.</summary>
 public sealed class OneWayCutSpec : MinorityCutOffSpec
 {
     public OneWayCutSpec() : this(new CutNodes())

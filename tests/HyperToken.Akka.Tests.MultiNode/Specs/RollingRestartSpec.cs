@@ -30,7 +30,7 @@ public sealed class RollingRestartSpec : ClusterSpec
         await PublishLastAsync();
         await HearToTheEndAsync(Roles);
 
-        // A node that has restarted hears what was published from then on.
+        // A restarted node receives the messages published after its restart.
         RunOn(() => Assert.All(Roles, node => Assert.Equal(1, HeardOf(node)[0])), _nodes.Staying);
     }
 

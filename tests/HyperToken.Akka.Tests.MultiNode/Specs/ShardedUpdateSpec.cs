@@ -5,7 +5,7 @@ namespace HyperToken.MultiNode.Specs;
 
 /// <summary>
 /// A service with Cluster.Sharding and a singleton is updated node by node, while 100 messages a second are published. Its entities and its
-/// singleton publish as they stop, and every node hears all of that.
+/// singleton publish as they stop, and every node receives all those messages.
 /// </summary>
 internal sealed class ShardedUpdateSpec(string logs, TextWriter output) : ServiceSpec(logs, output)
 {

@@ -3,7 +3,7 @@ using HyperToken.MultiNode.Kit;
 
 namespace HyperToken.MultiNode.Specs;
 
-/// <summary>One node has a line that would take over a minute for what the others hear in a moment.</summary>
+/// <summary>One node has a link that would need over a minute for messages that the other nodes receive in a moment.</summary>
 public sealed class SlowLinkSpec : ClusterSpec
 {
     private const int Messages = 100;

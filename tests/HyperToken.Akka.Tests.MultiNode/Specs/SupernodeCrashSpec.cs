@@ -16,7 +16,7 @@ public sealed class SupernodeCrashSpec : ClusterSpec
     private SupernodeCrashSpec(Nodes nodes) : base(nodes, typeof(SupernodeCrashSpec)) => _nodes = nodes;
 
     [MultiNodeFact]
-    public async Task Its_leaves_should_lose_nothing()
+    public async Task The_leaves_of_a_crashed_supernode_should_lose_no_messages()
     {
         await RunOnAsync(() => JoinClusterAsync(), _nodes.First);
         await EnterBarrierAsync("the first node is there");

@@ -70,7 +70,7 @@ public sealed class HyperTokenSettingsTests
     }
 
     [Fact]
-    public void Supernodes_should_have_the_numbers_of_their_preset_but_for_those_given()
+    public void Supernode_settings_should_come_from_the_preset_unless_overridden()
     {
         var settings = Create("hypertoken.supernode { preset = quick, max-leaves = 7, min-uptime = 1 m }");
         var quick = SupernodePreset.Quick.Settings;
@@ -80,7 +80,7 @@ public sealed class HyperTokenSettingsTests
     }
 
     [Fact]
-    public void Every_number_of_supernodes_should_be_read_from_its_own_setting()
+    public void Every_supernode_parameter_should_be_read_from_its_own_setting()
     {
         const string hocon = """
             hypertoken.supernode {
@@ -111,7 +111,7 @@ public sealed class HyperTokenSettingsTests
     }
 
     [Fact]
-    public void Every_number_of_the_automatic_strategy_and_of_records_should_be_read_from_its_own_setting()
+    public void Every_auto_strategy_and_record_parameter_should_be_read_from_its_own_setting()
     {
         const string hocon = """
             hypertoken.auto { supernode-threshold = 20, kademlia-threshold = 30, hysteresis = 0.4, dwell = 5 s, sample-interval = 2 s }
@@ -160,7 +160,7 @@ public sealed class HyperTokenSettingsTests
     [InlineData("default", null)]
     [InlineData("Tree", BroadcastPlan.Tree)]
     [InlineData("epidemic", BroadcastPlan.Epidemic)]
-    public void The_plan_of_broadcasts_should_be_one_of_those_built(string text, BroadcastPlan? expected) =>
+    public void The_broadcast_plan_should_be_parsed_from_its_name(string text, BroadcastPlan? expected) =>
         Assert.Equal(expected, Create($"hypertoken.broadcast.plan = {text}").Peer.Broadcast.Plan);
 
     [Theory]
@@ -243,7 +243,7 @@ public sealed class HyperTokenSettingsTests
     }
 
     [Fact]
-    public void What_others_read_should_be_left_to_them() =>
+    public void Settings_of_other_components_should_be_accepted() =>
         Assert.Equal(
             RoutingStrategy.Naive,
             Create("hypertoken { strategy = naive, relay.codecs = json, dispatcher.shutdown-timeout = 1 s }").Peer.Strategy);

@@ -5,7 +5,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Tests.Facade;
 
-/// <summary>Managers in one actor system, and what their events tell.</summary>
+/// <summary>Starts managers in one actor system, and records their events.</summary>
 public abstract class FacadeTestKit : LiveTestKit
 {
     protected FacadeTestKit(string hocon = "")
@@ -18,7 +18,7 @@ public abstract class FacadeTestKit : LiveTestKit
     protected RoutedPeerManager Manager(int index, RoutingStrategy strategy = RoutingStrategy.Kademlia) =>
         new(Sys, new RoutedPeerManagerOptions { RoutingStrategy = strategy, LocalPeerId = PeerId.Derive(1, (ulong)index) });
 
-    /// <summary>Managers of which the first is the only contact the others are given.</summary>
+    /// <summary>Connects managers, with the first as the only bootstrap peer.</summary>
     protected async Task<RoutedPeerManager[]> ConnectAsync(int count, RoutingStrategy strategy = RoutingStrategy.Kademlia)
     {
         var managers = Enumerable.Range(0, count).Select(index => Manager(index, strategy)).ToArray();
@@ -49,7 +49,7 @@ public abstract class FacadeTestKit : LiveTestKit
             }
             catch (Akka.Actor.ActorNotFoundException)
             {
-                // As it should be; the next may run.
+                // Expected for a stopped peer. Check the next manager.
             }
         }
 

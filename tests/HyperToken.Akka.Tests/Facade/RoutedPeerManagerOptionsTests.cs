@@ -38,7 +38,7 @@ public sealed class RoutedPeerManagerOptionsTests
     }
 
     [Fact]
-    public void Every_number_of_kademlia_should_reach_its_own_setting()
+    public void Every_kademlia_option_should_map_to_its_own_setting()
     {
         var settings = Of(new RoutedPeerManagerOptions
         {
@@ -55,7 +55,7 @@ public sealed class RoutedPeerManagerOptionsTests
     }
 
     [Fact]
-    public void Every_number_of_supernodes_should_reach_its_own_setting()
+    public void Every_supernode_option_should_map_to_its_own_setting()
     {
         var settings = Of(new RoutedPeerManagerOptions
         {
@@ -96,7 +96,7 @@ public sealed class RoutedPeerManagerOptionsTests
     }
 
     [Fact]
-    public void A_group_left_out_should_be_that_of_the_configuration_and_a_group_given_should_go_before_it()
+    public void An_option_group_should_override_the_configuration_only_if_it_is_given()
     {
         const string hocon = "hypertoken.kademlia.k = 8\nhypertoken.kademlia.alpha = 5\nhypertoken.kademlia.dormant = "
             + "9\nhypertoken.auto.kademlia-threshold = 70\nhypertoken.supernode.preset = quick";

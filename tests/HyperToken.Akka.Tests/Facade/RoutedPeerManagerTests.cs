@@ -34,7 +34,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
         Assert.Equal(SendOutcome.Delivered, await managers[1].SendToPeerAsync(managers[4].LocalId, "note", Payload));
         Assert.Equal(SendOutcome.NoRoute, await managers[1].SendToPeerAsync(PeerId.Derive(2, 0), "note", Payload));
 
-        // A broadcast of the same origin over the same links: what was to come has come by then.
+        // This broadcast has the same origin and takes the same links, so earlier messages arrive before it.
         await managers[1].BroadcastAsync("end", Payload);
         await AwaitAssertAsync(() => Assert.Equal([1, 0, 1, 1, 2], heard.Select(messages => messages.Count)), WaitTimeout);
         var note = Assert.Single(heard[4], message => message.Body.Type == "note");
@@ -42,7 +42,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
     }
 
     [Fact]
-    public async Task Peers_that_come_and_go_should_be_told_to_the_others()
+    public async Task Peers_that_connect_and_disconnect_should_raise_events_at_other_managers()
     {
         var first = Manager(0);
         var connected = new ConcurrentQueue<PeerId>();
@@ -111,7 +111,7 @@ public sealed class RoutedPeerManagerTests : FacadeTestKit
     }
 
     [Fact]
-    public async Task A_switch_of_the_strategy_should_be_in_force_told_and_counted()
+    public async Task A_strategy_switch_should_take_effect_raise_an_event_and_be_counted()
     {
         var managers = await ConnectAsync(5);
         var changes = new ConcurrentQueue<(RoutingStrategy From, RoutingStrategy To)>();
@@ -286,7 +286,7 @@ public sealed class RoutedPeerManagerRoleTests() : FacadeTestKit(
     + "evaluation-interval = 200 ms }")
 {
     [Fact]
-    public async Task A_role_should_be_told_and_be_in_the_stats()
+    public async Task A_role_change_should_raise_an_event_and_show_in_the_stats()
     {
         var first = Manager(0, RoutingStrategy.Supernode);
         var roles = new ConcurrentQueue<PeerRole>();

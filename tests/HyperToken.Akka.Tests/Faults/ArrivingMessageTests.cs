@@ -117,7 +117,7 @@ public sealed class ArrivingMessageTests : FaultTestKit
         Assert.Equal("film", (await probe.FishForMessageAsync<MessageReceived>(_ => true, WaitTimeout)).Body.Type);
     }
 
-    /// <summary>Has a peer publish the film to the silent one, and returns what that gets.</summary>
+    /// <summary>Publishes the film from a peer to the silent peer, and returns what the silent peer receives.</summary>
     private async Task<BroadcastFrame[]> PublishAsync(string type)
     {
         var publisher = await Extension.StartPeerAsync();

@@ -7,7 +7,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Tests.Faults;
 
-/// <summary>How the application hears what has become of its large broadcasts. The test plays the peer that takes them over.</summary>
+/// <summary>Progress reports for large broadcasts. The test plays the peer that takes them over.</summary>
 public sealed class BroadcastProgressTests : FaultTestKit
 {
     private static readonly byte[] Film = new byte[40_000];
@@ -49,7 +49,7 @@ public sealed class BroadcastProgressTests : FaultTestKit
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Whoever_waits_should_be_told_that_the_peer_crashed_or_stopped(bool crashes)
+    public async Task A_pending_broadcast_should_fail_when_the_peer_crashes_or_stops(bool crashes)
     {
         var peer = await StartPeerAsync(0);
         var link = await IntroduceSilentAsync(peer);

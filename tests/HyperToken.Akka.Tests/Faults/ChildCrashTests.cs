@@ -11,7 +11,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Tests.Faults;
 
-/// <summary>What a peer does when one of its own actors crashes.</summary>
+/// <summary>A peer's recovery from a crash of one of its child actors.</summary>
 public sealed class ChildCrashTests : FaultTestKit
 {
     public static TheoryData<string> WaysToDie => ["kill", "stop", "exception"];
@@ -67,7 +67,7 @@ public sealed class ChildCrashTests : FaultTestKit
     }
 
     [Fact]
-    public async Task A_crashed_table_should_begin_with_all_it_published_even_where_its_peer_has_not_read_it_yet()
+    public async Task A_crashed_table_should_restart_from_its_last_snapshot_even_if_its_peer_has_not_read_it()
     {
         var settings = Settings(string.Empty);
         var self = new Contact(PeerId.Derive(1, 0));
@@ -89,7 +89,7 @@ public sealed class ChildCrashTests : FaultTestKit
     [Theory]
     [InlineData("routing-table")]
     [InlineData("transport")]
-    public async Task A_child_that_crashes_again_and_again_should_take_its_peer_to_a_new_start_and_no_further(string child)
+    public async Task A_child_that_keeps_crashing_should_restart_its_peer_but_not_stop_it(string child)
     {
         var peers = await StartNetworkAsync(12);
         var before = await ContactsOf(peers[4]);
@@ -108,7 +108,7 @@ public sealed class ChildCrashTests : FaultTestKit
         await AwaitAssertAsync(async () => Assert.True((await peers[7].FindNodeAsync(peers[4].Id)).Found), WaitTimeout);
     }
 
-    /// <summary>The table's parent passes on what it is told, and never reads it.</summary>
+    /// <summary>The table's parent forwards its messages without reading them.</summary>
     private sealed class DeafParent : UntypedActor
     {
         private readonly IActorRef _table;

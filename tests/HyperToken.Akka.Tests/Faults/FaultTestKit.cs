@@ -9,10 +9,10 @@ using HyperToken.Peers;
 
 namespace HyperToken.Tests.Faults;
 
-/// <summary>Live peers, and one whose part the test plays: it says that it is there, and answers nothing.</summary>
+/// <summary>Live peers, and a silent peer that the test plays: it announces itself, and answers no request.</summary>
 public abstract class FaultTestKit : LiveTestKit
 {
-    /// <summary>What waits for the silent peer waits for longer than a busy machine takes for a test's next step.</summary>
+    /// <summary>Time-outs so long that requests to the silent peer stay pending between the steps of a test on a busy machine.</summary>
     private const string LongTimeoutHocon =
         "hypertoken { kademlia.query-give-up = 20 s, kademlia.ping-timeout = 20 s, route.timeout = 20 s }\n";
 
@@ -25,7 +25,7 @@ public abstract class FaultTestKit : LiveTestKit
 
     protected static Contact Silent { get; } = new(PeerId.Derive(9, 9));
 
-    /// <summary>Opens a link to a peer in the silent one's name; what comes back is for the test actor.</summary>
+    /// <summary>Opens a link to a peer as the silent peer. The test actor receives the replies.</summary>
     private protected ILink Dial(HyperTokenPeer peer)
     {
         Assert.True(Extension.Network.TryDial(
@@ -42,7 +42,7 @@ public abstract class FaultTestKit : LiveTestKit
         return link;
     }
 
-    /// <summary>Waits until a peer has asked the silent one something.</summary>
+    /// <summary>Waits until a peer has sent a request to the silent peer.</summary>
     private protected async Task<TFrame> AskedSilentAsync<TFrame>()
         where TFrame : Frame
     {

@@ -12,7 +12,7 @@ using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 
 namespace HyperToken.Tests.Faults;
 
-/// <summary>What others notice when a peer's own actor crashes: as little as possible.</summary>
+/// <summary>A crash of a peer's own actor should affect callers and other peers as little as possible.</summary>
 public sealed class PeerCrashTests : FaultTestKit
 {
     public PeerCrashTests()
@@ -67,13 +67,13 @@ public sealed class PeerCrashTests : FaultTestKit
     }
 
     [Fact]
-    public async Task What_a_peer_missed_before_its_crash_should_be_fetched_after_it()
+    public async Task A_message_missed_before_a_crash_should_be_repaired_after_it()
     {
         var peers = await StartNetworkAsync(2);
         var probe = CreateTestProbe();
         await peers[1].SubscribeAsync(probe.Ref);
 
-        // Received by the other peer alone, from one that is not there any more.
+        // Only the other peer receives this message, and its origin is gone.
         Dial(peers[0]).TrySend(Message(1), Instant.Zero);
         await AwaitAssertAsync(async () => Assert.Equal(1, (await peers[0].InspectAsync()).Counters.Delivered), WaitTimeout);
         await CrashAsync(peers[1]);
@@ -86,7 +86,7 @@ public sealed class PeerCrashTests : FaultTestKit
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Whoever_waits_for_an_answer_should_be_told_that_the_peer_crashed_or_stopped(bool crashes)
+    public async Task Pending_requests_should_fail_when_the_peer_crashes_or_stops(bool crashes)
     {
         var peer = await StartPeerAsync(0);
         await IntroduceSilentAsync(peer);
@@ -118,7 +118,7 @@ public sealed class PeerCrashTests : FaultTestKit
     }
 
     [Fact]
-    public async Task What_waited_for_a_crashed_peer_should_find_its_contacts_there()
+    public async Task A_broadcast_queued_behind_a_crash_should_go_to_all_contacts()
     {
         // With these time-outs, the peer never suspects a contact that is merely slow.
         var others = await StartNetworkAsync(19);

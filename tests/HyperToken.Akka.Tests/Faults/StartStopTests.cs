@@ -9,7 +9,7 @@ namespace HyperToken.Tests.Faults;
 [CollectionDefinition(nameof(StartStopTests), DisableParallelization = true)]
 public sealed class StartStopCollection;
 
-/// <summary>Peers come and go for as long as a process lives.</summary>
+/// <summary>A long-running process starts and stops peers without leaks.</summary>
 [Collection(nameof(StartStopTests))]
 public sealed class StartStopTests : LiveTestKit
 {
@@ -45,7 +45,7 @@ public sealed class StartStopTests : LiveTestKit
         Assert.InRange(Timer.ActiveCount, 0, timers + Handles);
     }
 
-    /// <summary>Apart, so that nothing here is kept alive by the test's own variables.</summary>
+    /// <summary>A separate method, so that the test's local variables keep nothing alive.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private async Task StartAndStopAsync(int round, List<WeakReference> observers)
     {

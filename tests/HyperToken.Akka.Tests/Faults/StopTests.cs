@@ -82,7 +82,7 @@ public sealed class StopTests : FaultTestKit
         await Assert.ThrowsAsync<PeerUnavailableException>(() => peers[3].InspectAsync().WaitAsync(WaitTimeout));
     }
 
-    /// <summary>A link whose opening a crash, or the peer's end, kept from its transport.</summary>
+    /// <summary>The transport misses the opening of a link if the peer crashes or stops at that moment.</summary>
     [Fact]
     public async Task A_link_the_transport_never_heard_of_should_close_with_the_peer()
     {

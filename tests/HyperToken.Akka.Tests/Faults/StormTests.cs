@@ -44,7 +44,7 @@ public sealed class StormTests : LiveTestKit
                 await underWay.Dequeue();
         }
 
-        // None hangs, and none fails but by the crash of its own peer.
+        // No request hangs, and a request fails only if its own peer crashes.
         await Task.WhenAll(underWay);
         Assert.True(CrashesSeen(errors) > Steps / 2);
 
@@ -82,7 +82,7 @@ public sealed class StormTests : LiveTestKit
         }
     }
 
-    /// <summary>By Kill, or by a message its code throws at. Few crash as often as to reach a limit.</summary>
+    /// <summary>Crashes an actor with Kill, or with a message that makes it throw. Few actors reach their restart limit.</summary>
     private async Task CrashSomebodyAsync(HyperTokenPeer[] peers, Random random)
     {
         var peer = Any(peers, random);
@@ -132,7 +132,7 @@ public sealed class StormTests : LiveTestKit
         return crashes;
     }
 
-    /// <summary>More than once where it must: what makes an actor crash may still be on its way to it when the lookups begin.</summary>
+    /// <summary>Retries, because a message that crashes an actor may still be in flight when the lookups begin.</summary>
     private async Task AssertEverybodyFindsEverybodyAsync(HyperTokenPeer[] peers)
     {
         foreach (var peer in peers)

@@ -39,7 +39,7 @@ public sealed class SubscriberTests : FaultTestKit
             WaitTimeout);
     }
 
-    /// <summary>Waits until a message that reached the peer was told to nobody who is dead.</summary>
+    /// <summary>Waits until the peer has stopped delivering messages to dead subscribers.</summary>
     internal static async Task ForgottenAsync(LiveTestKit kit, HyperTokenPeer peer, HyperTokenPeer publisher)
     {
         var letters = kit.CreateTestProbe();
@@ -53,7 +53,7 @@ public sealed class SubscriberTests : FaultTestKit
                 await alive.FishForMessageAsync(
                     notification => notification is MessageReceived message && message.Id == receipt.Id, TimeSpan.FromSeconds(10));
 
-                // Told after the message, and so in the dead letters after it, if the message is there at all.
+                // The marker is sent after the message, so any dead letter for the message comes first.
                 var marker = new object();
                 kit.Sys.DeadLetters.Tell(marker);
                 while ((await letters.ExpectMsgAsync<DeadLetter>(TimeSpan.FromSeconds(10))).Message is var letter && letter != marker)

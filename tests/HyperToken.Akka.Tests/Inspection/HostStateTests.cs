@@ -10,7 +10,7 @@ public sealed class HostStateTests
     [InlineData(6, 3, null)]
     [InlineData(6, 1, "expires at")]
     [InlineData(90, -1, "has expired")]
-    public void A_certificate_should_be_a_trouble_when_it_should_have_been_renewed(int validDays, int daysLeft, string? said)
+    public void A_certificate_should_be_reported_when_its_renewal_is_overdue(int validDays, int daysLeft, string? said)
     {
         var end = DateTimeOffset.UnixEpoch.AddDays(daysLeft);
 

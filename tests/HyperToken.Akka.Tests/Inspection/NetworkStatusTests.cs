@@ -101,7 +101,7 @@ public sealed class NetworkStatusTests : LiveTestKit
     }
 
     [Fact]
-    public async Task A_question_without_sense_should_cost_nobody_anything()
+    public async Task Invalid_status_messages_should_be_ignored()
     {
         var peers = await StartNetworkAsync(2);
         var statuses = await Task.WhenAll(peers.Select((peer, i) => StartPatientAsync(peer, $"node-{i}")));

@@ -8,7 +8,7 @@ namespace HyperToken.Tests.Inspection;
 public sealed class PeerInspectorTests : LiveTestKit
 {
     [Fact]
-    public async Task A_peer_tells_who_it_is_and_how_it_stands()
+    public async Task The_peer_view_shows_identity_and_state()
     {
         var peers = await StartNetworkAsync(8);
 
@@ -48,7 +48,7 @@ public sealed class PeerInspectorTests : LiveTestKit
     }
 
     [Fact]
-    public async Task Links_and_stats_tell_what_was_carried()
+    public async Task Links_and_stats_show_the_traffic()
     {
         var peers = await StartNetworkAsync(4);
         await peers[0].BroadcastAsync("note", new byte[10]);
@@ -77,7 +77,7 @@ public sealed class PeerInspectorTests : LiveTestKit
     }
 
     [Fact]
-    public async Task A_lookup_finds_who_is_there_and_shows_who_is_closest_to_who_is_not()
+    public async Task A_lookup_finds_a_live_peer_and_lists_the_closest_peers_for_an_unknown_id()
     {
         var peers = await StartNetworkAsync(8);
         var nobody = PeerId.Derive(5, 5);
@@ -97,7 +97,7 @@ public sealed class PeerInspectorTests : LiveTestKit
     }
 
     [Fact]
-    public async Task A_peer_that_has_stopped_cannot_be_looked_into()
+    public async Task A_stopped_peer_cannot_be_inspected()
     {
         var peer = await StartPeerAsync(0);
         await peer.KillAsync();

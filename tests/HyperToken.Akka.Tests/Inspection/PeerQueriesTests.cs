@@ -6,7 +6,7 @@ namespace HyperToken.Tests.Inspection;
 public sealed class PeerQueriesTests : LiveTestKit
 {
     [Fact]
-    public async Task The_questions_are_the_same_wherever_they_are_asked()
+    public async Task A_peer_offers_a_fixed_list_of_described_queries()
     {
         var queries = PeerQueries.Of(await StartPeerAsync(0));
 
@@ -42,7 +42,7 @@ public sealed class PeerQueriesTests : LiveTestKit
     [InlineData("lookup", "", "ID is ''; an id has 64 hexadecimal digits")]
     [InlineData("subscriptions", "delete", "'delete' is not a verb here")]
     [InlineData("lookup", "abc", "ID is 'abc'")]
-    public async Task A_question_that_makes_no_sense_is_refused(string name, string argument, string said)
+    public async Task An_invalid_query_is_rejected(string name, string argument, string said)
     {
         var query = PeerQueries.Of(await StartPeerAsync(0)).Single(query => query.Name == name);
 

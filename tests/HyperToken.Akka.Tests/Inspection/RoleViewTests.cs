@@ -16,7 +16,7 @@ public sealed class RoleViewTests : LiveTestKit
     }
 
     [Fact]
-    public async Task Where_peers_have_roles_leaves_name_their_supernodes_and_these_name_them()
+    public async Task Leaves_and_their_supernodes_list_each_other()
     {
         var peers = await StartNetworkAsync(12, RoleTestKit.ElectsItselfSoon);
 

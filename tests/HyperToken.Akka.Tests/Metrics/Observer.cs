@@ -3,7 +3,7 @@ using HyperToken.Metrics;
 
 namespace HyperToken.Tests.Metrics;
 
-/// <summary>Listens to the meter as an exporter would, and keeps what one peer's instruments say.</summary>
+/// <summary>Listens to the meter as an exporter would, and records the measurements of one peer.</summary>
 internal sealed class Observer : IDisposable
 {
     /// <summary>Tests that observe run one at a time: the process has one meter, and their peers have the same ids.</summary>

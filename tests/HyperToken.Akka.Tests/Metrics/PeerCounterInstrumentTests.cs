@@ -6,7 +6,7 @@ namespace HyperToken.Tests.Metrics;
 public sealed class PeerCounterInstrumentTests
 {
     [Fact]
-    public void Every_counter_of_a_peer_is_measured_once_and_read_from_where_it_says()
+    public void Every_peer_counter_has_exactly_one_instrument_that_reads_it()
     {
         Assert.Equal(
             typeof(PeerCounters).GetProperties().Select(counter => counter.Name).Order(),

@@ -6,7 +6,7 @@ namespace HyperToken.Tests.Metrics;
 public sealed class PeerMetricsTests : LiveTestKit
 {
     [Fact]
-    public async Task Every_instrument_tells_of_the_peer_what_its_report_says()
+    public async Task Every_instrument_matches_the_report_of_the_peer()
     {
         var peers = await StartNetworkAsync(4);
         await peers[0].BroadcastAsync("note", new byte[10]);
@@ -38,7 +38,7 @@ public sealed class PeerMetricsTests : LiveTestKit
     }
 
     [Fact]
-    public async Task A_figure_is_that_of_the_moment_once_the_peer_was_asked()
+    public async Task A_value_is_current_after_a_refresh()
     {
         var peer = await StartPeerAsync(0);
         await peer.JoinAsync();
@@ -53,7 +53,7 @@ public sealed class PeerMetricsTests : LiveTestKit
     }
 
     [Fact]
-    public async Task Who_only_observes_sees_it_in_time()
+    public async Task A_value_is_eventually_updated_without_an_explicit_refresh()
     {
         var peer = await StartPeerAsync(0);
         await peer.JoinAsync();
@@ -65,7 +65,7 @@ public sealed class PeerMetricsTests : LiveTestKit
     }
 
     [Fact]
-    public async Task A_peer_measured_twice_is_told_once_and_one_measured_no_more_not_at_all()
+    public async Task A_peer_registered_twice_is_reported_once_until_both_registrations_end()
     {
         var peer = await StartPeerAsync(0);
         using var observer = new Observer(peer);

@@ -11,7 +11,7 @@ public sealed class RoleMetricsTests : LiveTestKit
     }
 
     [Fact]
-    public async Task Where_peers_have_roles_the_one_a_peer_has_is_1()
+    public async Task The_role_gauge_is_1_for_exactly_one_role()
     {
         var peer = await StartPeerAsync(0);
         using var metrics = await PeerMetrics.StartAsync(peer);

@@ -21,7 +21,7 @@ internal sealed class FarEnd
         _writer = new FrameWriter(channel.Output, 1 << 20);
     }
 
-    /// <summary>Never returns false but at the end of the stream.</summary>
+    /// <summary>Returns false only at the end of the stream.</summary>
     public ValueTask<bool> WriteAsync(Frame frame) => _writer.WriteAsync([FrameCodec.Encode(frame)], null);
 
     public ValueTask<bool> WriteCloseReasonAsync(LinkCloseReason reason) => _writer.WriteAsync([], reason);
@@ -30,7 +30,7 @@ internal sealed class FarEnd
 
     public async Task WriteBytesAsync(params byte[] bytes) => await _channel.Output.WriteAsync(bytes);
 
-    /// <summary>Ends what this side writes, in the middle of whatever it was.</summary>
+    /// <summary>Ends this side's output, even in the middle of a frame.</summary>
     public void Cut() => _channel.Output.Complete();
 
     /// <summary>As when the process at the other end dies.</summary>

@@ -41,7 +41,7 @@ public sealed class FrameStreamTests
     [InlineData(new byte[] { 0, 1, 134, 161 }, FrameError.Oversized)]
     [InlineData(new byte[] { 255, 255, 255, 255, 1, 2 }, FrameError.Oversized)]
     [InlineData(new byte[] { 0, 0, 0, 0, 77 }, FrameError.Malformed)]
-    public async Task Nonsense_should_end_the_stream_as_faulty(byte[] bytes, FrameError error)
+    public async Task Malformed_bytes_should_end_the_stream_as_faulty(byte[] bytes, FrameError error)
     {
         await _pipe.Writer.WriteAsync(bytes);
         Assert.Equal(error, (await new FrameReader(_pipe.Reader, MaxFrame).NextAsync()).End!.Error);
@@ -52,7 +52,7 @@ public sealed class FrameStreamTests
     [InlineData(new byte[] { 0, 0 })]
     [InlineData(new byte[] { 0, 0, 0, 0 })]
     [InlineData(new byte[] { 0, 0, 0, 9, 1, 6, 3 })]
-    public async Task A_stream_that_ends_without_a_last_word_should_count_as_gone(byte[] bytes)
+    public async Task A_stream_that_ends_without_a_close_reason_should_count_as_gone(byte[] bytes)
     {
         await _pipe.Writer.WriteAsync(bytes);
         await _pipe.Writer.CompleteAsync();

@@ -21,7 +21,7 @@ public sealed class IdleLinkTests : PipeTestKit
         await HasNoLinkAsync(first);
         await HasNoLinkAsync(second);
 
-        // It was no verdict: both know each other still.
+        // Closing an idle link is not a failure: both peers keep each other as contacts.
         await AwaitAssertAsync(async () => Assert.Equal(1, (await first.InspectAsync()).Table.Count), WaitTimeout);
         Assert.Equal(1, (await second.InspectAsync()).Table.Count);
         Assert.Equal(SendOutcome.Delivered, await first.SendAsync(second.Id, "note", new byte[1]));
@@ -37,7 +37,7 @@ public sealed class IdleLinkTests : PipeTestKit
     }
 
     [Fact]
-    public async Task One_that_is_dialled_should_have_its_own_time_limit()
+    public async Task A_link_in_its_handshake_should_not_be_closed_as_idle()
     {
         var peer = await StartPeerAsync(
             0, settings: PipeSettings(Quiet + "hypertoken.link { idle-timeout = 100 ms, handshake-timeout = 2 s }"));
@@ -47,7 +47,7 @@ public sealed class IdleLinkTests : PipeTestKit
         var far = new FarEnd(Assert.IsType<PipeChannel>(dialled.Channel));
         var end = await far.ReadToEndAsync();
 
-        // Closed for want of a hello, which has no last word, and not for want of use.
+        // The handshake time-out has closed the link. Unlike the idle time-out, it sends no close reason.
         Assert.Equal(LinkCloseReason.Gone, end.Reason);
         Assert.Equal(0, (await joining).Contacts);
     }

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Tests.Pipes;
 
-/// <summary>What may wait for a link, and what happens to the rest.</summary>
+/// <summary>The limits of a link's queue, and its behaviour on overflow.</summary>
 public sealed class LinkQueueTests
 {
     private static readonly LinkSettings Limits = HyperTokenSettings.Create(Akka.Configuration.ConfigurationFactory.ParseString(
@@ -112,7 +112,7 @@ public sealed class LinkQueueTests
     }
 
     [Fact]
-    public void The_last_word_should_come_behind_everything_that_waits()
+    public void The_close_reason_should_follow_all_queued_frames()
     {
         for (byte i = 0; i < 4; i++)
             _queue.Add(Payload(i, 400));
@@ -140,7 +140,7 @@ public sealed class LinkQueueTests
     }
 
     [Fact]
-    public void A_publisher_should_wait_at_half_and_be_told_at_a_quarter()
+    public void A_publisher_should_wait_at_half_the_capacity_and_resume_at_a_quarter()
     {
         for (byte i = 0; i < 3; i++)
         {

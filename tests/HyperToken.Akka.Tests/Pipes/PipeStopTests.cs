@@ -62,7 +62,7 @@ public sealed class PipeStopTests : PipeTestKit
         var last = await peer.BroadcastAsync("last", new byte[100]);
         var leaving = peer.LeaveAsync();
 
-        // It was silent, so it is asked whether it has the message: who asks is still there.
+        // The far end has not acknowledged, so the peer offers it the message. The offer proves that the peer still runs.
         Frame? frame = null;
         while (frame is not OfferFrame)
         {
@@ -123,7 +123,7 @@ public sealed class PipeStopTests : PipeTestKit
         await peer.LeaveAsync().WaitAsync(WaitTimeout);
     }
 
-    /// <summary>Apart, so that nothing is kept alive by the test's own variables.</summary>
+    /// <summary>A separate method, so that the test's local variables keep nothing alive.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private async Task<WeakReference[]> StopOneAsync(HyperTokenPeer[] peers)
     {

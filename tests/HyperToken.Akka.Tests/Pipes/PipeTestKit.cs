@@ -9,7 +9,7 @@ namespace HyperToken.Tests.Pipes;
 /// <summary>Peers with pipe links, and one whose part the test plays, down to its bytes.</summary>
 public abstract class PipeTestKit : LiveTestKit
 {
-    /// <summary>What waits for the far end waits for longer than a busy machine takes for a test's next step.</summary>
+    /// <summary>Time-outs so long that requests to the far end stay pending between the steps of a test on a busy machine.</summary>
     private const string Patient = """
         hypertoken {
           links = pipe
@@ -26,7 +26,7 @@ public abstract class PipeTestKit : LiveTestKit
 
     protected static HyperTokenSettings PipeSettings(string hocon) => Settings(Patient + hocon);
 
-    /// <summary>Connects to a peer; who dials, the far end has yet to say.</summary>
+    /// <summary>Connects to a peer without sending a hello.</summary>
     private protected FarEnd Connect(HyperTokenPeer peer)
     {
         var endpoint = Extension.Network.Listen(FarEnd.Self, TestActor);
@@ -54,7 +54,7 @@ public abstract class PipeTestKit : LiveTestKit
     protected async Task<IActorRef> LinkActorAsync(HyperTokenPeer peer, PeerId other) =>
         await Sys.ActorSelection(peer.Actor.Path / "transport" / $"link-{other.ShortId}").ResolveOne(WaitTimeout);
 
-    /// <summary>Waits until nothing is open at a peer to anybody.</summary>
+    /// <summary>Waits until a peer has no open link.</summary>
     protected Task HasNoLinkAsync(HyperTokenPeer peer) => AwaitAssertAsync(
         async () =>
         {

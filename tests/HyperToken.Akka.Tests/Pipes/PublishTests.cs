@@ -71,7 +71,7 @@ public sealed class PublishTests : PipeTestKit
     }
 
     [Fact]
-    public async Task Who_waits_should_go_on_when_the_full_link_is_lost()
+    public async Task A_waiting_publisher_should_continue_when_the_full_link_is_lost()
     {
         var peer = await StartPeerAsync(0);
         var far = await IntroduceAsync(peer);
@@ -81,7 +81,7 @@ public sealed class PublishTests : PipeTestKit
     }
 
     [Fact]
-    public async Task Who_waits_too_long_should_be_told_that_the_peer_is_busy()
+    public async Task A_publisher_that_waits_too_long_should_get_a_busy_error()
     {
         var settings = PipeSettings(Limits + "hypertoken.publish.max-wait = 20 ms");
         var peer = await StartPeerAsync(0, settings: settings);
@@ -94,7 +94,7 @@ public sealed class PublishTests : PipeTestKit
     }
 
     [Fact]
-    public async Task Who_waits_should_be_told_when_the_peer_stops_or_crashes()
+    public async Task A_waiting_publisher_should_fail_when_the_peer_is_killed()
     {
         var peer = await StartPeerAsync(0);
         await IntroduceAsync(peer);
@@ -104,7 +104,7 @@ public sealed class PublishTests : PipeTestKit
             await Assert.ThrowsAsync<PeerUnavailableException>(() => broadcast.WaitAsync(WaitTimeout));
     }
 
-    /// <summary>Publishes until as many wait as may; the far end reads nothing.</summary>
+    /// <summary>Publishes until the maximum number of calls is waiting. The far end reads nothing.</summary>
     private async Task<Task<BroadcastReceipt>[]> FillAsync(HyperTokenPeer peer)
     {
         // Once the writer is stuck in the first message, nothing leaves the queue.

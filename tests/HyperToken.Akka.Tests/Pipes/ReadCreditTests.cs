@@ -2,7 +2,7 @@ using HyperToken.Links;
 
 namespace HyperToken.Tests.Pipes;
 
-/// <summary>How much of one link may lie in a peer's mailbox.</summary>
+/// <summary>The limit on data from one link in a peer's mailbox.</summary>
 public sealed class ReadCreditTests
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);

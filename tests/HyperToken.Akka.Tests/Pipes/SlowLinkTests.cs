@@ -38,7 +38,7 @@ public sealed class SlowLinkTests : PipeTestKit
         // The queue is full of payload; if this took seconds, some pings wait beside it.
         Assert.InRange(slow.QueuedFrames, QueueFrames, int.MaxValue);
 
-        // What is neither dropped nor queued lies in the pipe, or was written when the pipe was full.
+        // Frames that are neither dropped nor queued are in the pipe, or were written when the pipe was full.
         var written = Messages - slow.Traffic.Dropped - QueueFrames;
         Assert.InRange(written, 1, 12);
         await OthersAreAtRestAsync(peers[0]);
@@ -66,7 +66,7 @@ public sealed class SlowLinkTests : PipeTestKit
         Assert.InRange(slow.Traffic.Dropped, 1, Messages - read);
         await OthersAreAtRestAsync(peers[0]);
 
-        // Now it reads on, and gets all that waited: the youngest, in order.
+        // The receiver resumes reading, and gets the queued messages: the newest ones, in order.
         for (; read < Messages - slow.Traffic.Dropped; read++)
             await far.ReadAsync<BroadcastFrame>();
 
@@ -91,7 +91,7 @@ public sealed class SlowLinkTests : PipeTestKit
         await AwaitAssertAsync(async () => Assert.Null(await LinkToFarEndAsync(peers[0])), WaitTimeout);
         var report = await peers[0].InspectAsync();
 
-        // What the lost link had dropped, and what it took with it, stays on the account of the peer.
+        // The peer's counters still include the frames that the lost link had dropped or queued.
         Assert.InRange(report.Traffic.Dropped, 1, Messages);
         await OthersAreAtRestAsync(peers[0]);
     }
@@ -104,7 +104,7 @@ public sealed class SlowLinkTests : PipeTestKit
         var far = await IntroduceAsync(peer);
         await peer.SubscribeAsync(probe.Ref);
 
-        // It asks and asks, and never reads an answer.
+        // The far end keeps sending requests, and never reads a response.
         for (ulong i = 0; i < 2000 && await far.WriteAsync(new PingFrame(i)); i++)
         {
         }

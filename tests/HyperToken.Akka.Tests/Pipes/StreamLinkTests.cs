@@ -25,7 +25,7 @@ public sealed class StreamLinkTests : PipeTestKit
     }
 
     [Fact]
-    public async Task What_follows_a_second_hello_should_come_from_who_the_other_side_says_it_is_now()
+    public async Task A_second_hello_should_update_the_contact_for_later_frames()
     {
         var peer = await StartPeerAsync(0);
         var far = Connect(peer);
@@ -64,7 +64,7 @@ public sealed class StreamLinkTests : PipeTestKit
     [InlineData(new byte[] { 0, 0, 0, 1, 1 }, FrameError.Truncated)]
     [InlineData(new byte[] { 0, 0, 0, 2, 1, 9 }, FrameError.Malformed)]
     [InlineData(new byte[] { 127, 0, 0, 0, 1, 1 }, FrameError.Oversized)]
-    public async Task Who_does_not_begin_with_hello_should_have_no_link(byte[] bytes, FrameError error)
+    public async Task A_connection_that_does_not_begin_with_hello_should_get_no_link(byte[] bytes, FrameError error)
     {
         var peer = await StartPeerAsync(0);
         var far = Connect(peer);
@@ -76,7 +76,7 @@ public sealed class StreamLinkTests : PipeTestKit
     }
 
     [Fact]
-    public async Task Who_claims_to_be_the_peer_itself_should_have_no_link()
+    public async Task A_connection_that_claims_the_id_of_the_local_peer_should_get_no_link()
     {
         var peer = await StartPeerAsync(0);
         var far = Connect(peer);
@@ -119,7 +119,7 @@ public sealed class StreamLinkTests : PipeTestKit
     }
 
     [Fact]
-    public async Task What_was_sent_before_the_last_word_should_still_be_taken_and_answered_with_a_last_word()
+    public async Task Frames_before_a_close_reason_should_be_processed_and_the_link_closed_gracefully()
     {
         var peer = await StartPeerAsync(0);
         var far = await IntroduceAsync(peer);
@@ -134,7 +134,7 @@ public sealed class StreamLinkTests : PipeTestKit
     }
 
     [Fact]
-    public async Task Who_never_says_who_it_is_should_lose_the_connection()
+    public async Task A_connection_without_a_hello_should_be_closed_at_the_handshake_timeout()
     {
         var peer = await StartPeerAsync(0, settings: PipeSettings("hypertoken.link.handshake-timeout = 20 ms"));
         var far = Connect(peer);
@@ -166,7 +166,7 @@ public sealed class StreamLinkTests : PipeTestKit
         Assert.Equal(answersAsAnother ? 3 : 0, report.FrameErrors.GetValueOrDefault(FrameError.Malformed));
     }
 
-    /// <summary>A peer that does not take what comes has its links stop reading, and whoever sends finds no room.</summary>
+    /// <summary>Back-pressure: when a peer stops processing frames, its links stop reading and the sender's queue fills.</summary>
     [Fact]
     public async Task A_mailbox_that_does_not_drain_should_stop_the_sender()
     {
@@ -192,7 +192,7 @@ public sealed class StreamLinkTests : PipeTestKit
             },
             WaitTimeout);
 
-        // In the mailbox 10, in the reader's hand one; in the pipe 4 KiB and the batch that filled it; in the queue 20.
+        // The mailbox holds 10 frames, the reader 1, the pipe 4 KiB and the batch that filled it, and the queue 20.
         var report = sender.Report();
         Assert.InRange(report.QueuedFrames, 0, 20);
         Assert.InRange(sent - report.Traffic.Dropped, 11, 20 + 11 + 11 + 11 + 1);

@@ -4,7 +4,7 @@ using HyperToken.Topics;
 
 namespace HyperToken.Tests.Publishing;
 
-/// <summary>A call that has room ends in its caller's thread. Its message is as safe as if the peer's actor had taken it.</summary>
+/// <summary>With free capacity, a call completes synchronously. Its message is as safe as if the peer's actor had taken it.</summary>
 public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective = [\"selective\"]")
 {
     private const int Messages = 3_000;
@@ -136,7 +136,7 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
         Assert.Equal(Numbers.Skip(1), ReceiveN(Messages - 1, WaitTimeout));
     }
 
-    /// <summary>The first calls wait until the actor has said that it has room.</summary>
+    /// <summary>The first calls wait until the actor has reported free capacity.</summary>
     private Task UntilAdmittedAsync(Func<Task> call) => AwaitConditionAsync(
         async () =>
         {

@@ -15,7 +15,7 @@ public sealed class PackStreamTests()
     private readonly FakeLink _link = new(0);
 
     [Fact]
-    public async Task What_waits_should_leave_in_packs_when_there_is_demand_and_the_excess_be_refused()
+    public async Task Queued_messages_should_be_sent_in_packs_on_demand_and_the_excess_rejected()
     {
         var peer = await StartWithFullLinkAsync();
         var calls = Enumerable.Range(0, 101).Select(_ => peer.BroadcastAsync("line", default)).ToArray();
@@ -73,7 +73,7 @@ public sealed class PackStreamTests()
     }
 
     [Fact]
-    public async Task What_has_gathered_while_the_peer_joined_should_not_be_refused_as_busy()
+    public async Task Messages_queued_during_the_join_should_not_be_rejected_as_busy()
     {
         var peer = await StartPeerAsync(0);
         var joined = new TaskCompletionSource();

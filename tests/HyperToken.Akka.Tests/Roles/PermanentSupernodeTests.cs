@@ -8,7 +8,7 @@ namespace HyperToken.Tests.Roles;
 public sealed class PermanentSupernodeTests : RoleTestKit
 {
     [Fact]
-    public async Task It_should_serve_leaves_from_its_start_and_still_after_its_role_has_crashed()
+    public async Task A_permanent_supernode_should_serve_leaves_from_its_start_and_after_its_role_crashes()
     {
         var relay = await StartPeerAsync(0, settings: SystemSettingsWith("hypertoken.supernode.permanent = on"));
         await relay.JoinAsync();

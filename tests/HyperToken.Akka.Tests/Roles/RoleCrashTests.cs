@@ -3,7 +3,7 @@ using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Tests.Roles;
 
-/// <summary>What becomes of a peer, and of those that rely on it, when its role crashes.</summary>
+/// <summary>The effect of a crashed role actor on its peer, and on the peers that rely on it.</summary>
 public sealed class RoleCrashTests : RoleTestKit
 {
     private const int Peers = 30;
@@ -40,7 +40,7 @@ public sealed class RoleCrashTests : RoleTestKit
     }
 
     [Fact]
-    public async Task A_role_that_crashes_again_and_again_should_take_its_peer_to_a_new_start_as_a_leaf_that_is_attached()
+    public async Task A_role_that_keeps_crashing_should_restart_its_peer_which_then_receives_broadcasts_again()
     {
         var peers = await StartSettledAsync(Peers, supernodes: 5);
         var crashing = await MostLoadedAsync(peers);

@@ -6,7 +6,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Tests.Roles;
 
-/// <summary>Live peers whose roles come about within seconds.</summary>
+/// <summary>Live peers whose roles settle within seconds.</summary>
 public abstract class RoleTestKit : LiveTestKit
 {
     /// <summary>
@@ -29,7 +29,7 @@ public abstract class RoleTestKit : LiveTestKit
     {
     }
 
-    /// <summary>Peers of which at least so many are supernodes, and every leaf holds three.</summary>
+    /// <summary>Starts peers, and waits until enough of them are supernodes and every leaf has three supernodes.</summary>
     protected async Task<HyperTokenPeer[]> StartSettledAsync(int count, int supernodes)
     {
         var peers = await StartNetworkAsync(count, ElectsItselfSoon);
@@ -52,7 +52,7 @@ public abstract class RoleTestKit : LiveTestKit
     protected static async Task<HyperTokenPeer[]> OfRoleAsync(IReadOnlyCollection<HyperTokenPeer> peers, PeerRole role) =>
         [.. peers.Zip(await RolesAsync(peers)).Where(pair => pair.Second.Role == role).Select(pair => pair.First)];
 
-    /// <summary>What each of these peers hears from now on.</summary>
+    /// <summary>Collects the messages that these peers receive from now on.</summary>
     protected static async Task<ConcurrentQueue<(PeerId Receiver, MessageId Message)>> CollectAsync(IEnumerable<HyperTokenPeer> peers)
     {
         var received = new ConcurrentQueue<(PeerId, MessageId)>();

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Tests.Roles;
 
-/// <summary>Live networks of supernodes and leaves; what has to hold whatever carries the frames.</summary>
+/// <summary>Guarantees of live networks of supernodes and leaves that must hold on every transport.</summary>
 public abstract class SupernodeNetworkTests : RoleTestKit
 {
     private const int Peers = 60;

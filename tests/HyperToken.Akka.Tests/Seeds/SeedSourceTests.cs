@@ -21,7 +21,7 @@ public sealed class SeedSourceTests : IDisposable
     [InlineData("dns://127.0.0.1:4100", "ws://127.0.0.1:4100/overlay")]
     [InlineData("dns://127.0.0.1:4100/elsewhere", "ws://127.0.0.1:4100/elsewhere")]
     [InlineData("dns://[::1]:4100", "ws://[::1]:4100/overlay")]
-    public async Task What_users_write_should_lead_to_addresses(string text, string address)
+    public async Task A_valid_source_should_resolve_to_addresses(string text, string address)
     {
         Assert.True(SeedSource.TryParse(text, out var source));
         Assert.Equal([address], await source.FindAsync(default));
@@ -34,7 +34,7 @@ public sealed class SeedSourceTests : IDisposable
     [InlineData("http://relay.example.com")]
     [InlineData("dns://name.without.port")]
     [InlineData("file:")]
-    public void What_is_no_source_should_be_refused(string? text) => Assert.False(SeedSource.TryParse(text, out _));
+    public void An_invalid_source_should_be_rejected(string? text) => Assert.False(SeedSource.TryParse(text, out _));
 
     [Fact]
     public async Task A_file_should_be_read_again_each_time()
@@ -73,7 +73,7 @@ public sealed class SeedSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_not_used_of_a_file_should_be_said()
+    public async Task Ignored_lines_of_a_file_should_cause_a_warning()
     {
         Assert.Equal(
             (1000, $"{_path} has more than 1000 addresses. Those from line 1002 on are not used."),

@@ -11,7 +11,7 @@ public sealed class DialsTests
     private readonly Dials _dials = new(maxDialling: 2, maxWaiting: 1, new RandomSource(1));
 
     [Fact]
-    public void What_is_sent_meanwhile_should_wait_for_the_connection()
+    public void Frames_sent_during_a_dial_should_wait_for_the_connection()
     {
         Assert.Equal(Dials.Verdict.Begin, Add(1));
         Assert.Equal(Dials.Verdict.Wait, Add(1));
@@ -20,7 +20,7 @@ public sealed class DialsTests
     }
 
     [Fact]
-    public void No_more_should_be_dialled_or_wait_than_may()
+    public void Concurrent_and_queued_dials_should_be_limited()
     {
         Assert.Equal(
             [Dials.Verdict.Begin, Dials.Verdict.Begin, Dials.Verdict.Wait, Dials.Verdict.Refuse], [Add(1), Add(2), Add(3), Add(4)]);
@@ -51,7 +51,7 @@ public sealed class DialsTests
     }
 
     [Fact]
-    public void An_address_where_nobody_is_should_be_left_alone_for_a_while()
+    public void An_unreachable_address_should_be_dialled_again_only_after_a_backoff()
     {
         Add(1);
         _dials.End(Peer(1), isReached: false, Instant.Zero);

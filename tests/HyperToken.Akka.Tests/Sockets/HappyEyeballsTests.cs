@@ -26,7 +26,7 @@ public sealed class HappyEyeballsTests
     }
 
     [Fact]
-    public async Task Only_refusals_should_tell_the_last_reason()
+    public async Task The_refusal_should_be_reported_if_all_addresses_refuse()
     {
         var failure = await Assert.ThrowsAsync<SocketException>(() => RaceAsync(Moment, Refusing, Refusing));
         Assert.Equal(SocketError.ConnectionRefused, failure.SocketErrorCode);

@@ -7,7 +7,7 @@ using HyperToken.Storage;
 
 namespace HyperToken.Tests.Storage;
 
-/// <summary>What waits for a disk, and what becomes of it when the disk fails.</summary>
+/// <summary>Pending writes of claims, also when the disk fails.</summary>
 public sealed class ClaimFileActorTests : LiveTestKit
 {
     private static readonly PeerId Peer = PeerId.Derive(1, 1);
@@ -18,7 +18,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
     public ClaimFileActorTests() => _file = Extension.System.ActorOf(ClaimFileActor.Props(_disk, "claims.db", new ClaimFileState()));
 
     [Fact]
-    public async Task What_changes_while_the_disk_works_should_be_written_at_once_and_only_as_it_is_now()
+    public async Task Changes_during_a_write_should_be_merged_into_one_batch_with_their_latest_state()
     {
         _file.Tell(Keeps("a", 1));
         var first = _disk.Take();
@@ -72,7 +72,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
     }
 
     [Fact]
-    public async Task What_still_waits_should_be_written_at_the_end()
+    public async Task Pending_changes_should_be_written_when_the_actor_stops()
     {
         _file.Tell(Keeps("a", 1));
         _disk.Take().Fail();
@@ -90,7 +90,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
         Claim.KeyOf(key),
         [.. values.Select(value => Claim.Sign(Alice, Claim.KeyOf(key), [value], DateTimeOffset.UtcNow.AddDays(1)))]);
 
-    /// <summary>A disk on which a write takes until the test says how it ends.</summary>
+    /// <summary>A disk on which a write blocks until the test completes or fails it.</summary>
     private sealed class Disk : IClaimDatabase
     {
         private readonly BlockingCollection<Batch> _batches = [];

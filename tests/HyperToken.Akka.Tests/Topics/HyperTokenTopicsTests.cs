@@ -109,7 +109,8 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
     [Theory]
     [InlineData("on", new[] { "second", "first" })]
     [InlineData("off", new[] { "second" })]
-    public async Task What_a_new_node_fetches_later_should_reach_its_subscribers_if_it_catches_up(string catchesUp, string[] expected)
+    public async Task Older_messages_that_a_new_node_fetches_should_reach_its_subscribers_if_it_catches_up(
+        string catchesUp, string[] expected)
     {
         const long PublisherAge = TimeSpan.MicrosecondsPerHour;
         var peer = await StartPeerAsync(1, settings: Settings($"hypertoken.broadcast.catch-up = {catchesUp}"));
@@ -146,7 +147,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
     }
 
     [Fact]
-    public async Task Who_has_unsubscribed_or_stopped_should_get_nothing_more()
+    public async Task An_unsubscribed_or_stopped_actor_should_get_no_more_messages()
     {
         var topics = await StartTopicsAsync(2);
         var (leaver, stopped, witness) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());

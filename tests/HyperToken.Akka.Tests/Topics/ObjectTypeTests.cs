@@ -67,7 +67,7 @@ public sealed class ObjectTypeTests : TopicsTestKit
     }
 
     [Fact]
-    public void Collections_that_no_reader_can_create_should_arrive_as_their_plain_kin()
+    public void Collections_that_no_reader_can_create_should_arrive_as_plain_collections()
     {
         var legs = new Dictionary<string, Leg> { ["a"] = new(1) };
         (IEnumerable Sent, Type Declared, Type Read)[] all =

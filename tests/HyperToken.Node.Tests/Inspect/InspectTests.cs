@@ -42,7 +42,7 @@ public sealed class InspectTests : IAsyncLifetime
     [InlineData("links", "links: 2")]
     [InlineData("roles", "role            -")]
     [InlineData("stats", "counters:")]
-    public async Task An_answer_reads_by_the_names_it_has_in_json(string query, string line)
+    public async Task Text_output_uses_the_field_names_of_the_json(string query, string line)
     {
         var (exitCode, output, error) = await RunAsync(_address, query);
 
@@ -86,7 +86,7 @@ public sealed class InspectTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_the_process_answers_beyond_a_peers_questions_is_shown_too()
+    public async Task The_response_to_a_custom_query_is_shown_too()
     {
         var (exitCode, output, _) = await RunAsync(_address, "rooms");
 
@@ -116,7 +116,7 @@ public sealed class InspectTests : IAsyncLifetime
         Assert.Equal(0, (await RunAsync(string.Format(null, url, _server.Address.Port), "peer")).ExitCode);
 
     [Fact]
-    public async Task What_the_process_refuses_is_an_error_in_its_words()
+    public async Task A_rejected_query_shows_the_error_of_the_server()
     {
         var (exitCode, output, error) = await RunAsync(_address, "clients");
 
@@ -125,7 +125,7 @@ public sealed class InspectTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Where_nobody_answers_that_is_said()
+    public async Task An_unreachable_endpoint_is_reported()
     {
         await _server.DisposeAsync();
 
@@ -166,7 +166,7 @@ public sealed class InspectTests : IAsyncLifetime
     [InlineData("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n[]")]
     [InlineData("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n")]
     [InlineData("HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1/elsewhere\r\nContent-Length: 0\r\n\r\n")]
-    public async Task What_is_no_admin_endpoint_is_told_from_one(string answer)
+    public async Task A_server_that_is_not_an_admin_endpoint_is_reported_as_such(string answer)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -180,7 +180,7 @@ public sealed class InspectTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Watched_it_asks_again_until_the_answer_fails()
+    public async Task Watch_repeats_the_query_until_it_fails()
     {
         await using var server = await AdminServer.StartAsync(AdminSettings.Parse($"127.0.0.1:{Ports.Free()}"), _peers[0]);
         using var output = new WatchedWriter();

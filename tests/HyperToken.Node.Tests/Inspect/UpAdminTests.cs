@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Node.Tests.Inspect;
 
-/// <summary>Two processes: a network, and one that looks into it.</summary>
+/// <summary>Two processes: one runs a network, and the other inspects it.</summary>
 [Trait("Category", "Slow")]
 public sealed class UpAdminTests
 {

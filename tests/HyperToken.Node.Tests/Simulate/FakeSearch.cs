@@ -2,13 +2,13 @@ using HyperToken.Simulation.Search;
 
 namespace HyperToken.Node.Tests.Simulate;
 
-/// <summary>Searches without simulating: the seeds named are those that break something.</summary>
+/// <summary>Searches without simulating: the given random seeds yield findings.</summary>
 internal sealed class FakeSearch(params ulong[] broken)
 {
-    /// <summary>What was asked for; null: nothing was.</summary>
+    /// <summary>The arguments of the search, or null if none has run.</summary>
     public (int Parallelism, int Count, ulong FirstSeed)? Asked { get; private set; }
 
-    /// <summary>Happens after every seed.</summary>
+    /// <summary>Called after every random seed.</summary>
     public Action<ulong>? After { get; init; }
 
     public IReadOnlyList<FaultFinding> Run(

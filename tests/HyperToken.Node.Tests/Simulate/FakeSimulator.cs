@@ -4,13 +4,13 @@ using HyperToken.Simulation.Results;
 
 namespace HyperToken.Node.Tests.Simulate;
 
-/// <summary>Makes runs without simulating: the result says what was asked for.</summary>
+/// <summary>Returns results without simulating. Each result echoes its options.</summary>
 internal sealed class FakeSimulator
 {
-    /// <summary>What was run, in its order.</summary>
+    /// <summary>The runs so far, in order.</summary>
     public List<SimulationOptions> Runs { get; } = [];
 
-    /// <summary>Happens while a run is made, with its options and the progress to report to.</summary>
+    /// <summary>Called during a run, with its options and the progress to report to.</summary>
     public Action<SimulationOptions, IProgress<SimulationProgress>>? During { get; init; }
 
     public SimulationResult Run(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop)

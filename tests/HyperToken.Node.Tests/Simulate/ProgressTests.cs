@@ -21,7 +21,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void The_time_left_of_a_phase_is_not_told_before_it_can_be()
+    public void The_remaining_time_of_a_phase_is_shown_only_once_it_can_be_estimated()
     {
         var text = new ProgressText();
 

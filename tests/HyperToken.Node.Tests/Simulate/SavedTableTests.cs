@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Tests.Simulate;
 
-/// <summary>Latency matrices and churn traces that leave a doubt, or are large.</summary>
+/// <summary>Latency matrices and churn traces that are ambiguous or large.</summary>
 public sealed class SavedTableTests
 {
     private const string Matrix = "--latency=file:";
@@ -18,7 +18,7 @@ public sealed class SavedTableTests
     [InlineData(Trace, "peer,leaves,returns\n1,1200,1500", ": no absence falls into the run. The first begins at 1200 s")]
     [InlineData(Trace, "peer,leaves,returns\n1,12,15", "perhaps no absence falls into the run")]
     [InlineData(Trace, "peer,leaves,returns", "lists no absence")]
-    public async Task A_doubt_should_be_named_once_and_the_runs_made(string option, string table, string said)
+    public async Task An_ambiguous_table_should_cause_one_warning_and_still_be_used(string option, string table, string said)
     {
         using var file = new TemporaryFile(table);
         var (exitCode, _, error) = await Verb.RunAsync([.. Simulate, "--seeds", "2", option + file.Path]);

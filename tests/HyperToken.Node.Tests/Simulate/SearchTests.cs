@@ -9,7 +9,7 @@ namespace HyperToken.Node.Tests.Simulate;
 public sealed class SearchTests
 {
     [Fact]
-    public async Task Seeds_are_run_from_the_first_so_many_at_a_time()
+    public async Task The_first_seed_the_seed_count_and_the_thread_count_reach_the_search()
     {
         var search = new FakeSearch();
 
@@ -105,7 +105,7 @@ public sealed class SearchTests
     [InlineData("--search 2 --scenario seed-batch", "so it does not take --scenario")]
     [InlineData("--search 2 --csv", "so it does not take --csv")]
     [InlineData("--search 2 --json --plot plots", "so it does not take --plot")]
-    public async Task What_does_not_go_with_a_search_costs_exit_code_2_and_one_line(string arguments, string said)
+    public async Task An_option_that_conflicts_with_a_search_causes_exit_code_2_and_one_line(string arguments, string said)
     {
         var search = new FakeSearch();
 
@@ -140,7 +140,7 @@ public sealed class SearchTests
     }
 
     [Fact]
-    public void Stopped_in_the_last_moment_of_the_last_seed_nothing_is_missing()
+    public void A_search_stopped_at_the_end_of_its_last_seed_succeeds()
     {
         using var stop = new CancellationTokenSource();
         var search = new FakeSearch { After = _ => stop.Cancel() };

@@ -38,7 +38,7 @@ public sealed class SimulateRunTests : IDisposable
     }
 
     [Fact]
-    public void Stopped_before_the_first_run_there_is_nothing_to_print()
+    public void A_batch_stopped_before_its_first_run_prints_an_empty_list()
     {
         _stop.Cancel();
 
@@ -47,7 +47,7 @@ public sealed class SimulateRunTests : IDisposable
     }
 
     [Fact]
-    public void Stopped_in_the_last_moment_of_the_last_run_nothing_is_missing()
+    public void A_batch_stopped_at_the_end_of_its_last_run_succeeds()
     {
         var simulator = new FakeSimulator();
         var settings = new SimulateSettings { Runs = [new(new(), null, Expectations.None)], Format = OutputFormat.Json };

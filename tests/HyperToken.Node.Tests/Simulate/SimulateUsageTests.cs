@@ -88,7 +88,7 @@ public sealed class SimulateUsageTests
         Assert.Contains($"--plot {file.Path} cannot be written", await RefusedAsync("--plot", file.Path));
     }
 
-    /// <summary>Nothing is run, nothing is on stdout, and one line on stderr: that line.</summary>
+    /// <summary>Checks that nothing runs, stdout is empty and stderr has one line. Returns that line.</summary>
     private static async Task<string> RefusedAsync(params string[] arguments)
     {
         var simulator = new FakeSimulator();

@@ -161,7 +161,7 @@ public sealed class SimulateVerbTests
     }
 
     [Fact]
-    public async Task The_seeds_batch_is_run_by_its_name_and_options_win_over_it()
+    public async Task A_built_in_scenario_is_run_by_name_and_options_override_it()
     {
         var (exitCode, output, error, runs) = await RunAsync("--scenario", "seed-batch", "--seed", "5", "--loss", "0");
 

@@ -4,7 +4,7 @@ using HyperToken.Relay.Admin;
 
 namespace HyperToken.Relay.Tests.Admin;
 
-/// <summary>Asks an admin server over HTTP, as anybody would.</summary>
+/// <summary>A plain HTTP client for an admin server.</summary>
 internal sealed class AdminClient : IDisposable
 {
     private readonly HttpClient _http;
@@ -16,11 +16,11 @@ internal sealed class AdminClient : IDisposable
 
     public AdminClient(Uri address) => _http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
     {
-        // Who listens on all addresses is reached by this one.
+        // Loopback also reaches a server that listens on all addresses.
         BaseAddress = new UriBuilder(address) { Host = "127.0.0.1" }.Uri,
     };
 
-    /// <summary>Asks, with headers given by name and value.</summary>
+    /// <summary>Sends a request with the given headers.</summary>
     public async Task<HttpResponseMessage> SendAsync(string path, HttpMethod? method = null, params (string Name, string Value)[] headers)
     {
         using var request = new HttpRequestMessage(method ?? HttpMethod.Get, path);
@@ -30,7 +30,7 @@ internal sealed class AdminClient : IDisposable
         return await _http.SendAsync(request);
     }
 
-    /// <summary>What a question is answered with.</summary>
+    /// <summary>Returns the response to a query.</summary>
     public async Task<JsonElement> AnswerAsync(string path)
     {
         using var response = await SendAsync(path);
@@ -38,7 +38,7 @@ internal sealed class AdminClient : IDisposable
         return await JsonOf(response);
     }
 
-    /// <summary>Why a question is refused: the status, and the error in the answer.</summary>
+    /// <summary>Returns the status and the error message of a rejected query.</summary>
     public async Task<(HttpStatusCode Status, string Error)> RefusalAsync(
         string path, HttpMethod? method = null, params (string Name, string Value)[] headers)
     {

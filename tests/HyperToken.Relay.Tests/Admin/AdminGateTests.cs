@@ -5,7 +5,7 @@ using HyperToken.Relay.Admin;
 
 namespace HyperToken.Relay.Tests.Admin;
 
-/// <summary>Who is answered, over real HTTP.</summary>
+/// <summary>Access control of the admin endpoint, over real HTTP.</summary>
 public sealed class AdminGateTests
 {
     private const string Token = "correct-horse-battery";
@@ -31,7 +31,7 @@ public sealed class AdminGateTests
     [InlineData("localhost.attacker.example")]
     [InlineData("127.0.0.1.attacker.example")]
     [InlineData("127.0.0.2")]
-    public async Task On_loopback_a_name_that_was_made_to_point_there_is_refused(string host)
+    public async Task On_loopback_a_foreign_host_name_is_rejected_against_DNS_rebinding(string host)
     {
         await using var server = await StartAsync();
         using var client = new AdminClient(server);
@@ -86,7 +86,7 @@ public sealed class AdminGateTests
     [Theory]
     [InlineData("127.0.0.1:0")]
     [InlineData("0.0.0.0:0")]
-    public async Task With_a_token_who_brings_it_is_answered_and_nobody_else(string listen)
+    public async Task Only_requests_with_the_configured_token_are_answered(string listen)
     {
         await using var server = await StartAsync(listen, Token);
         using var client = new AdminClient(server);
@@ -111,7 +111,7 @@ public sealed class AdminGateTests
     [InlineData("/admin/nothing")]
     [InlineData("/metrics")]
     [InlineData("/nowhere")]
-    public async Task Without_the_token_nothing_can_be_learnt_of_what_there_is(string path)
+    public async Task A_request_without_the_token_does_not_reveal_which_paths_exist(string path)
     {
         await using var server = await StartAsync(token: Token);
         using var client = new AdminClient(server);
@@ -119,9 +119,9 @@ public sealed class AdminGateTests
         Assert.Equal(HttpStatusCode.Unauthorized, (await client.RefusalAsync(path)).Status);
     }
 
-    /// <summary>The token keeps strangers out: names are whatever leads there.</summary>
+    /// <summary>The token protects the endpoint, so the host name needs no check.</summary>
     [Fact]
-    public async Task Open_to_other_machines_any_host_is_right_with_the_token()
+    public async Task On_a_public_address_any_host_name_is_accepted_with_the_token()
     {
         await using var server = await StartAsync("0.0.0.0:0", Token);
         using var client = new AdminClient(server);

@@ -33,7 +33,7 @@ public sealed class AdminLimitsTests
     }
 
     [Fact]
-    public async Task What_makes_other_peers_work_is_answered_so_often_and_the_rest_is_not_held_up_by_it()
+    public async Task Only_queries_that_involve_other_peers_are_rate_limited()
     {
         var asked = 0;
         var costly = new TestQuery("costly", _ => Task.FromResult<object>(new { Asked = Interlocked.Increment(ref asked) }))

@@ -32,7 +32,7 @@ public sealed class AdminServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_listens_on_loopback_where_it_says()
+    public async Task The_server_listens_at_the_loopback_address_that_it_reports()
     {
         Assert.Equal(("http", "127.0.0.1"), (_server.Address.Scheme, _server.Address.Host));
         Assert.NotEqual(0, _server.Address.Port);
@@ -107,7 +107,7 @@ public sealed class AdminServerTests : IAsyncLifetime
         "'clients' is not a query; available: peer, table, links, roles, stats, lookup ID, echo [TEXT]")]
     [InlineData("/admin/a/b/c", HttpStatusCode.NotFound, "/admin lists what can be asked")]
     [InlineData("/nothing", HttpStatusCode.NotFound, "/admin lists what can be asked")]
-    public async Task A_question_that_makes_no_sense_is_told_so(string path, HttpStatusCode status, string said)
+    public async Task An_invalid_query_is_rejected_with_a_reason(string path, HttpStatusCode status, string said)
     {
         var refusal = await _client.RefusalAsync(path);
 
@@ -160,7 +160,7 @@ public sealed class AdminServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_address_that_is_taken_is_refused_in_words()
+    public async Task An_address_in_use_is_rejected_with_a_reason()
     {
         var refused = await Assert.ThrowsAsync<AdminSettingsException>(
             () => AdminServer.StartAsync(AdminSettings.Parse($"127.0.0.1:{_server.Address.Port}"), _peers[0]));
@@ -174,7 +174,7 @@ public sealed class AdminServerTests : IAsyncLifetime
             () => AdminServer.StartAsync(new AdminSettings { Listen = new IPEndPoint(IPAddress.Any, 0) }, _peers[0]));
 
     [Fact]
-    public async Task Closed_it_answers_no_more()
+    public async Task A_disposed_server_stops_responding()
     {
         var other = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), _peers[0]);
         using var client = new AdminClient(other);

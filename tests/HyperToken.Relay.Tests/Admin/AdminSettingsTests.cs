@@ -21,7 +21,7 @@ public sealed class AdminSettingsTests
     [InlineData("0.0.0.0:9100")]
     [InlineData("10.0.0.7:9100")]
     [InlineData("[::]:9100")]
-    public void What_other_machines_can_reach_needs_a_token(string listen)
+    public void An_address_that_other_machines_can_reach_needs_a_token(string listen)
     {
         var refused = Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse(listen));
 
@@ -41,7 +41,7 @@ public sealed class AdminSettingsTests
     [InlineData("[::1]")]
     [InlineData("example.org:9100")]
     [InlineData("localhost:http")]
-    public void What_is_no_address_is_refused(string listen) =>
+    public void An_invalid_address_is_rejected(string listen) =>
         Assert.Contains(
             "is not an address to listen on", Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse(listen, Token)).Message);
 
@@ -58,7 +58,7 @@ public sealed class AdminSettingsTests
             Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse("127.0.0.1:0", token)).Message);
 
     [Fact]
-    public void Limits_of_nothing_are_refused()
+    public void Limits_of_zero_are_rejected()
     {
         var settings = AdminSettings.Parse("127.0.0.1:0");
 

@@ -11,7 +11,7 @@ namespace HyperToken.Relay.Tests.Admin;
 public sealed class MapHyperTokenAdminTests
 {
     [Fact]
-    public async Task It_keeps_to_its_paths_and_its_rules_in_an_application_of_others()
+    public async Task The_endpoint_applies_its_rules_only_to_its_own_paths_in_a_host_application()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -32,7 +32,7 @@ public sealed class MapHyperTokenAdminTests
         Assert.Equal(HttpStatusCode.OK, metrics.StatusCode);
     }
 
-    /// <summary>The application may listen to the world: then it is the endpoint that has to look who asks.</summary>
+    /// <summary>The application may listen on a public address, so the endpoint itself must check the caller.</summary>
     [Theory]
     [InlineData(null)]
     [InlineData("10.0.0.7")]

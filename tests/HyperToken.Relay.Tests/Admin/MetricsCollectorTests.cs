@@ -17,7 +17,7 @@ public sealed class MetricsCollectorTests : IDisposable
     }
 
     [Fact]
-    public void Instruments_of_every_kind_and_number_are_heard()
+    public void Instruments_of_every_kind_and_numeric_type_are_collected()
     {
         var counter = _meter.CreateCounter<int>("a.counter", "{thing}", "Counts.");
         var upDown = _meter.CreateUpDownCounter<short>("b.up_down");
@@ -42,7 +42,7 @@ public sealed class MetricsCollectorTests : IDisposable
     }
 
     [Fact]
-    public void What_is_no_longer_observed_is_no_longer_told()
+    public void A_series_that_is_no_longer_observed_is_dropped()
     {
         string[] rooms = ["a", "b"];
         _meter.CreateObservableGauge(
@@ -55,7 +55,7 @@ public sealed class MetricsCollectorTests : IDisposable
     }
 
     [Fact]
-    public void Other_meters_and_histograms_are_not_heard()
+    public void Other_meters_and_histograms_are_ignored()
     {
         using var other = new Meter($"other-{Guid.NewGuid():N}");
         other.CreateObservableGauge("other", () => 1);

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace HyperToken.Relay.Tests.Admin;
 
-/// <summary>Whether a line of Prometheus' text format is one: as its documentation describes them.</summary>
+/// <summary>Validates lines against the documented text format of Prometheus.</summary>
 internal static partial class PrometheusSyntax
 {
     public static void Check(string line) => Assert.Matches(Line(), line);

@@ -2,7 +2,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Relay.Tests.Admin;
 
-/// <summary>A question that is answered as a test says.</summary>
+/// <summary>A query whose response the test supplies.</summary>
 internal sealed class TestQuery(string name, Func<string, Task<object>> answer) : IInspectionQuery
 {
     public string Name => name;

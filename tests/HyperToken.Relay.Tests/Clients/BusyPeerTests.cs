@@ -50,7 +50,7 @@ public sealed class BusyPeerTests
         pause.SetResult();
         await resumed;
 
-        // A plain broadcast would return as soon as there is room for it, before the peer has answered the earlier ones.
+        // A plain broadcast would return as soon as there is capacity, before the peer has answered the earlier ones.
         await relay.Peer.BroadcastAcknowledgedAsync("behind the others", new byte[1], TimeSpan.FromSeconds(30));
         caughtUp.SetResult();
 

@@ -10,7 +10,7 @@ public sealed class ClientKeepAliveTests
     private readonly ClientKeepAlive _pulse = new(Interval, Start);
 
     [Fact]
-    public void Who_is_silent_should_be_asked_once_and_given_up_when_no_answer_comes()
+    public void A_silent_client_should_be_pinged_once_and_time_out_without_a_response()
     {
         Assert.False(_pulse.ShouldPing(Start + 0.9 * Interval));
         Assert.True(_pulse.ShouldPing(Start + Interval));
@@ -20,7 +20,7 @@ public sealed class ClientKeepAliveTests
     }
 
     [Fact]
-    public void Who_answers_should_stay_and_be_asked_again()
+    public void A_client_that_responds_should_stay_connected_and_be_pinged_again()
     {
         for (var asked = Start + Interval; asked < Start + 10 * Interval; asked += 1.5 * Interval)
         {

@@ -4,7 +4,7 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Tests.Clients;
 
-/// <summary>What happens to clients that want more than they may have.</summary>
+/// <summary>Clients that exceed a limit of the relay.</summary>
 public sealed class ClientLimitTests
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task Where_the_limit_drops_the_rest_should_be_dropped_and_the_client_stay()
+    public async Task A_dropping_rate_limit_should_drop_the_excess_and_keep_the_client()
     {
         var limit = new MessageLimit { MaxMessages = 3, Window = TimeSpan.FromMinutes(10), IsDropping = true };
         await using var relay = await TestRelay.StartAsync(new ClientSettings { MessageLimit = limit });
@@ -75,7 +75,7 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task Who_comes_when_all_places_are_taken_should_be_refused_and_the_next_let_in()
+    public async Task A_full_relay_should_reject_clients_until_one_disconnects()
     {
         await using var relay = await TestRelay.StartAsync(new ClientSettings { MaxClients = 2 });
         var first = await relay.ConnectAsync();
@@ -91,7 +91,7 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task Who_comes_from_an_address_with_too_many_clients_should_be_refused()
+    public async Task A_client_from_an_address_with_too_many_clients_should_be_rejected()
     {
         await using var relay = await TestRelay.StartAsync(new ClientSettings { MaxClientsPerAddress = 1 });
         using var first = await relay.ConnectAsync();
@@ -118,7 +118,7 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task Where_a_token_is_required_only_clients_that_bring_it_should_be_let_in()
+    public async Task A_relay_that_requires_a_token_should_admit_only_clients_that_present_it()
     {
         await using var relay = await TestRelay.StartAsync(new ClientSettings { ClientToken = "sixteen-letters-" });
         using var inHeader = await relay.ConnectAsync("Authorization: Bearer sixteen-letters-\r\n");

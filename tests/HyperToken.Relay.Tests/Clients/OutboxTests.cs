@@ -25,7 +25,7 @@ public sealed class OutboxTests
     [InlineData(11)]
     [InlineData(64)]
     [InlineData(100_000)]
-    public void Frames_should_come_in_order_whatever_the_room(int pieces)
+    public void Frames_should_stay_in_order_whatever_the_buffer_size(int pieces)
     {
         var outbox = new Outbox(1 << 20, _counters);
         var expected = new List<byte>();
@@ -41,7 +41,7 @@ public sealed class OutboxTests
     }
 
     [Fact]
-    public void The_oldest_broadcasts_should_give_way_and_what_is_certain_stay()
+    public void A_full_outbox_should_evict_the_oldest_broadcasts_and_keep_undroppable_frames()
     {
         var outbox = new Outbox(3 * 65, _counters);
         Assert.True(outbox.TryAdd(new byte[] { 1 }, Opcode.Text, Urgency.Certain));
@@ -54,7 +54,7 @@ public sealed class OutboxTests
     }
 
     [Fact]
-    public void Where_all_is_certain_a_broadcast_should_give_way_itself_and_another_find_no_room()
+    public void An_outbox_full_of_undroppable_frames_should_drop_a_broadcast_and_reject_other_frames()
     {
         var outbox = new Outbox(2 * 65, _counters);
         Assert.True(outbox.TryAdd(new byte[] { 1 }, Opcode.Text, Urgency.Certain));

@@ -6,7 +6,7 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Tests.Clients;
 
-/// <summary>A client that does with its frames what a test wants, and reads when it wants.</summary>
+/// <summary>A client that gives a test full control over its frames, and over when it reads.</summary>
 internal sealed class RawClient : IDisposable
 {
     private readonly TcpClient _connection;
@@ -17,7 +17,7 @@ internal sealed class RawClient : IDisposable
     /// <summary>The first line of the answer to its handshake.</summary>
     public string Status { get; private set; } = "";
 
-    /// <summary>By what others address it.</summary>
+    /// <summary>The id by which other clients address it.</summary>
     public string Id { get; private set; } = "";
 
     /// <summary>Connects, and reads the welcome where there is one.</summary>
@@ -40,8 +40,8 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>
-    /// A connection on which nothing has been said. It does not take much where it is not read from, but several segments: with room for
-    /// less than one, the system sends again what was not taken, and waits longer each time, up to minutes.
+    /// Opens a connection and sends nothing. The receive buffer is small, but holds several TCP segments: with space for
+    /// less than one, the operating system retransmits with a back-off that grows to minutes.
     /// </summary>
     public static async Task<TcpClient> OpenAsync(IPEndPoint endpoint)
     {
@@ -76,7 +76,7 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    /// <summary>Reads a message; who is silent for long is asked meanwhile whether it is there.</summary>
+    /// <summary>Reads a message. The relay may ping a silent client meanwhile.</summary>
     public async Task<string> ReadTextAsync()
     {
         var (opcode, content) = await ReadAsync();
@@ -119,7 +119,7 @@ internal sealed class RawClient : IDisposable
         return ((Opcode)(head[0] & 0x0f), await ReadAsync(length));
     }
 
-    /// <summary>Vanishes as a machine does that loses its network: what was sent to it is thrown back.</summary>
+    /// <summary>Resets the TCP connection without a close frame.</summary>
     public void Dispose()
     {
         _connection.LingerState = new LingerOption(true, 0);

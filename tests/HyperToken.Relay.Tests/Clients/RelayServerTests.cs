@@ -52,7 +52,7 @@ public sealed class RelayServerTests
     }
 
     [Fact]
-    public async Task Pings_should_be_answered_and_a_close_with_the_same_words()
+    public async Task The_content_of_ping_and_close_frames_should_be_echoed()
     {
         await using var relay = await TestRelay.StartAsync();
         using var client = await relay.ConnectAsync();
@@ -68,7 +68,7 @@ public sealed class RelayServerTests
     }
 
     [Fact]
-    public async Task Who_does_not_speak_WebSocket_after_the_handshake_should_be_told_1002()
+    public async Task A_client_that_violates_the_WebSocket_protocol_should_be_closed_with_1002()
     {
         await using var relay = await TestRelay.StartAsync();
         using var client = await relay.ConnectAsync();
@@ -83,7 +83,7 @@ public sealed class RelayServerTests
     [InlineData((int)Opcode.Close, new byte[] { 0x03 }, 1002)]
     [InlineData((int)Opcode.Close, new byte[] { 0x03, 0xed }, 1002)]
     [InlineData((int)Opcode.Close, new byte[] { 0x03, 0xe8, 0xff, 0xfe }, 1002)]
-    public async Task Who_sends_what_is_not_allowed_should_get_a_close_frame(int opcode, byte[] content, int status)
+    public async Task A_client_that_sends_an_invalid_frame_should_get_a_close_frame(int opcode, byte[] content, int status)
     {
         await using var relay = await TestRelay.StartAsync();
         using var client = await relay.ConnectAsync();
@@ -115,7 +115,7 @@ public sealed class RelayServerTests
     }
 
     [Fact]
-    public async Task A_document_that_is_too_long_for_other_relays_should_reach_the_clients_of_one_and_the_sender_hear_who_lacks_it()
+    public async Task A_document_too_long_for_other_relays_should_reach_local_clients_and_the_sender_be_notified()
     {
         const string config = "hypertoken.broadcast.max-payload = 1 MiB";
         await using var relay = await TestRelay.StartAsync(config: config);
@@ -326,7 +326,7 @@ public sealed class RelayServerTests
                 new Uri($"wss://{relay.Endpoint}"), certificate => certificate?.GetCertHashString() == made.GetCertHashString());
             Assert.StartsWith("{\"type\":\"welcome\"", await ReadAsync(client));
 
-            // A certificate without its end is not served, and neither does it do harm.
+            // The relay ignores a truncated certificate, and keeps serving the old one.
             await File.WriteAllTextAsync(files.Path, renewed.ExportCertificatePem()[..100]);
             (await ConnectAsync(
                 new Uri($"wss://{relay.Endpoint}"), certificate => certificate?.GetCertHashString() == made.GetCertHashString())).Dispose();
@@ -358,7 +358,7 @@ public sealed class RelayServerTests
         using var first = await ConnectAsync(address, protocol: protocol);
         using var second = await ConnectAsync(address, protocol: protocol);
 
-        // The handshake ends before the relay knows the client. A client hears others from its welcome on.
+        // The handshake ends before the relay knows the client. A client receives messages only after its welcome.
         Assert.StartsWith("{\"type\":\"welcome\"", await ReadAsync(second));
         await first.SendAsync("{\"type\":\"hello\"}"u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, default);
         while (!(await ReadAsync(second)).Contains("hello", StringComparison.Ordinal))

@@ -4,7 +4,7 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Tests.Clients;
 
-/// <summary>Clients that do not read, do not answer, or do not finish what they say.</summary>
+/// <summary>Clients that do not read, do not respond, or do not finish their requests.</summary>
 public sealed class SlowClientTests
 {
     private static readonly string Long = new('x', 20_000);
@@ -23,7 +23,7 @@ public sealed class SlowClientTests
             await reader.ReadUntilAsync($"\"n{sent}.\"");
         }
 
-        // What was not dropped comes in order, and the last one is there.
+        // The messages that were not dropped arrive in order, including the last one.
         var last = 0;
         while (last < sent)
         {
@@ -46,7 +46,7 @@ public sealed class SlowClientTests
             clients.Add(new ClientWebSocket());
             await clients[i].ConnectAsync(new Uri($"ws://{relay.Endpoint}"), default);
 
-            // A client hears others from its welcome on.
+            // A client receives messages only after its welcome.
             await clients[i].ReceiveAsync(new byte[4096], default).WaitAsync(Poll.Timeout);
         }
 
@@ -98,7 +98,7 @@ public sealed class SlowClientTests
     }
 
     [Fact]
-    public async Task A_reader_that_stays_stuck_should_be_let_go()
+    public async Task A_reader_that_stays_stuck_should_be_disconnected()
     {
         await using var relay = await TestRelay.StartAsync(
             new ClientSettings { MessageLimit = null, StallLimit = TimeSpan.FromMilliseconds(100) });
@@ -112,7 +112,7 @@ public sealed class SlowClientTests
     }
 
     [Fact]
-    public async Task A_client_that_answers_no_ping_should_be_let_go()
+    public async Task A_client_that_answers_no_ping_should_be_disconnected()
     {
         await using var relay = await TestRelay.StartAsync(new ClientSettings { KeepAlive = TimeSpan.FromSeconds(1) });
         using var dead = await relay.ConnectAsync();
@@ -120,14 +120,14 @@ public sealed class SlowClientTests
     }
 
     [Fact]
-    public async Task A_burst_that_is_longer_than_the_queue_should_reach_whoever_reads()
+    public async Task A_burst_that_is_longer_than_the_queue_should_reach_a_client_that_reads()
     {
         await using var relay = await TestRelay.StartAsync(new ClientSettings { QueueBytes = 1000 });
         var clients = new List<RawClient>();
         for (var i = 0; i < 50; i++)
             clients.Add(await relay.ConnectAsync());
 
-        // The last to come is told of 49 others at once.
+        // The last client is notified of 49 others at once.
         for (var i = 0; i < 49; i++)
             Assert.Contains("peer:joined", await clients[^1].ReadTextAsync());
 
@@ -159,7 +159,7 @@ public sealed class SlowClientTests
     }
 
     [Fact]
-    public async Task Who_does_not_finish_its_request_should_be_hung_up_on()
+    public async Task An_unfinished_request_should_time_out_with_408()
     {
         await using var relay = await TestRelay.StartAsync();
         using var slow = await RawClient.OpenAsync(relay.Endpoint);

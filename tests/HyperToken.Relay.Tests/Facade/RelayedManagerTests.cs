@@ -19,7 +19,7 @@ public sealed class RelayedManagerTests : IAsyncLifetime
 
     private const string Quiet = "akka { loglevel = WARNING, stdout-loglevel = OFF }";
 
-    /// <summary>As <c>hypertoken relay</c> has it.</summary>
+    /// <summary>The same as in <c>hypertoken relay</c>.</summary>
     private const string Permanent = "hypertoken { strategy = hybrid, supernode.permanent = on }";
 
     private static readonly byte[] Payload = [1, 2, 3];
@@ -86,7 +86,7 @@ public sealed class RelayedManagerTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_relay_that_was_gone_should_be_found_again_and_both_be_told(bool keepsItsKey)
+    public async Task A_manager_should_reconnect_to_a_restarted_relay_and_raise_both_events(bool keepsItsKey)
     {
         var keys = KeyPair.Generate();
         var relay = await StartRelayAsync(keys: keys);
@@ -147,7 +147,7 @@ public sealed class RelayedManagerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_cannot_be_should_be_refused()
+    public async Task Invalid_options_and_arguments_should_be_rejected()
     {
         var relay = await StartRelayAsync();
         Assert.Equal("Url", Assert.Throws<HyperTokenConfigurationException>(() => Create("http://127.0.0.1")).Path);

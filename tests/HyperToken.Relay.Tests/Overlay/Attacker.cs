@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
-/// <summary>Whoever has a key gets a link. This one writes what it likes on it, and reads nothing.</summary>
+/// <summary>Any peer with a key gets a link. This peer writes arbitrary frames to its link, and reads nothing.</summary>
 internal sealed class Attacker : IAsyncDisposable
 {
     private readonly SocketChannel _channel;

@@ -31,7 +31,7 @@ public sealed class DialFailureTests
     }
 
     [Fact]
-    public async Task The_time_of_a_peer_should_begin_when_its_name_is_resolved()
+    public async Task The_handshake_timeout_should_begin_after_name_resolution()
     {
         await using var peer = await NetworkPeer.StartAsync("hypertoken.link.handshake-timeout = 5 s");
         await using var named = await NetworkPeer.StartAsync();

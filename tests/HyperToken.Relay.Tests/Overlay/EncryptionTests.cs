@@ -108,7 +108,7 @@ public sealed class EncryptionTests
     }
 
     [Fact]
-    public async Task Somebody_who_ends_TLS_with_a_key_of_their_own_should_not_pass_for_either_peer()
+    public async Task A_man_in_the_middle_that_terminates_TLS_should_not_impersonate_either_peer()
     {
         await using var a = await NetworkPeer.StartAsync(Secret);
         await using var b = await NetworkPeer.StartAsync(Secret);

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
-/// <summary>Who tells of third peers what these never said gets nowhere.</summary>
+/// <summary>Peers reject forged contacts.</summary>
 public sealed class ForgedContactTests : IAsyncLifetime
 {
     private readonly KeyPair _keys = KeyPair.Generate();
@@ -48,7 +48,7 @@ public sealed class ForgedContactTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_does_not_sign_what_it_says_of_itself_should_get_no_link()
+    public async Task A_peer_with_an_unsigned_contact_should_get_no_link()
     {
         await using var attacker = await Attacker.ConnectAsync(_target, _keys);
         await attacker.SendAsync(new HelloFrame(new Contact(_keys.Id, Trap)));
@@ -56,7 +56,7 @@ public sealed class ForgedContactTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_changes_its_word_without_signing_should_lose_the_link()
+    public async Task A_peer_that_sends_an_unsigned_contact_update_should_lose_its_link()
     {
         await using var attacker = await Attacker.ConnectAsync(_target, _keys);
         await attacker.SendAsync(new HelloFrame(Contact.Sign(_keys, "ws://127.0.0.1:9/overlay")));
@@ -64,7 +64,7 @@ public sealed class ForgedContactTests : IAsyncLifetime
         await RefusedAsync();
     }
 
-    /// <summary>With the attacker's key, for want of the right one.</summary>
+    /// <summary>Signed with the attacker's key, because the attacker lacks the right one.</summary>
     private Contact Resigned(Contact contact)
     {
         var record = Contact.Sign(_keys, contact.Address, contact.Mode, contact.Plans, contact.Sequence);

@@ -5,13 +5,13 @@ using HyperToken.Relay.Overlay;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
-/// <summary>What strangers can make a peer wait for or hold.</summary>
+/// <summary>Limits on the time and the resources that strangers can take from a peer.</summary>
 public sealed class NetworkBoundsTests
 {
     private const string Hasty = "hypertoken.link.handshake-timeout = 200 ms";
 
     [Fact]
-    public async Task Who_connects_and_says_nothing_should_be_hung_up_on()
+    public async Task A_silent_connection_should_be_closed()
     {
         await using var peer = await NetworkPeer.StartAsync(Hasty);
         using var silent = await ConnectAsync(peer);
@@ -100,7 +100,7 @@ public sealed class NetworkBoundsTests
         }
         catch (WebSocketException)
         {
-            // Without a word is an end as well.
+            // An aborted connection counts as ended too.
         }
     }
 }

@@ -123,7 +123,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Where_peers_are_named_only_those_should_join()
+    public async Task Only_peers_on_the_allow_list_should_join()
     {
         using var keys = KeyPair.Generate();
         await using var a = await NetworkPeer.StartAsync($"hypertoken.allowed-peers = {keys.Id}");
@@ -188,7 +188,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
     [Theory]
     [InlineData(-1)]
     [InlineData(1)]
-    public async Task Who_connects_again_should_be_heard_although_its_old_link_still_seems_open(int order)
+    public async Task A_peer_that_reconnects_should_replace_its_stale_link(int order)
     {
         var peer = await StartAsync();
         var keys = KeyPair.Generate();
@@ -202,7 +202,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_leaves_should_have_sent_everything()
+    public async Task A_leaving_peer_should_first_send_all_its_messages()
     {
         var (a, b) = (await StartAsync(), await StartAsync());
         await b.JoinAsync(a);
@@ -214,7 +214,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nobody_there_should_be_said_so()
+    public async Task Dialling_a_dead_own_or_invalid_address_should_fail()
     {
         var (a, gone) = (await StartAsync(), await StartAsync());
         await gone.CrashAsync();
@@ -239,7 +239,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Who_speaks_another_protocol_should_be_hung_up_on(bool isText)
+    public async Task A_connection_with_another_protocol_should_be_closed(bool isText)
     {
         var a = await StartAsync();
         using var socket = new ClientWebSocket();

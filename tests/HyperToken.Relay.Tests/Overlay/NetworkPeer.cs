@@ -40,7 +40,7 @@ internal sealed class NetworkPeer : IAsyncDisposable
     {
         keys ??= KeyPair.Generate();
 
-        // Some come back later, and nobody else may have taken their port by then.
+        // Some peers restart later, and their port must still be free then.
         var endpoint = new IPEndPoint(address ?? IPAddress.Loopback, port == 0 ? Ports.Free() : port);
         var listener = await OverlayListener.StartAsync(endpoint, settings);
         var system = ActorSystem.Create(
@@ -67,7 +67,7 @@ internal sealed class NetworkPeer : IAsyncDisposable
 
     public Task BroadcastAsync(string text) => Peer.BroadcastAsync("text", Encoding.UTF8.GetBytes(text));
 
-    /// <summary>As a machine that loses its power: nobody is told.</summary>
+    /// <summary>Stops without notifying other peers, as in a power failure.</summary>
     public async Task CrashAsync()
     {
         await Peer.KillAsync();

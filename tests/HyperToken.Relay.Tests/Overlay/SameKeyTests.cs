@@ -26,7 +26,7 @@ public sealed class SameKeyTests
     }
 
     [Fact]
-    public async Task A_twin_should_back_off_and_leave_the_first_its_link()
+    public async Task A_second_peer_with_the_same_key_should_back_off_and_not_replace_the_link()
     {
         await using var other = await NetworkPeer.StartAsync(Config);
         var keys = KeyPair.Generate();

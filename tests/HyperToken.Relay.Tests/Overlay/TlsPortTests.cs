@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
-/// <summary>The servers at which peers get TLS, and the certificates and connections that they must bear.</summary>
+/// <summary>The servers that offer TLS to peers, and the certificates and connections that they must handle.</summary>
 public sealed class TlsPortTests
 {
     [Fact]

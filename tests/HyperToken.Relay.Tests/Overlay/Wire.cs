@@ -6,8 +6,8 @@ using System.Text;
 namespace HyperToken.Relay.Tests.Overlay;
 
 /// <summary>
-/// A way to a listener that records what passes, can change it, and can be cut as a cable is: whoever is connected then hears nothing more,
-/// not even that. New connections work.
+/// A proxy for a listener that records traffic and can change it. It can also be cut like a cable: open connections then go silent
+/// without closing. New connections work.
 /// </summary>
 internal sealed class Wire : IAsyncDisposable
 {

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace HyperToken.Relay.Tests.Protocol;
 
-/// <summary>Binary messages, written out so that nothing of ours has a part in them: a byte of flags, then MessagePack.</summary>
+/// <summary>Binary messages, built without our codecs: a byte of flags, then MessagePack.</summary>
 internal static class Binary
 {
     /// <summary><c>{type: "chat", payload: {k: 1}}</c></summary>
@@ -15,7 +15,7 @@ internal static class Binary
     public static byte[] To(ProtocolClient target) =>
         [.. Convert.FromHexString("0082a474797065a3703270ac746172676574506565724964"), .. Text(target.Id)];
 
-    /// <summary>A text of fewer than 32 bytes, as a value, or of fewer than 256.</summary>
+    /// <summary>Encodes a string of fewer than 256 bytes: as fixstr below 32 bytes, otherwise as str 8.</summary>
     public static byte[] Text(string text) =>
         text.Length < 32
             ? [(byte)(0xa0 | text.Length), .. Encoding.ASCII.GetBytes(text)]

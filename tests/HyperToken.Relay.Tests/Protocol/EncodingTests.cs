@@ -79,7 +79,7 @@ public class EncodingTests : ProtocolTests
     }
 
     [Fact]
-    public async Task JSON_after_a_blank_is_none()
+    public async Task JSON_with_a_leading_space_is_rejected()
     {
         var clients = await Relay.ConnectManyAsync(2);
 
@@ -90,7 +90,7 @@ public class EncodingTests : ProtocolTests
     }
 
     [Fact]
-    public async Task What_JSON_has_no_word_for_arrives_as_JavaScript_writes_it()
+    public async Task Values_without_a_JSON_equivalent_arrive_as_JavaScript_writes_them()
     {
         var clients = await Relay.ConnectManyAsync(2);
 

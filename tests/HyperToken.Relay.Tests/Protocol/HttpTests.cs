@@ -28,7 +28,7 @@ public sealed class HttpTests : ProtocolTests
     }
 
     [Fact]
-    public async Task Health_counts_those_whose_messages_are_counted()
+    public async Task Health_counts_the_connections_that_the_rate_limiter_tracks()
     {
         var clients = await Relay.ConnectManyAsync(2);
         await clients[0].AssertNothingMoreSentToAsync(clients);
@@ -40,7 +40,7 @@ public sealed class HttpTests : ProtocolTests
     [Theory]
     [InlineData("/ready")]
     [InlineData("/ready/")]
-    public async Task Ready_says_so(string path)
+    public async Task The_ready_endpoint_reports_readiness(string path)
     {
         using var answer = await Relay.AskAsync(path);
 

@@ -2,11 +2,11 @@ using System.Text;
 
 namespace HyperToken.Relay.Tests.Protocol;
 
-/// <summary>Messages in either encoding, to a relay that speaks MessagePack with those who do.</summary>
+/// <summary>Messages in either encoding, to a relay that uses MessagePack with the clients that send it.</summary>
 public sealed class MessagePackRelayTests : ProtocolTests
 {
     [Fact]
-    public async Task Who_has_sent_MessagePack_is_sent_it_from_then_on()
+    public async Task A_client_that_has_sent_MessagePack_receives_it_from_then_on()
     {
         var clients = await Relay.ConnectManyAsync(3);
         await clients[0].SendAsync(Binary.Chat);
@@ -22,7 +22,7 @@ public sealed class MessagePackRelayTests : ProtocolTests
     }
 
     [Fact]
-    public async Task Notices_are_binary_for_it_too()
+    public async Task A_MessagePack_client_receives_binary_notices_too()
     {
         var client = await Relay.ConnectAsync();
         await client.SendAsync(Binary.To(client));
@@ -55,7 +55,7 @@ public sealed class MessagePackRelayTests : ProtocolTests
     }
 
     [Fact]
-    public async Task Health_says_so()
+    public async Task Health_reports_MessagePack_and_no_rate_limit()
     {
         var health = await Relay.HealthAsync();
 

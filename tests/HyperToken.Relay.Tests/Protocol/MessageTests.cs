@@ -56,7 +56,7 @@ public class MessageTests : ProtocolTests
     [InlineData("null")]
     [InlineData("0")]
     [InlineData("false")]
-    public async Task A_message_whose_target_is_nothing_is_for_everybody(string target)
+    public async Task A_message_with_an_empty_target_is_a_broadcast(string target)
     {
         var clients = await Relay.ConnectManyAsync(2);
 
@@ -76,7 +76,7 @@ public class MessageTests : ProtocolTests
     }
 
     [Fact]
-    public async Task What_a_relay_does_not_know_is_passed_on_as_it_is()
+    public async Task Unknown_fields_are_forwarded_unchanged()
     {
         var clients = await Relay.ConnectManyAsync(2);
         const string fields = """{"type":"move","x":[1,2.5,-3,true,null],"payload":"grüße 🦉","nested":{"a":{"b":[{}]}},"id":"7" """;

@@ -5,7 +5,7 @@ using HyperToken.Relay.Tests.Clients;
 
 namespace HyperToken.Relay.Tests.Protocol;
 
-/// <summary>What clients with <c>hypertoken.js</c> get from a relay, and others do not.</summary>
+/// <summary>Features that a relay offers only to clients with <c>hypertoken.js</c>.</summary>
 public sealed class ModuleTests : IAsyncLifetime
 {
     private TestRelay _relay = null!;

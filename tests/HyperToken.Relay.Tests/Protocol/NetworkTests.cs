@@ -1,6 +1,6 @@
 namespace HyperToken.Relay.Tests.Protocol;
 
-/// <summary>Who is there, with clients of two relays.</summary>
+/// <summary>Presence, with clients of two relays.</summary>
 public sealed class NetworkPresenceTests : PresenceTests
 {
     private protected override Task<RelayUnderTest> StartAsync() => RelayUnderTest.StartNetworkAsync();

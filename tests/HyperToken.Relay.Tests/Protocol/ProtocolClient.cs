@@ -85,8 +85,8 @@ internal sealed class ProtocolClient : IDisposable
     }
 
     /// <summary>
-    /// The other has heard nothing more from this one, nor from anybody the relay has served before it: what this one sends to the other
-    /// now is the next that arrives.
+    /// Checks that the other clients have no unread message from this client, or from any client that the relay has served before it:
+    /// a marker sent now must be the next message that they receive.
     /// </summary>
     public async Task AssertNothingMoreSentToAsync(params ProtocolClient[] others)
     {

@@ -22,7 +22,7 @@ public sealed class RateLimitTests : ProtocolTests
     [Theory]
     [InlineData("{}", 100)]
     [InlineData("what cannot be read counts as well", 0)]
-    public async Task More_end_the_connection(string message, int passedOn)
+    public async Task Exceeding_the_rate_limit_closes_the_connection(string message, int passedOn)
     {
         var clients = await Relay.ConnectManyAsync(2);
 
@@ -38,7 +38,7 @@ public sealed class RateLimitTests : ProtocolTests
         Assert.Equal($$"""{"type":"peer:left","peerId":"{{clients[0].Id}}"}""", await clients[1].NextAsync());
     }
 
-    /// <summary>The limit is the usual one. What a test sends at once may still take a busy machine longer than a second.</summary>
+    /// <summary>The limit is the default. On a busy machine, a burst may still take longer than a second.</summary>
     private protected override Task<RelayUnderTest> StartAsync() =>
         RelayUnderTest.StartAsync(new ClientSettings { MessageLimit = new MessageLimit { Window = TimeSpan.FromHours(1) } });
 }

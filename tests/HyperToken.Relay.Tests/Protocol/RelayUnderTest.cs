@@ -21,7 +21,7 @@ internal sealed class RelayUnderTest : IAsyncDisposable
 
     private RelayUnderTest(Uri[] urls, TestRelay[] own) => (_urls, _own) = (urls, own);
 
-    /// <summary>One with the usual settings, or with these where it is one of ours.</summary>
+    /// <summary>Returns a relay with the default settings, or with the given ones if the test starts it.</summary>
     public static Task<RelayUnderTest> StartAsync(ClientSettings? settings = null) =>
         StartAsync("HYPERTOKEN_RELAY_URL", settings ?? new ClientSettings());
 
@@ -29,14 +29,14 @@ internal sealed class RelayUnderTest : IAsyncDisposable
         "HYPERTOKEN_MSGPACK_RELAY_URL",
         new ClientSettings { MessageLimit = null, Relay = new RelaySettings { Codec = MessageFormat.Binary } });
 
-    /// <summary>One of ours, whatever the environment says: for what other relays do not do.</summary>
+    /// <summary>Starts our own relay regardless of the environment, for features that other relays lack.</summary>
     public static async Task<RelayUnderTest> StartOwnAsync(ClientSettings settings)
     {
         var own = await TestRelay.StartAsync(settings);
         return new RelayUnderTest([UrlOf(own)], [own]);
     }
 
-    /// <summary>Two of ours that act as one, however slow the machine is; clients connect to them in turns.</summary>
+    /// <summary>Starts two of our relays that act as one, however slow the machine is. Clients connect to them in turns.</summary>
     public static async Task<RelayUnderTest> StartNetworkAsync()
     {
         var longTimeouts = new ClientSettings
@@ -57,7 +57,7 @@ internal sealed class RelayUnderTest : IAsyncDisposable
         return client;
     }
 
-    /// <summary>Connects clients that have all heard of each other, and of nothing else.</summary>
+    /// <summary>Connects clients, and reads their notices of each other. They have received nothing else.</summary>
     public async Task<ProtocolClient[]> ConnectManyAsync(int count)
     {
         var gathered = new List<ProtocolClient>();
@@ -76,7 +76,7 @@ internal sealed class RelayUnderTest : IAsyncDisposable
         return [.. gathered];
     }
 
-    /// <summary>Asks by plain HTTP.</summary>
+    /// <summary>Sends a plain HTTP request.</summary>
     public Task<HttpResponseMessage> AskAsync(string path, HttpMethod? method = null) =>
         _http.SendAsync(new HttpRequestMessage(method ?? HttpMethod.Get, new UriBuilder(new Uri(_urls[0], path)) { Scheme = "http" }.Uri));
 

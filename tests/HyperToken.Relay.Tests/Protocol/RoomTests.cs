@@ -20,7 +20,7 @@ public class RoomTests : ProtocolTests
     [InlineData("""{"type":"room:join","payload":{"roomCode":"CODE"}}""")]
     [InlineData("""{"type":"room:join","roomCode":"CODE"}""")]
     [InlineData("""{"type":"room:join","payload":{"roomCode":"  code "}}""")]
-    public async Task Who_joins_a_room_hears_of_its_members_and_they_of_it(string join)
+    public async Task A_joining_client_and_the_members_are_notified_of_each_other(string join)
     {
         await GatherAsync();
         var code = await CreateAsync(_host);
@@ -48,7 +48,7 @@ public class RoomTests : ProtocolTests
     }
 
     [Fact]
-    public async Task Who_leaves_a_room_is_told_so_and_the_members_are_told_of_it()
+    public async Task Leaving_a_room_is_confirmed_to_the_client_and_announced_to_the_members()
     {
         await GatherAsync();
         await ShareRoomAsync();
@@ -61,7 +61,7 @@ public class RoomTests : ProtocolTests
     }
 
     [Fact]
-    public async Task Who_is_in_no_room_may_leave_it()
+    public async Task Leaving_succeeds_for_a_client_that_is_in_no_room()
     {
         var client = await Relay.ConnectAsync();
 
@@ -73,7 +73,7 @@ public class RoomTests : ProtocolTests
     [Theory]
     [InlineData("""{"type":"room:create"}""")]
     [InlineData("""{"type":"room:join","roomCode":"OTHER"}""")]
-    public async Task Who_goes_to_another_room_leaves_the_first(string message)
+    public async Task A_client_that_enters_another_room_leaves_the_first(string message)
     {
         await GatherAsync();
         await ShareRoomAsync();
@@ -86,7 +86,7 @@ public class RoomTests : ProtocolTests
     }
 
     [Fact]
-    public async Task Who_disconnects_leaves_its_room()
+    public async Task A_client_that_disconnects_leaves_its_room()
     {
         await GatherAsync();
         await ShareRoomAsync();
@@ -105,7 +105,7 @@ public class RoomTests : ProtocolTests
         await _host.SendAsync("""{"type":"room:leave"}""");
         await _host.NextAsync();
 
-        // Whoever hears the host has heard of the room and of its end.
+        // Once this message arrives, the guest's relay knows of the room and of its end.
         await _host.SendAsync("""{"type":"outside"}""");
         Assert.Equal($$"""{"type":"outside","fromPeerId":"{{_host.Id}}"}""", await _guest.NextAsync());
         await _guest.SendAsync($$"""{"type":"room:join","roomCode":"{{code}}"}""");
@@ -114,7 +114,7 @@ public class RoomTests : ProtocolTests
     }
 
     [Fact]
-    public async Task What_is_said_to_all_in_a_room_stays_in_it()
+    public async Task A_broadcast_in_a_room_stays_in_that_room()
     {
         await GatherAsync();
         await ShareRoomAsync();
@@ -126,7 +126,7 @@ public class RoomTests : ProtocolTests
     }
 
     [Fact]
-    public async Task What_is_said_to_all_outside_does_not_come_in()
+    public async Task A_broadcast_outside_a_room_does_not_reach_its_members()
     {
         await GatherAsync();
         await ShareRoomAsync();
@@ -158,7 +158,7 @@ public class RoomTests : ProtocolTests
         (_host, _guest, _outsider) = (clients[0], clients[1], clients[2]);
     }
 
-    /// <summary>Host and guest are in one room, and have read all about it.</summary>
+    /// <summary>Puts host and guest into one room, and reads the resulting notices.</summary>
     private async Task ShareRoomAsync()
     {
         await _guest.SendAsync($$"""{"type":"room:join","roomCode":"{{await CreateAsync(_host)}}"}""");

@@ -4,7 +4,7 @@ using HyperToken.Relay.Tests.Clients;
 
 namespace HyperToken.Relay.Tests.Protocol;
 
-/// <summary>What a relay of ours does not let happen, and others do.</summary>
+/// <summary>Rules that our relay enforces and other relays do not.</summary>
 public sealed class StricterRelayTests
 {
     [Fact]
@@ -68,7 +68,7 @@ public sealed class StricterRelayTests
     }
 
     [Fact]
-    public async Task Who_does_not_read_what_it_must_have_is_let_go_and_the_others_hear_all()
+    public async Task A_client_that_reads_no_direct_messages_is_disconnected_and_other_clients_lose_nothing()
     {
         await using var relay = await RelayUnderTest.StartOwnAsync(TestRelay.Lenient with { QueueBytes = 1 << 16 });
         var clients = await relay.ConnectManyAsync(3);
@@ -94,7 +94,7 @@ public sealed class StricterRelayTests
     }
 
     [Fact]
-    public async Task Who_does_not_read_loses_broadcasts_first_and_stays()
+    public async Task A_client_that_does_not_read_loses_broadcasts_but_stays_connected()
     {
         await using var relay = await RelayUnderTest.StartOwnAsync(TestRelay.Lenient with { QueueBytes = 1 << 16 });
         var clients = await relay.ConnectManyAsync(3);

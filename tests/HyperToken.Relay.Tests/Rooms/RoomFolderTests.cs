@@ -8,7 +8,7 @@ using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Relay.Tests.Rooms;
 
-/// <summary>The files of lasting state, after crashes, copies and editors.</summary>
+/// <summary>The files of persistent room state, after crashes, copies and manual edits.</summary>
 public sealed class RoomFolderTests : TestKit
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
@@ -50,7 +50,7 @@ public sealed class RoomFolderTests : TestKit
         EventFilter.Warning(contains: "1 of 2 keys").ExpectOne(() => Start(new RoomSettings { MaxBytes = 5000 }));
 
     [Fact]
-    public void The_draft_that_a_crash_has_left_is_deleted_and_the_file_counts()
+    public void A_temporary_file_left_by_a_crash_is_deleted_and_the_saved_file_is_used()
     {
         File.WriteAllText($"{_file}.0123{AtomicFile.TemporaryExtension}", "half");
 

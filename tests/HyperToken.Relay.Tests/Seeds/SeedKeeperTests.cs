@@ -65,7 +65,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
     {
         var peer = await StartAsync();
         var events = new ConcurrentQueue<ISeedEvent>();
-        // The same peer by another address than it tells others.
+        // The same peer, at an address that it does not advertise.
         var itself = peer.Address.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
         var keeper = await KeepAsync(
             peer, new SeedOptions { Sources = [SeedSource.Parse(itself), SeedSource.Parse(peer.Address)], Report = events.Enqueue });
@@ -127,7 +127,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         var back = await StartAsync(port: gone.Listener.Endpoint.Port);
         await Poll.UntilAsync(async () => (await http.GetAsync("/ready")).StatusCode == HttpStatusCode.OK, "it has joined");
 
-        // The last of a network goes on taking clients.
+        // The last peer of a network keeps accepting clients.
         await back.CrashAsync();
         events.Clear();
         await Poll.UntilAsync(() => events.OfType<SeedFailed>().Count() > 1, "it has looked for its network twice");
@@ -189,9 +189,9 @@ public sealed class SeedKeeperTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_leaf_whose_seed_goes_before_it_has_taken_it_should_turn_to_another()
+    public async Task A_leaf_whose_bootstrap_peer_crashes_before_accepting_it_should_try_another()
     {
-        // One that is a leaf itself takes nobody, and elects itself long after this.
+        // This bootstrap peer is a leaf, so it accepts no leaves. It would elect itself only long after the test.
         const string Slow = "hypertoken { strategy = hybrid, supernode.election-delay = 1 h }";
         await using var seed = await NetworkPeer.StartAsync(Slow);
         var joining = seed.Peer.JoinAsync();
@@ -232,7 +232,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
     [Fact]
     public async Task Contacts_should_be_saved_in_a_file_that_cannot_be_replaced()
     {
-        // Mounting a file needs root. A name that is too long for a draft beside it has the same effect.
+        // Mounting a file needs root. A name that is too long for a temporary file beside it has the same effect.
         var path = _path + new string('x', 230);
         File.WriteAllText(path, $"# {new string('-', 500)}");
         try
@@ -293,7 +293,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_file_of_contacts_that_cannot_be_used_should_be_told_at_once()
+    public async Task An_unusable_contacts_file_should_be_reported_at_once()
     {
         var peer = await StartAsync();
         var wrong = await Assert.ThrowsAsync<SeedException>(() =>
@@ -327,7 +327,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         return keeper;
     }
 
-    /// <summary>As an application may write one.</summary>
+    /// <summary>A custom source, as an application might write it.</summary>
     private sealed class FixedSource(params string[] addresses) : ISeedSource
     {
         public Task<IReadOnlyList<string>> FindAsync(CancellationToken stop) => Task.FromResult<IReadOnlyList<string>>(addresses);

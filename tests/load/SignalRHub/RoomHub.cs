@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace SignalRHub;
 
-/// <summary>A room as a group. Receivers learn what pages do: the sender, the type and the payload.</summary>
+/// <summary>A room as a group. Receivers get the same fields as pages: the sender, the type and the payload.</summary>
 internal sealed class RoomHub : Hub
 {
     public Task Join(string room) => Groups.AddToGroupAsync(Context.ConnectionId, room);
