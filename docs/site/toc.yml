@@ -1,5 +1,5 @@
 - name: Manual
-  href: ../
-  topicHref: ../README.md
+  href: docs/
+  topicHref: docs/README.md
 - name: API
-  href: ../../artifacts/api/
+  href: api/

@@ -63,10 +63,14 @@ public sealed class LookupPaceTests
     }
 
     [Fact]
-    public void The_first_queries_should_begin_the_paths()
+    public void The_closest_contacts_should_be_queried_first_and_the_other_paths_next()
     {
         var seeds = Enumerable.Range(1, 6).Select(At).ToList();
-        AssertAsks(new NodeLookup(Self, Ids.Zero, 4, 3, Settings with { Paths = 3 }, seeds) { Pace = Pace }, 0, 1, 3, 5);
+        var lookup = new NodeLookup(Self, Ids.Zero, 4, 3, Settings with { Alpha = 3, Paths = 3 }, seeds) { Pace = Pace };
+        AssertAsks(lookup, 0, 1, 2, 3);
+
+        lookup.Answered(Ids.At(2), [], Millis(1));
+        AssertAsks(lookup, 1, 5);
     }
 
     [Theory]
