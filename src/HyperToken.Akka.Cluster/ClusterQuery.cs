@@ -24,7 +24,7 @@ public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
     public async Task<object> AnswerAsync(string argument, CancellationToken stop)
     {
         if (argument.Length > 0)
-            throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
+            throw new InspectionException($"'{Name}' takes no argument, and '{argument}' was given.");
         if (((ExtendedActorSystem)system).Provider is not IClusterActorRefProvider)
             throw new InspectionException("This process is in no Akka cluster. 'hypertoken peer' and 'relay' join one with --cluster.");
 

@@ -16,7 +16,7 @@ internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool Write)
     {
         if (config.GetConfig(Section)?.AsEnumerable().FirstOrDefault(setting => setting.Key is not ("assemblies" or "types" or "write")).Key
             is { } unknown)
-            throw new ConfigurationException($"{Section}.{unknown} is no setting; allowed: assemblies, types, write.");
+            throw new ConfigurationException($"{Section}.{unknown} is not a setting; allowed: assemblies, types, write.");
 
         Type[] types =
         [

@@ -63,7 +63,7 @@ internal sealed record FileKind(
         SQLITE_ERROR or SQLITE_CONSTRAINT => $"it is damaged, or another program has changed it. {failure.Message} {DamageRemedy}",
         SQLITE_FULL => "the disk is full. Free some space.",
         SQLITE_IOERR => "the system reports an I/O error. Check that the disk works and has free space.",
-        SQLITE_CANTOPEN when !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))) => "its folder is not there. Create it.",
+        SQLITE_CANTOPEN when !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))) => "its folder does not exist. Create it.",
         SQLITE_CANTOPEN =>
             "the system cannot open it. Check that this user may write to the file and its folder, and that the disk has free space.",
         SQLITE_READONLY => "it is read-only. Let this user write to the file and its folder.",

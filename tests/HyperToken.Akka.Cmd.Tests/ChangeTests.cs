@@ -86,7 +86,7 @@ public sealed class ChangeTests
 
     [Theory]
     [InlineData("hypertoken.cmd.allow-changes = maybe", "hypertoken.cmd.allow-changes is 'maybe'; allowed: on, off.")]
-    [InlineData("hypertoken.cmd.allow = on", "hypertoken.cmd.allow is no setting; allowed: allow-changes.")]
+    [InlineData("hypertoken.cmd.allow = on", "hypertoken.cmd.allow is not a setting; allowed: allow-changes.")]
     public void A_wrong_setting_should_be_refused_when_the_palette_is_registered(string setting, string expected)
     {
         var refused = Assert.Throws<HyperTokenConfigurationException>(() => new Terminal(setting));

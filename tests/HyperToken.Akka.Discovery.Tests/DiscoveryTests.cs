@@ -122,7 +122,7 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     [Theory]
     [InlineData("peer.listen = \"10.0.0.5\"", "an IP address and a port")]
     [InlineData("peer.seeds = [nowhere]", "dns://name:port")]
-    [InlineData("peer.sedes = []", "no setting")]
+    [InlineData("peer.sedes = []", "not a setting")]
     [InlineData("bootstrap.required-nodes = 33", "1 to 32")]
     [InlineData("secret = short", "at least 16")]
     public void A_wrong_setting_should_be_refused_with_what_is_allowed(string setting, string allowed) =>

@@ -65,7 +65,7 @@ public sealed class SqliteClaimsTests : IDisposable
         Run("later", "PRAGMA user_version = 2");
         Refused("later", "in format 2; this one knows formats up to 1");
 
-        Refused("missing/claims", "its folder is not there");
+        Refused("missing/claims", "its folder does not exist");
         Refused("", "it is a folder");
 
         using var open = new SqliteClaims(Path("open"));

@@ -38,8 +38,8 @@ public sealed class EnvironmentSettingsTests
 
     [Theory]
     [InlineData("HYPERTOKEN__KADEMLIA__K", "0", "HYPERTOKEN__KADEMLIA__K is '0'; allowed: a whole number from 1 to 255.")]
-    [InlineData("HYPERTOKEN__KADEMLIA__KK", "8", "HYPERTOKEN__KADEMLIA__KK is no setting; allowed: alpha, ")]
-    [InlineData("HYPERTOKEN__STRATGY", "naive", "HYPERTOKEN__STRATGY is no setting; allowed: ")]
+    [InlineData("HYPERTOKEN__KADEMLIA__KK", "8", "HYPERTOKEN__KADEMLIA__KK is not a setting; allowed: alpha, ")]
+    [InlineData("HYPERTOKEN__STRATGY", "naive", "HYPERTOKEN__STRATGY is not a setting; allowed: ")]
     public void A_wrong_setting_should_be_named_by_its_variable(string name, string value, string said)
     {
         var settings = Read((name, value));
@@ -54,7 +54,7 @@ public sealed class EnvironmentSettingsTests
         Assert.StartsWith(
             "HYPERTOKEN__KADEMLIA names a section; ", Assert.Throws<UsageException>(() => Read(("HYPERTOKEN__KADEMLIA", "8"))).Message);
         Assert.Equal(
-            "HYPERTOKEN__LINKS__X is no setting; HYPERTOKEN__LINKS is one by itself.",
+            "HYPERTOKEN__LINKS__X is not a setting; HYPERTOKEN__LINKS is one by itself.",
             Assert.Throws<UsageException>(() => Read(("HYPERTOKEN__LINKS__X", "8"))).Message);
         Assert.StartsWith(
             "hypertoken__links and HYPERTOKEN__LINKS mean the same setting; ",

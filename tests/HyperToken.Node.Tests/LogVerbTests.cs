@@ -112,7 +112,7 @@ public sealed class LogVerbTests : IDisposable
         using TemporaryFile letter = new("Dear Bob"), empty = new("");
         Assert.Contains("log needs a FILE", await Verb.RefusalOfAsync("log"));
         Assert.Contains("'--folow' is not an option", await Verb.RefusalOfAsync("log", "--folow"));
-        Assert.Contains("it is not there", await Verb.RefusalOfAsync("log", LogPath));
+        Assert.Contains("it does not exist", await Verb.RefusalOfAsync("log", LogPath));
         Assert.Contains("it is a folder", await Verb.RefusalOfAsync("log", _folder.Path));
         Assert.Contains("it holds something else", await Verb.RefusalOfAsync("log", letter.Path));
         Assert.Contains("it is empty", await Verb.RefusalOfAsync("log", empty.Path));

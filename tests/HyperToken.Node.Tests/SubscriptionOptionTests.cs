@@ -25,7 +25,7 @@ public sealed class SubscriptionOptionTests : IDisposable
         using (var late = NodeProcess.Start([.. subscriber, "--since", "all"]))
         {
             await late.ShowsAsync("subscribed");
-            await late.LogsAsync("Subscription 'billing' has no earlier cursor, and begins anew. That is right at its first start.");
+            await late.LogsAsync("Subscription 'billing' has no earlier cursor, and begins anew. That is normal at its first start");
             await late.Input.WriteLineAsync("own");
             await publisher.ShowsAsync("own");
             await publisher.Input.WriteLineAsync("live");

@@ -56,7 +56,7 @@ public sealed class UsageTests
         "claim coin17 Bob --join 127.0.0.1:1 --until soon", "--until is 'soon'; allowed: 2 minutes to 366 days from now, as in 30d")]
     [InlineData(
         "claim coin17 Bob --join 127.0.0.1:1 --key-file no-such-folder/key",
-        "The key file no-such-folder/key cannot be used: its folder is not there.")]
+        "The key file no-such-folder/key cannot be used: its folder does not exist.")]
     [InlineData("claim coin17 Bob --join 127.0.0.1:1 --key-file .", "The key file . cannot be used: it is a folder.")]
     [InlineData("find coin17", "find needs --join ADDRESS")]
     [InlineData("find coin17 --join http://127.0.0.1:1", "--join is 'http://127.0.0.1:1'; allowed: ")]

@@ -404,7 +404,7 @@ test('a page keeps to the small limit of its relay', async () => {
 test('a page without a relay says when too much waits', async () => {
     const page = new Page('ws://127.0.0.1:1');
     const sent = numbers(10_002).map(i => page.client.broadcast('early', i));
-    await assert.rejects(sent[10_000], /Too much waits/);
+    await assert.rejects(sent[10_000], /Too much data is queued/);
     page.client.close();
-    await assert.rejects(sent[10_001], /Too much waits/);
+    await assert.rejects(sent[10_001], /Too much data is queued/);
 });

@@ -297,7 +297,7 @@ test('a page that never finds a relay does not collect messages without end', as
     const client = new HyperToken('ws://127.0.0.1:1', { key });
     client.ready.catch(() => { });
     const calls = Array.from({ length: 10_001 }, () => client.broadcast('said'));
-    await assert.rejects(Promise.race([calls.at(-1), new Promise(resolve => setTimeout(resolve, 1000))]), /Too much waits/);
+    await assert.rejects(Promise.race([calls.at(-1), new Promise(resolve => setTimeout(resolve, 1000))]), /Too much data is queued/);
     client.close();
     await assert.rejects(calls[0], /was closed/);
 });

@@ -35,7 +35,7 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
     public async Task ReadAsync(bool follows, CancellationToken stop)
     {
         if (!Path.Exists(_path))
-            throw FileKind.Log.Unusable(_path, "it is not there. Name the file that a peer has as hypertoken.log.path.");
+            throw FileKind.Log.Unusable(_path, "it does not exist. Name the file that a peer has as hypertoken.log.path.");
 
         try
         {

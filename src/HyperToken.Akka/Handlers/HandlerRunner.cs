@@ -48,7 +48,7 @@ internal sealed class HandlerRunner<T>(
         {
             // The worker ends this attempt itself, with the cause.
             _log.Warning(
-                "The handler of {Subscription} has given up message {Id} in attempt {Attempt}, which timed out or was withdrawn",
+                "The handler of {Subscription} abandoned message {Id} in attempt {Attempt}, which timed out or was withdrawn",
                 subscriber.Key, message.Id, message.Attempt);
             MessageTraces.EndProcess(span, message, cancelled);
         }

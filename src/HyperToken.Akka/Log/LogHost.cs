@@ -107,7 +107,7 @@ internal sealed class LogHost : ComponentHost
         if (resolved.Origin == SubscriptionOrigin.NewOrLost && (_keepsCursors || key.IsGroup))
         {
             log.Warning(
-                "{Subject} has no earlier cursor, and begins anew. That is right at its first start. Otherwise its cursor is lost, " +
+                "{Subject} has no earlier cursor, and begins anew. That is normal at its first start. Otherwise its cursor is lost, " +
                 "as when all nodes without a file stop at once, and it misses the messages since then unless a node with a copy returns",
                 subject);
             return;

@@ -52,7 +52,7 @@ internal sealed class SavedContacts
         }
         catch (DirectoryNotFoundException missing)
         {
-            throw new SeedException($"The file of contacts {path} cannot be used: its folder is not there.", missing);
+            throw new SeedException($"The file of contacts {path} cannot be used: its folder does not exist.", missing);
         }
         catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
         {

@@ -67,7 +67,7 @@ public static class KeyFile
         if (Directory.Exists(path))
             throw new KeyFileException($"The key file {path} cannot be used: it is a folder.");
         if (!Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))))
-            throw new KeyFileException($"The key file {path} cannot be used: its folder is not there.");
+            throw new KeyFileException($"The key file {path} cannot be used: its folder does not exist.");
 
         var keys = KeyPair.Generate();
         try

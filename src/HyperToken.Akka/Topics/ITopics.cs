@@ -3,7 +3,7 @@ using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Topics;
 
-/// <summary>The methods of <see cref="HyperTokenTopics"/>, so that tests can substitute a fake.</summary>
+/// <summary>Publishes and subscribes by topic. <see cref="HyperTokenTopics"/> implements it; tests can substitute a fake.</summary>
 public interface ITopics
 {
     /// <summary>Lists the named subscriptions and groups of all nodes, and retries, skips, rewinds and deletes.</summary>

@@ -37,7 +37,7 @@ internal sealed class ClusterOptions
             if (node is null && seeds.Length > 0)
                 result.AddError("--cluster-seed makes no sense without --cluster HOST:PORT");
             if ((node is null ? seeds : seeds.Prepend(node)).FirstOrDefault(text => Parse(Split(text).Node) is null) is { } wrong)
-                result.AddError($"'{wrong}' is no address of a node; give one as in 10.0.0.5:4053");
+                result.AddError($"'{wrong}' is not the address of a node; give one as in 10.0.0.5:4053");
         });
     }
 

@@ -32,7 +32,7 @@ internal sealed class EnvironmentSettings
                 throw new UsageException($"{name} names a section; set one of its settings, as in {name}__NAME.");
             if (Known.GetValue(path[..path.LastIndexOf('.')])?.IsObject() == false)
                 throw new UsageException(
-                    $"{name} is no setting; {name[..name.LastIndexOf("__", StringComparison.Ordinal)]} is one by itself.");
+                    $"{name} is not a setting; {name[..name.LastIndexOf("__", StringComparison.Ordinal)]} is one by itself.");
             if (!_names.TryAdd(path, name))
                 throw new UsageException($"{name} and {_names[path]} mean the same setting; remove one of them.");
 

@@ -135,7 +135,7 @@ internal static class StatusText
             "'hypertoken inspect log' there shows all");
         var cursorWarnings = nodes.SelectMany(node => node.Subscriptions.Where(each => each.MayHaveLostCursor), (node, subscription) =>
             $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} began without an earlier cursor, as is normal at a " +
-            "first start. If it has run before, it may have missed messages");
+            "first start. If it had run before then, it may have missed messages. Later restarts do not clear this note");
         var failures = nodes.SelectMany(node => node.Subscriptions.Where(each => each.OldestFailed is not null), (node, each) =>
             Printable.Of($"oldest failed message of {each.Name} on {node.Name}: {each.OldestFailed}, " +
                 $"{Figure.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));

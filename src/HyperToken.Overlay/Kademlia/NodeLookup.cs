@@ -252,7 +252,7 @@ public sealed class NodeLookup
     }
 
     /// <summary>
-    /// Returns the next candidate to query, or -1. A lookup with a pace takes its paths first, because it has to wait for them anyway.
+    /// Returns the next candidate to query, or -1. A lookup with a pace prefers its paths, because it has to wait for them anyway.
     /// </summary>
     private int NextToQuery()
     {

@@ -120,7 +120,7 @@ internal sealed class PeerDispatcher(
                 turn.Signal(new RoleFrameReceived(from, frame));
                 break;
             case HelloFrame:
-                _signatures?.Cluster?.OnSecondHello();
+                _signatures?.Cluster?.OnSigningRequested();
                 break;
             case GoodbyeFrame:
                 OnGoodbye(from, turn);

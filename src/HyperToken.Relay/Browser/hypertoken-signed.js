@@ -166,7 +166,7 @@ export class HyperToken extends Client {
 
     // Bound the queue, because there may never be a connection.
     if (this.#pendingChanges > 0 && this.#pendingCalls > MAX_PENDING) {
-      const failed = Promise.reject(new Error("Too much waits for the room."));
+      const failed = Promise.reject(new Error("Too much data is queued for the room."));
       failed.catch(error => this.#emit("error", error));
       return failed;
     }
@@ -377,7 +377,7 @@ async function verifyClaim(claim, key) {
   const bytes = fromBase64(claim.value);
   const author = await verify(claim, await signedBytes({ key, value: bytes, until, publicKey: fromBase64(claim.publicKey) }));
   if (!author || claim.key !== key)
-    throw new Error("This is no claim for the key.");
+    throw new Error("This is not a claim for the key.");
 
   return { key, author, value: new TextDecoder().decode(bytes), bytes, until: new Date(until * 1000) };
 }
@@ -410,7 +410,7 @@ const knownKeys = new Map();
 
 function readKey(publicKey) {
   if (publicKey.length !== KEY_LENGTH)
-    throw new TypeError("This is no public key.");
+    throw new TypeError("This is not a public key.");
 
   if (!knownKeys.has(publicKey)) {
     const spki = fromBase64(publicKey);

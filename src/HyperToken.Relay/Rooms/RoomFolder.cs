@@ -81,7 +81,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomSnapshots snap
     private static RoomWrites Read(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.StartsWith(Magic))
-            throw new InvalidDataException("Its line ends were converted, or it is no room's file, or one of a later version.");
+            throw new InvalidDataException("Its line ends were converted, or it is not a room's file, or it has a later version.");
 
         var rest = bytes[Magic.Length..];
         return rest.Length >= SHA256.HashSizeInBytes && rest.StartsWith(SHA256.HashData(rest[SHA256.HashSizeInBytes..]))

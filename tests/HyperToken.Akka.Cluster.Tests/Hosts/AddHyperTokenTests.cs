@@ -133,8 +133,8 @@ public sealed class AddHyperTokenTests
     }
 
     [Theory]
-    [InlineData("Log:MaxUnconfirmd", "7", "HyperToken:Log:MaxUnconfirmd is no setting; allowed: ConfirmTimeout, GapTimeout,")]
-    [InlineData("MaxUnconfirmed", "7", "HyperToken:MaxUnconfirmed is no setting; allowed: HyperToken:Log:MaxUnconfirmed.")]
+    [InlineData("Log:MaxUnconfirmd", "7", "HyperToken:Log:MaxUnconfirmd is not a setting; allowed: ConfirmTimeout, GapTimeout,")]
+    [InlineData("MaxUnconfirmed", "7", "HyperToken:MaxUnconfirmed is not a setting; allowed: HyperToken:Log:MaxUnconfirmed.")]
     [InlineData("Log:MaxUnconfirmed", "many", "HyperToken:Log:MaxUnconfirmed is 'many'; allowed: a whole number")]
     [InlineData("Log:ConfirmTimeout", "30", "HyperToken:Log:ConfirmTimeout is '30', without a unit")]
     [InlineData("Log:KeepFor", "24:00:00", "HyperToken:Log:KeepFor is '24:00:00'; allowed: a duration")]

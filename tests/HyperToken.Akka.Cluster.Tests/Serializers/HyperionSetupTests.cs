@@ -40,7 +40,7 @@ public sealed class HyperionSetupTests
     [InlineData("types = []", "Name your messages in")]
     [InlineData("types = [Shop.IMissing]", "types names 'Shop.IMissing'")]
     [InlineData("assemblies = Missing", "assemblies names 'Missing'")]
-    [InlineData("writes = off", "writes is no setting")]
+    [InlineData("writes = off", "writes is not a setting")]
     public void A_wrong_setting_should_stop_the_start(string setting, string error)
     {
         var config = $"{HyperionSystem.Quiet}{HyperionSystem.Naming()}hypertoken.hyperion.{setting}";

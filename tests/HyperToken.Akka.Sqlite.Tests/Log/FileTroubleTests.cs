@@ -27,7 +27,7 @@ public sealed class FileTroubleTests : LogFileTest
         AssertRefused("later", "in format 2; this one knows formats up to 1");
         AssertRefused("cut", "it is damaged. Stop the peer, move the file away");
         AssertRefused("protected", "it is read-only");
-        AssertRefused(Path.Combine("missing", "log"), "its folder is not there");
+        AssertRefused(Path.Combine("missing", "log"), "its folder does not exist");
         AssertRefused("", "it is a folder");
         Assert.Equal(before, Contents());
 

@@ -77,7 +77,7 @@ public sealed class PublishingTests : LogPeerTest
 
     [Fact]
     public async Task A_peer_should_not_start_with_a_file_that_it_cannot_use() =>
-        Assert.Contains("its folder is not there", (await Assert.ThrowsAsync<LogFileException>(() => StartAsync("missing/log"))).Message);
+        Assert.Contains("its folder does not exist", (await Assert.ThrowsAsync<LogFileException>(() => StartAsync("missing/log"))).Message);
 
     private static async Task<LogHost> LogHostOfAsync(HyperTokenPeer peer)
     {

@@ -222,13 +222,13 @@ public sealed class HyperTokenSettingsTests
     }
 
     [Theory]
-    [InlineData("hypertoken.stratgy = naive", "hypertoken.stratgy is no setting; allowed: allowed-peers, ask-timeout, auto, broadcast, ")]
-    [InlineData("hypertoken.brodcast { fan-out = 2 }", "hypertoken.brodcast is no setting; allowed: allowed-peers, ")]
+    [InlineData("hypertoken.stratgy = naive", "hypertoken.stratgy is not a setting; allowed: allowed-peers, ask-timeout, auto, broadcast, ")]
+    [InlineData("hypertoken.brodcast { fan-out = 2 }", "hypertoken.brodcast is not a setting; allowed: allowed-peers, ")]
     [InlineData(
         "hypertoken { route { timeout = 1 s, ttl = 5 } }",
-        "hypertoken.route.ttl is no setting; allowed: max-routes, time-to-live, timeout.")]
+        "hypertoken.route.ttl is not a setting; allowed: max-routes, time-to-live, timeout.")]
     [InlineData("hypertoken.strategy { name = naive }", "hypertoken.strategy is a section; allowed: one value.")]
-    [InlineData("hypertoken.broadcast.tree.fanout = 5", "hypertoken.broadcast.tree.fanout is no setting; allowed: delegate-sample, ")]
+    [InlineData("hypertoken.broadcast.tree.fanout = 5", "hypertoken.broadcast.tree.fanout is not a setting; allowed: delegate-sample, ")]
     public void A_setting_that_does_not_exist_should_be_named_beside_those_that_do(string hocon, string message) =>
         Assert.StartsWith(message, Assert.Throws<HyperTokenConfigurationException>(() => Create(hocon)).Message);
 

@@ -170,7 +170,7 @@ public sealed class ReadingTests : HandlerTestKit
         await PublishAsync(topics, 0, 1);
         Assert.Equal([1, 2], (await TakeAsync(got, 2)).Select(each => each.Attempt));
         await WarnedAsync("not confirmed within 0.05 s");
-        await WarnedAsync("has given up message");
+        await WarnedAsync("abandoned message");
     }
 
     [Fact]

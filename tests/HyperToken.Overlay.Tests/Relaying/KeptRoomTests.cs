@@ -273,8 +273,8 @@ public sealed class KeptRoomTests
     [Theory]
     [InlineData("""{"type":"room:join","roomCode":"ROOM","member":{"id":"VICTIM","key":"guess","entry":9,"stay":1}}""", "refused: The key")]
     [InlineData("""{"type":"room:join","roomCode":"ROOM","member":{"id":7}}""", "refused: The relay does not understand")]
-    [InlineData("""{"type":"room:write","entries":[["key",1,"{no json"]]}""", "failed: A value is no JSON")]
-    [InlineData("""{"type":"room:write","entries":[["key",1e300,"1"]]}""", "failed: A value is no JSON, or a stamp")]
+    [InlineData("""{"type":"room:write","entries":[["key",1,"{no json"]]}""", "failed: A value is not JSON")]
+    [InlineData("""{"type":"room:write","entries":[["key",1e300,"1"]]}""", "failed: A value is not JSON, or a stamp")]
     [InlineData("""{"type":"room:write","entries":[["key"]]}""", "failed: The relay does not understand")]
     [InlineData("""{"type":"room:me","rank":"first"}""", "failed: The relay does not understand")]
     public void A_wrong_request_costs_only_its_sender(string request, string answer)

@@ -100,7 +100,7 @@ public sealed class ClientSettingsTests
         "ice.turn-secret = short",
         "hypertoken.relay.ice.turn-secret is not a good secret; allowed: at least 16 printable ASCII characters without spaces.")]
     [InlineData("ice.turn-lifetime = 0 s", "hypertoken.relay.ice.turn-lifetime is '0 s'; allowed: a duration from 1 m to 7 d.")]
-    [InlineData("rate-limit.max = 5", "hypertoken.relay.rate-limit.max is no setting; allowed: max-messages, on-exceeded, window.")]
+    [InlineData("rate-limit.max = 5", "hypertoken.relay.rate-limit.max is not a setting; allowed: max-messages, on-exceeded, window.")]
     public void A_wrong_value_should_be_named_with_what_is_allowed(string setting, string message) =>
         Assert.Equal(
             message,

@@ -298,7 +298,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         var peer = await StartAsync();
         var wrong = await Assert.ThrowsAsync<SeedException>(() =>
             SeedKeeper.StartAsync(peer.Peer, new SeedOptions { ContactsPath = Path.Combine(_path, "none", "x") }));
-        Assert.Equal($"The file of contacts {_path}/none/x cannot be used: its folder is not there.", wrong.Message.Replace('\\', '/'));
+        Assert.Equal($"The file of contacts {_path}/none/x cannot be used: its folder does not exist.", wrong.Message.Replace('\\', '/'));
     }
 
     [Fact]

@@ -43,7 +43,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
             if (diallers.Count == 0)
                 throw new DialException("This peer has no key to prove its id with, so it cannot dial. Start it with PeerOptions.Keys.");
             if (DiallerFor(address) is not { } dialler)
-                throw new DialException($"{address} is no address of a peer; those look like ws://host:port/overlay.");
+                throw new DialException($"{address} is not the address of a peer; those look like ws://host:port/overlay.");
 
             var (channel, remote) = await dialler.DialAsync(address, expected: null, _stop.Token).ConfigureAwait(false);
             transport.Tell(new Dialled(new Contact(remote, address), channel, replyTo));

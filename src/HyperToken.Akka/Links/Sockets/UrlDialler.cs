@@ -30,7 +30,7 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
     {
         // The part after a # is for members of the same Akka cluster.
         if (!Uri.TryCreate(address.Split('#')[0], UriKind.Absolute, out var uri) || !CanDial(address))
-            throw new DialException($"{address} is no address of a peer; those look like ws://host:port/overlay.");
+            throw new DialException($"{address} is not the address of a peer; those look like ws://host:port/overlay.");
 
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
         deadline.CancelAfter(settings.HandshakeTimeout);

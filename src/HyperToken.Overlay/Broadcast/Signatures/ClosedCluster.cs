@@ -76,7 +76,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
     /// <summary>
     /// Handles a member's warning: it has linked to an outside peer, started its log, or taken a role that serves leaves.
     /// </summary>
-    public void OnSecondHello() => MustSign = true;
+    public void OnSigningRequested() => MustSign = true;
 
     /// <summary>Warns the members that they must sign, by sending a second hello on each link.</summary>
     private void WarnMembersOnce(Contact self, Turn turn)

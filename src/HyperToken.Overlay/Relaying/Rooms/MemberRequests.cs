@@ -226,7 +226,7 @@ internal sealed class MemberRequests(
         if (!entries.All(entry => RoomState.IsValid(entry) && RoomState.IsPlausible(entry.Stamp, room.State.LastStamp)))
         {
             counters.Unreadable++;
-            Refuse(client, room, entries, "A value is no JSON, or a stamp is no time.");
+            Refuse(client, room, entries, "A value is not JSON, or a stamp is not a valid time.");
             return;
         }
 

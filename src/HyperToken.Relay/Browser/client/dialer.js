@@ -67,7 +67,7 @@ export class Dialer {
   /** Each relay gets a different session, because knowing a session is enough to impersonate the client. */
   #add(address, isGiven) {
     if (!/^(ws|http)s?:/i.test(address))
-      throw new TypeError(`${address} is no address of a relay.`);
+      throw new TypeError(`${address} is not the address of a relay.`);
 
     const url = new URL(address);
     url.protocol = url.protocol.replace("http", "ws");

@@ -17,7 +17,7 @@ export class Outbox {
     }
 
     if (entry.text && this.#size + entry.text.length > MAX_BACKLOG)
-      return rejected(new Error("Too much waits for the relay."));
+      return rejected(new Error("Too much data is queued for the relay."));
 
     this.#size += entry.text.length;
     this.#entries.push(entry);

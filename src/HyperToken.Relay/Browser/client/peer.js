@@ -112,7 +112,7 @@ export class Peer {
       return rejected(this.#failure);
 
     this.greet();
-    return this.link.push(item) ?? rejected(new Error("Too much waits for this peer."));
+    return this.link.push(item) ?? rejected(new Error("Too much data is queued for this peer."));
   }
 
   /** Returns a falsy value if the relay has to carry this broadcast, or still carries earlier ones. */

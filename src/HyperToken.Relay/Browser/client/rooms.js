@@ -42,7 +42,7 @@ export class Rooms {
 
   waitForChange() {
     if (this.#waitingCount === MAX_PENDING)
-      throw new Error("Too much waits for the room.");
+      throw new Error("Too much data is queued for the room.");
 
     this.#waitingCount++;
     return this.#change;

@@ -37,7 +37,7 @@ export class Session {
 
     // The relay responds to the failure by sending all missing payloads.
     if (this.#inbox.isFull)
-      this.#uplink?.fail("closed", "Too much waits behind a payload.");
+      this.#uplink?.fail("closed", "Too much data is queued behind a payload.");
   }
 
   end() {

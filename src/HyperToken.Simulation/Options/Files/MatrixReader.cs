@@ -96,7 +96,7 @@ internal sealed class MatrixReader
         // Composed and decomposed accents look the same, and the program runs without the Unicode tables that would normalize them.
         var hasAccents = (row[0] + string.Concat(names)).Select(char.GetUnicodeCategory).Contains(UnicodeCategory.NonSpacingMark);
         var hint = hasAccents ? "; some accents are separate characters, so copy the name from there" : "";
-        return _file.Error($"begins line {row.Line} with '{row[0]}', which is no name in its first row{hint}");
+        return _file.Error($"begins line {row.Line} with '{row[0]}', which is not a name in its first row{hint}");
     }
 
     private int MicrosIn(string cell, int line) => MatrixLayout.IsBlank(cell) ? Blank
