@@ -5,7 +5,7 @@ using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>The rules of a broadcast plan that simply forwards messages. Implementations have no state.</summary>
+/// <summary>The rules of a broadcast plan that forwards without acknowledgements. Implementations have no state.</summary>
 internal interface IBroadcastPlan
 {
     /// <summary>The plan's name in the hop header.</summary>
@@ -21,9 +21,9 @@ internal interface IBroadcastPlan
 }
 
 /// <summary>
-/// The epidemic plan of the design document. It forwards each message to k contacts, taking one from every bucket in random order and
-/// starting over until it has enough. So it covers near and far parts of the id space alike. It costs about k copies per peer, and misses
-/// peers only by chance.
+/// The epidemic (gossip) plan. It forwards each message to k contacts, taking one from every bucket of the routing table in random order
+/// and starting over until it has enough. So it covers near and far parts of the id space alike. It costs about k copies per peer, and
+/// misses peers only by chance.
 /// </summary>
 internal sealed class EpidemicPlan : IBroadcastPlan
 {

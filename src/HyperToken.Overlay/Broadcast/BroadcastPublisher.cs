@@ -11,7 +11,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>Seals, signs and sends this peer's own broadcasts, and applies flow control to them.</summary>
+/// <summary>Encodes, signs and sends this peer's own broadcasts, and applies flow control to them.</summary>
 internal sealed class BroadcastPublisher(
     BroadcastSettings settings,
     MessageMemory memory,
@@ -23,7 +23,7 @@ internal sealed class BroadcastPublisher(
     RandomSource random,
     PeerCounters counters)
 {
-    /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
+    /// <summary>Signs this peer's messages, or null if it does not sign.</summary>
     public MessageSigner? Signer { get; init; }
 
     /// <summary>Detects overload in a cluster. Null unless acknowledgements are delayed.</summary>
@@ -117,7 +117,7 @@ internal sealed class BroadcastPublisher(
         return sentTo;
     }
 
-    /// <summary>Publishes the messages that this peer still had to hand in to a supernode when it became one itself.</summary>
+    /// <summary>Publishes the messages that this peer still had to send to a supernode when it became one itself.</summary>
     public void PublishUplinkBacklog(Turn turn)
     {
         foreach (var (held, reachLimit) in uplink.TakeAll(turn.Now))
@@ -167,7 +167,8 @@ internal sealed class BroadcastPublisher(
     }
 
     /// <summary>
-    /// Encodes, signs and retains messages. Chunks are signed even in a closed cluster: all chunks of a message share one signature.
+    /// Encodes, signs and retains messages. Chunks are signed even in a <see cref="ClosedCluster"/>: all chunks of a message share one
+    /// signature.
     /// </summary>
     private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
     {

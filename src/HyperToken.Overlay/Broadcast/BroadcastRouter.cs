@@ -92,7 +92,10 @@ public sealed class BroadcastRouter : IPeerFeature
     public Instant NextDeadline =>
         Instant.EarliestOf(_subtrees.NextDeadline, _uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline);
 
-    /// <summary>Tree plan: the number of subtrees, over all messages, that nobody has acknowledged yet.</summary>
+    /// <summary>
+    /// Tree plan: the number of subtrees, over all messages, that nobody has acknowledged yet. "Region" means a subtree here, not a
+    /// geographic region. At a leaf, each unacknowledged message counts as one.
+    /// </summary>
     public int OpenRegions => _subtrees.OpenSubtrees + _uplink.Count;
 
     /// <summary>Tree plan: the number of this peer's own messages that are not fully acknowledged.</summary>
@@ -244,14 +247,17 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <inheritdoc cref="LeafUplink.OnSupernodeLeft"/>
     internal void OnSupernodeLeft(Contact supernode, Turn turn) => _uplink.OnSupernodeLeft(supernode, turn);
 
-    /// <summary>Archives older messages, unless this peer is a leaf that may still have to resend messages to its supernode.</summary>
+    /// <summary>
+    /// Moves older messages into the <see cref="MessageArchive"/>, unless this peer is a leaf that may still have to resend messages to its
+    /// supernode.
+    /// </summary>
     internal void Archive()
     {
         if (_uplink.Count == 0)
             _memory.Archive();
     }
 
-    /// <summary>Notifies the routing table of the neighbours that have become distrusted.</summary>
+    /// <summary>Notifies the routing table of the neighbours whose score has fallen too low; see <see cref="NeighbourScores"/>.</summary>
     internal void ReportDistrusted(Turn turn)
     {
         while (_memory.Scores.TryTakeDistrusted(out var distrusted))

@@ -32,12 +32,12 @@ public sealed record BroadcastSettings
     /// </summary>
     public bool CatchUp { get; init; }
 
-    /// <summary>The minimum time for which the id of a routed message is remembered to detect duplicates, 60 s by default.</summary>
+    /// <summary>The minimum time for which the id of a direct message is remembered to detect duplicates, 60 s by default.</summary>
     public TimeSpan SeenWindow { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// The maximum number of ids of routed messages to remember per window, at least 1. Beyond it the oldest are forgotten
-    /// early and counted.
+    /// The maximum number of ids of direct messages to remember per window, at least 1. Beyond it the oldest are forgotten early and
+    /// counted.
     /// </summary>
     public int SeenCapacity { get; init; } = 65_536;
 
@@ -68,10 +68,15 @@ public sealed record PublishSettings
 {
     private const int DefaultUnacknowledged = 1024;
 
-    /// <summary>Higher, because cluster members delay their acknowledgements. <see cref="MaxAwaited"/> protects their links.</summary>
+    /// <summary>
+    /// The default in a cluster. It is higher because members delay their acknowledgements. <see cref="MaxAwaited"/> protects their links.
+    /// </summary>
     private const int UnacknowledgedInCluster = 16_384;
 
-    /// <summary>With a lower limit, a publisher would stall while the receiver waits to fill a batch of acknowledgements.</summary>
+    /// <summary>
+    /// The minimum of <see cref="MaxAwaited"/>. With less, a publisher would stall while the receiver waits to fill a batch of
+    /// acknowledgements.
+    /// </summary>
     private static readonly PublishCapacity MinAwaited = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
 
     /// <summary>The number of this peer's messages that may wait for the links, 0 to 1,000,000. Further ones are refused as busy.</summary>

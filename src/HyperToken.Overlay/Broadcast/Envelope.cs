@@ -8,9 +8,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// A message as it travels: the bytes that its origin encoded. They are forwarded unchanged, and decoded only when the content
-/// is needed. Most receipts in an epidemic are duplicates, which the hop header identifies, so their envelopes are never
-/// decoded. Between peers that support packs, an envelope may hold several consecutive messages of its origin.
+/// A message as it travels: the bytes that its origin encoded. They are forwarded unchanged, and decoded only when the content is needed.
+/// Under the epidemic plan, most received frames are duplicates, which the hop header identifies, so their envelopes are never decoded.
+/// Between peers that support packs, an envelope may hold several consecutive messages of its origin.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Envelope

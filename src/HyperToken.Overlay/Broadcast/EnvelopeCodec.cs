@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// <summary>Encodes and decodes envelopes (messages <c>Envelope</c> and <c>Body</c> of overlay.proto).</summary>
 internal static class EnvelopeCodec
 {
-    /// <summary>Encodes a message with its proof, if it has one.</summary>
+    /// <summary>Encodes a message with its signature (<see cref="MessageProof"/>), if it has one.</summary>
     public static byte[] Encode(EnvelopeBody body)
     {
         var length = LengthOfBody(body);
@@ -147,7 +147,7 @@ internal static class EnvelopeCodec
         Path = UnsafeByteOperations.UnsafeWrap(chunk.Path),
     };
 
-    /// <summary>Numbers out of range become negative, which makes the chunk invalid.</summary>
+    /// <summary>Converts a parsed chunk header. Numbers out of range become negative, which makes the chunk invalid.</summary>
     private static Chunk FromMessage(Messages.Chunk chunk) =>
         new(chunk.Message, (int)chunk.Index, (int)chunk.Count, (int)chunk.Length, chunk.Root.Memory, chunk.Path.Memory);
 

@@ -19,14 +19,15 @@ internal sealed class Forwarder(
     public static bool UsesTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
 
     /// <summary>
-    /// Whether this peer is a leaf with an empty table. Peers that still send it subtrees to serve remember it as a supernode.
+    /// Whether this peer is a leaf with an empty routing table, and so cannot serve (forward to) any subtree. Peers that remember it as a
+    /// supernode may still ask it to.
     /// </summary>
     public static bool ServesNobody(PeerNeighbours neighbours) => neighbours.IsLeaf && neighbours.Table.Count == 0;
 
     /// <summary>
-    /// Whether the receiver of a payload acknowledges it and serves its buckets. A payload sent to a leaf goes no further, and
-    /// its sender takes care of retries. A former supernode answers that it serves nobody, so that the sender can choose
-    /// another peer at once.
+    /// Returns whether this peer has to acknowledge a broadcast and forward it to a subtree. A payload sent to a leaf goes no further, and
+    /// its sender takes care of retries. A former supernode answers that it serves nobody, so that the sender can choose another peer at
+    /// once.
     /// </summary>
     public static bool AcceptOrDecline(Contact from, in HopHeader header, Turn turn)
     {

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// A message's id: the first 16 bytes of the SHA-256 of its origin, incarnation and sequence. Every peer can recompute it from
-/// the envelope, so two messages cannot share an id.
+/// A message's id: the first 16 bytes of the SHA-256 of its origin, <see cref="EnvelopeBody.Incarnation"/> and sequence number. Every peer
+/// can recompute it from the envelope, so two messages cannot share an id.
 /// </summary>
 /// <param name="High">The first 8 bytes, most significant first.</param>
 /// <param name="Low">The last 8 bytes, most significant first.</param>
@@ -47,7 +47,7 @@ public readonly record struct MessageId(ulong High, ulong Low)
 }
 
 /// <summary>
-/// Identifies a stream: the broadcasts of one incarnation of a peer, numbered from 1. The id consists of the first 16 bytes of
+/// Identifies a stream: the broadcasts of one incarnation (one run) of a peer, numbered from 1. The id consists of the first 16 bytes of
 /// the SHA-256 of origin, incarnation and the sequence 0, which no message uses.
 /// </summary>
 /// <param name="High">The first 8 bytes, most significant first.</param>

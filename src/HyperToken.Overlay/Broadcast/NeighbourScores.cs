@@ -3,8 +3,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Scores neighbours by their faults, weighed against their successes since. Scores are never shared, so no peer can slander another.
-/// Neighbours without a fault take no memory, and faults decay within minutes.
+/// Scores neighbours by their faults, such as a forged or withheld message, weighed against their later successes. Scores are never shared,
+/// so no peer can slander another. Neighbours without a fault take no memory, and faults decay within minutes.
 /// </summary>
 /// <param name="isEnabled">Whether faults count.</param>
 internal sealed class NeighbourScores(bool isEnabled = true)

@@ -170,7 +170,8 @@ internal sealed class PayloadReceiver(
     }
 
     /// <summary>
-    /// Only the origin is at fault: a peer that forwards the message has a higher limit, and cannot know this peer's limit.
+    /// Rejects a message that exceeds the size limit. Only the origin is at fault: a peer that forwards the message has a higher limit, and
+    /// cannot know this peer's limit.
     /// </summary>
     private ReceiveOutcome RefuseTooLong(Contact from, BroadcastFrame frame, EnvelopeBody message, Turn turn)
     {

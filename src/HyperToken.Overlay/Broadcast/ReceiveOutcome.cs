@@ -17,8 +17,8 @@ public enum ReceiveOutcome
     Repaired,
 
     /// <summary>
-    /// The message was not delivered, because it may have been delivered before and this can no longer be checked. This is
-    /// nobody's fault.
+    /// The message was not delivered, but the sender is not at fault. For example, it is too old for duplicate detection, or lacks a
+    /// required signature.
     /// </summary>
     Refused,
 }

@@ -8,8 +8,8 @@ namespace HyperToken.Overlay.Peer;
 
 /// <summary>
 /// The routing strategy that a peer follows now. It determines the plan for the peer's broadcasts, the full mesh (naive strategy), the use
-/// of locate records (hybrid strategy), and whether the peer takes part in supernode roles. A change closes no links and drops no messages,
-/// because each message names its own plan.
+/// of locate records, which name a leaf's supernodes (hybrid strategy), and whether the peer takes part in supernode roles. A change closes
+/// no links and drops no messages, because each message names its own plan.
 /// </summary>
 internal sealed class ActiveStrategy
 {
@@ -42,7 +42,7 @@ internal sealed class ActiveStrategy
     /// <summary>Whether the peer takes part in supernode roles. It never stops doing so, because leaves may depend on it.</summary>
     public bool HasRole { get; private set; }
 
-    /// <summary>Whether the peer starts as a leaf instead of a server.</summary>
+    /// <summary>Whether the peer starts as a leaf instead of a server (a peer that is in routing tables).</summary>
     public bool StartsAsLeaf => StrategyPlans.HasRoles(_settings.Strategy) && !_settings.Supernode.IsPermanent;
 
     /// <summary>The full mesh of a peer that follows the naive strategy, otherwise null.</summary>

@@ -9,7 +9,8 @@ internal sealed class BroadcastOutbox(
     PeerSettings settings, BroadcastRouter router, RepairExchange repair, ActiveStrategy strategy, PeerNeighbours neighbours)
 {
     /// <summary>
-    /// An isolated peer, such as a single relay, signs its messages only to retain them for repair, so they can wait for a larger pack.
+    /// How long a peer without neighbours, such as a single relay, lets a pack fill. It signs its messages only to retain them for repair,
+    /// so they can wait.
     /// </summary>
     private static readonly TimeSpan IsolatedLinger = TimeSpan.FromMilliseconds(250);
 
@@ -25,7 +26,7 @@ internal sealed class BroadcastOutbox(
     /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
     public void SendPack(Turn turn) => OnPublished(router.Publisher.SendPack(strategy.Plan, turn), turn);
 
-    /// <summary>Empties the send buffer, regardless of flow control.</summary>
+    /// <summary>Publishes all messages in the send buffer, regardless of flow control.</summary>
     public void SendAllPacks(Turn turn)
     {
         while (router.Publisher.Unsent > 0)

@@ -6,9 +6,9 @@ using HyperToken.Overlay.Supernode;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Chooses the links to close when a peer has too many: first those to peers outside its routing table, then those unused for
-/// longest. Closing a link says nothing about the contact, and it is reopened when needed. Links between leaves and supernodes
-/// have limits of their own (<see cref="SupernodeSettings"/>): they neither count here nor are closed.
+/// Chooses the links to close when a peer has too many: first those to peers outside its routing table, then those unused for longest. A
+/// closed link does not count as a failure of the contact, and is reopened when needed. Links between leaves and supernodes have limits of
+/// their own (<see cref="SupernodeSettings"/>): they neither count here nor are closed.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkBudget
@@ -31,7 +31,7 @@ public static class LinkBudget
         return Excess([.. rest], attached.Contains(newest) ? maxLinks : maxLinks - 1, table);
     }
 
-    /// <summary>Chooses the links to close so that an eighth of the budget becomes free.</summary>
+    /// <summary>Chooses the links to close so that an eighth of <paramref name="maxLinks"/> becomes free.</summary>
     /// <param name="links">The open links with the time of their last use.</param>
     /// <param name="maxLinks">The maximum number of open links, at least 1.</param>
     /// <param name="table">The peer's routing table.</param>
@@ -61,9 +61,9 @@ public static class LinkBudget
 }
 
 /// <summary>
-/// Chooses the links to close because they were unused for long. Closing a link says nothing about the contact, and it is
-/// reopened when needed. Links between leaves and supernodes stay open. So do all links of a naive peer, because it broadcasts
-/// only over open links.
+/// Chooses the links to close because they were unused for long. A closed link does not count as a failure of the contact, and is reopened
+/// when needed. Links between leaves and supernodes stay open. So do all links under the naive (full mesh) strategy, which broadcasts only
+/// over open links.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class IdleLinks

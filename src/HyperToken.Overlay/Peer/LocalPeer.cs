@@ -11,8 +11,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// A complete peer that runs in the caller's thread. Every signal reaches its components before a call returns. The simulator
-/// and the tests use it, while a live peer runs the same components in actors.
+/// A complete peer that runs in the caller's thread. Every <see cref="PeerSignal"/> reaches its components before a call returns. The
+/// simulator and the tests use it, while a live peer runs the same components in actors.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LocalPeer
@@ -200,7 +200,7 @@ public sealed class LocalPeer
         _pump.Release(now);
     }
 
-    /// <summary>Broadcasts a message as a live peer does: in a pack with others, if the window is full.</summary>
+    /// <summary>Broadcasts a message as a live peer does: in a pack with others, if too many messages are in flight.</summary>
     internal EnvelopeBody BroadcastPacked(string type, ReadOnlyMemory<byte> payload, Instant now)
     {
         _pump.Hold();

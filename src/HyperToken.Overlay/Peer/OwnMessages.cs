@@ -25,8 +25,8 @@ internal sealed class OwnMessages
     }
 
     /// <summary>
-    /// Returns the sequence number of the next broadcast, from 1. A host that creates broadcasts in several threads sets this counter
-    /// before the first broadcast.
+    /// An optional counter that supplies the sequence numbers of broadcasts, from 1. A host that creates broadcasts in several threads sets
+    /// this counter before the first broadcast.
     /// </summary>
     public Func<ulong>? SharedCounter { private get; set; }
 

@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Peer;
 
 /// <summary>
 /// The centre of a peer, and the entry point for its frames and for the application's requests. It contains broadcasts, repair, routed
-/// messages and membership. The routing table, the lookups and the supernode role are separate components.
+/// (direct) messages and membership. The routing table, the lookups and the supernode role are separate components.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerComponent
@@ -87,7 +87,10 @@ public sealed class PeerComponent
     /// <summary>The number of routed messages in flight through this peer.</summary>
     public int RoutesUnderWay => _features.Routes.Count;
 
-    /// <summary>The number of broadcast subtrees that this peer has to serve and that are not acknowledged yet.</summary>
+    /// <summary>
+    /// The number of broadcast subtrees that no delegate of this peer has acknowledged yet. "Region" means a subtree here, not a geographic
+    /// region.
+    /// </summary>
     public int RegionsUnderWay => _features.Broadcasts.OpenRegions;
 
     /// <summary>The number of missed broadcasts that this peer has requested.</summary>
@@ -96,7 +99,7 @@ public sealed class PeerComponent
     /// <summary>The number of broadcasts kept for repair.</summary>
     public int MessagesKept => _features.Repair.Kept;
 
-    /// <summary>The number of records kept for other peers.</summary>
+    /// <summary>The number of locate records, which name a leaf's supernodes, kept for other peers.</summary>
     public int RecordsKept => _features.Records.Kept;
 
     /// <summary>The number of running searches for leaves.</summary>
@@ -190,7 +193,7 @@ public sealed class PeerComponent
             output.Send(contact, GoodbyeFrame.Instance);
     }
 
-    /// <summary>Runs one maintenance round. A <see cref="MaintenanceCompleted"/> signal follows.</summary>
+    /// <summary>Pings all contacts and refreshes the routing table. A <see cref="MaintenanceCompleted"/> signal follows.</summary>
     public void Maintain(IPeerOutput output)
     {
         // A leaf has no routing table to maintain.
@@ -249,8 +252,8 @@ public sealed class PeerComponent
     }
 
     /// <summary>
-    /// Changes the strategy, or lets it follow the size of the network. Broadcasts in flight continue with the plan they name,
-    /// and links stay open for one repair window, so nothing is lost or delivered twice. If the strategy changes, a
+    /// Changes the strategy, or lets it follow the size of the network. Broadcasts in flight continue with the plan they name, and links
+    /// stay open for <see cref="RepairSettings.Window"/>, so nothing is lost or delivered twice. If the strategy changes, a
     /// <see cref="StrategyChanged"/> signal follows.
     /// </summary>
     /// <exception cref="InvalidOperationException">The peer cannot be dialled, so it always stays a leaf.</exception>
@@ -276,7 +279,7 @@ public sealed class PeerComponent
 
     /// <summary>Asks the peers closest to a claim's key to keep the claim. A <see cref="ClaimCompleted"/> signal follows.</summary>
     /// <returns>The request's number.</returns>
-    /// <exception cref="ArgumentException">The claim has ended, or ends too late.</exception>
+    /// <exception cref="ArgumentException">The claim's remaining lifetime is too short or too long.</exception>
     public uint MakeClaim(Claim claim, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(claim);
@@ -329,7 +332,7 @@ public sealed class PeerComponent
     /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
     internal void SendPack(Instant now, IPeerOutput output) => _features.Outbox.SendPack(_features.BeginTurn(now, output));
 
-    /// <summary>Empties the send buffer, regardless of flow control.</summary>
+    /// <summary>Publishes all messages in the send buffer, regardless of flow control.</summary>
     internal void SendAllPacks(Instant now, IPeerOutput output) => _features.Outbox.SendAllPacks(_features.BeginTurn(now, output));
 
     /// <inheritdoc cref="PeerDispatcher.BeforeLinkOpens"/>

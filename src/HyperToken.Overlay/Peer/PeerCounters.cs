@@ -44,11 +44,12 @@ public sealed class PeerCounters
     public long StreamsRefused { get; internal set; }
 
     /// <summary>
-    /// Gaps in streams that were dropped because there were too many to track. Messages that fill them later are refused as too old.
+    /// Ranges of missing sequence numbers that were dropped because there were too many to track. Messages that fill them later are refused
+    /// as too old.
     /// </summary>
     public long GapsGivenUp { get; internal set; }
 
-    /// <summary>Messages that were removed early because the repair window was full.</summary>
+    /// <summary>Messages that were removed early because the buffer of messages kept for repair was full.</summary>
     public long ForgottenEarly { get; internal set; }
 
     /// <summary>New broadcasts received by repair.</summary>
@@ -99,28 +100,28 @@ public sealed class PeerCounters
     /// <summary>Tree plan: delegates that did not acknowledge in time.</summary>
     public long Timeouts { get; internal set; }
 
-    /// <summary>Tree plan: offers sent.</summary>
+    /// <summary>Tree plan: offers sent. An offer asks a peer whether it needs a message.</summary>
     public long OffersSent { get; internal set; }
 
-    /// <summary>Tree plan: requests sent that ask a peer to serve a subtree.</summary>
+    /// <summary>Tree plan: requests sent that ask a peer to serve a subtree, that is, to forward a broadcast there.</summary>
     public long ServesSent { get; internal set; }
 
-    /// <summary>Tree plan: subtrees not served because every known peer in them seemed dead.</summary>
+    /// <summary>Tree plan: subtrees ("regions") not served because every known peer in them seemed dead.</summary>
     public long RegionsSkipped { get; internal set; }
 
-    /// <summary>Tree plan: subtrees given up because no peer in them answered.</summary>
+    /// <summary>Tree plan: subtrees ("regions") given up because no peer in them answered.</summary>
     public long RegionsGivenUp { get; internal set; }
 
-    /// <summary>Tree plan: subtrees that were acknowledged but not served, so that another peer had to.</summary>
+    /// <summary>Tree plan: subtrees ("regions") whose delegate acknowledged a broadcast but did not forward it.</summary>
     public long RegionsNotServed { get; internal set; }
 
     /// <summary>Tree plan: acknowledgements and answers that arrived too late to matter.</summary>
     public long LateAnswers { get; internal set; }
 
-    /// <summary>Routed messages passed on for other peers.</summary>
+    /// <summary>Direct messages passed on for other peers.</summary>
     public long RoutesRelayed { get; internal set; }
 
-    /// <summary>Routed messages refused because too many were in flight.</summary>
+    /// <summary>Direct messages refused because too many were in flight.</summary>
     public long RoutesRefused { get; internal set; }
 
     /// <summary>Responses that match no pending request.</summary>
@@ -140,7 +141,7 @@ public sealed class PeerCounters
     /// <summary>Lookups started.</summary>
     public long Lookups { get; internal set; }
 
-    /// <summary>Records stored for other peers, renewals included.</summary>
+    /// <summary>Locate records, which name a leaf's supernodes, stored for other peers, renewals included.</summary>
     public long RecordsStored { get; internal set; }
 
     /// <summary>Records refused for any reason.</summary>
@@ -213,7 +214,7 @@ public sealed class PeerCounters
     /// <summary>Messages refused because they were not signed.</summary>
     public long UnsignedRefused { get; internal set; }
 
-    /// <summary>Counts messages that the memory has refused.</summary>
+    /// <summary>Counts messages that the <see cref="MessageMemory"/> has refused.</summary>
     internal void CountRefused(MemoryVerdict verdict, int count = 1)
     {
         TooOld += verdict == MemoryVerdict.TooOld ? count : 0;

@@ -78,7 +78,8 @@ internal sealed class PeerDispatcher(
     }
 
     /// <summary>
-    /// Empties the send buffer of an isolated peer: its first neighbour should not receive messages published before it connected.
+    /// Publishes the buffered messages of a peer without neighbours now: its first neighbour should not receive messages published before
+    /// it connected.
     /// </summary>
     public void BeforeLinkOpens(Instant now, IPeerOutput output)
     {
@@ -132,7 +133,10 @@ internal sealed class PeerDispatcher(
         return FrameVerdict.Accepted;
     }
 
-    /// <summary>The link closes gracefully after a goodbye, so nothing else would notify a leaf that its supernode has left.</summary>
+    /// <summary>
+    /// Removes a neighbour that is leaving. The link then closes gracefully, so nothing else would notify a leaf that its supernode has
+    /// left.
+    /// </summary>
     private void OnGoodbye(Contact from, Turn turn)
     {
         turn.Signal(new ContactFailed(from, Refused: true));
@@ -154,7 +158,9 @@ internal sealed class PeerDispatcher(
         lookups.Start(LookupPurpose.Maintenance, id, settings.Kademlia.RefreshWidth, neighbours, output);
     }
 
-    /// <summary>Treats a repaired broadcast like a new one, because other peers may still lack it too.</summary>
+    /// <summary>
+    /// Processes a broadcast frame. A repaired broadcast schedules digests like a new one, because other peers may still lack it too.
+    /// </summary>
     private FrameVerdict DispatchPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)
     {
         var outcome = features.Broadcasts.Receiver.OnPayload(from, frame, trust, turn);

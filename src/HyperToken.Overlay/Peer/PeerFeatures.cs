@@ -103,7 +103,7 @@ internal sealed class PeerFeatures
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _deadline ??= EarliestDeadline();
 
-    /// <summary>Begins a turn that may move the features' deadlines.</summary>
+    /// <summary>Begins a <see cref="Turn"/> that may move the features' deadlines, and invalidates the cached one.</summary>
     public Turn BeginTurn(Instant now, IPeerOutput output)
     {
         _deadline = null;

@@ -16,7 +16,7 @@ public sealed class PeerNeighbours
     /// <summary>The latest snapshot of the routing table.</summary>
     public NeighbourSnapshot Table { get; internal set; }
 
-    /// <summary>The latest role and attachments, or null in a network without roles.</summary>
+    /// <summary>The peer's latest role, with its supernodes or leaves. Null in a network without supernodes.</summary>
     public RoleSnapshot? Role { get; internal set; }
 
     /// <summary>The peer's own region.</summary>

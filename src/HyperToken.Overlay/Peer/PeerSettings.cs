@@ -29,7 +29,7 @@ public sealed record PeerSettings
     /// <summary>The automatic choice of a strategy.</summary>
     public AutoSettings Auto { get; init; } = new();
 
-    /// <summary>The records kept for other peers.</summary>
+    /// <summary>The locate records kept for other peers. Each names the supernodes of a leaf.</summary>
     public RecordSettings Records { get; init; } = new();
 
     /// <summary>The claims that this peer stores as a keeper.</summary>
@@ -53,7 +53,7 @@ public sealed record PeerSettings
     /// <summary>The interval at which a peer without contacts tries its bootstrap peers again.</summary>
     public TimeSpan RejoinInterval { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The maximum time for delivering a routed message, or one chunk of a large one.</summary>
+    /// <summary>The maximum time for delivering a routed (direct) message, or one chunk of a large one.</summary>
     public TimeSpan RouteTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The maximum number of hops of a routed message, 1 to 255.</summary>

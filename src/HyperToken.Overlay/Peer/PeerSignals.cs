@@ -53,7 +53,7 @@ public sealed record ContactAdded(Contact Contact) : PeerSignal;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContactEvicted(Contact Contact) : PeerSignal;
 
-/// <summary>A live contact was refused, because the routing table has enough contacts of the same network.</summary>
+/// <summary>A live contact was refused, because the routing table has enough contacts of the same IP network.</summary>
 internal sealed record ContactCrowded(Contact Contact) : PeerSignal;
 
 /// <summary>A contact's score (<see cref="Broadcast.NeighbourScores"/>) has fallen below the threshold, so it should be replaced.</summary>
@@ -80,7 +80,7 @@ public sealed record SettleTable(SettlePurpose Purpose) : PeerSignal;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TableSettled(SettlePurpose Purpose) : PeerSignal;
 
-/// <summary>The component that waits for a settled table.</summary>
+/// <summary>Why a <see cref="SettleTable"/> signal was sent.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum SettlePurpose
 {
@@ -183,7 +183,7 @@ public enum LookupPurpose
     /// <summary>A request from the application.</summary>
     Application = 1,
 
-    /// <summary>Storing or finding a locate record.</summary>
+    /// <summary>Storing or finding a locate record, which names a leaf's supernodes.</summary>
     Locate = 2,
 
     /// <summary>Making or finding a claim.</summary>
@@ -231,10 +231,12 @@ public sealed record LinkWanted(Contact Contact) : PeerSignal;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkUnwanted(Contact Contact) : PeerSignal;
 
-/// <summary>The peer starts its supernode role.</summary>
+/// <summary>The peer starts its <see cref="SupernodeComponent"/>, which makes it a leaf or a supernode.</summary>
 /// <param name="Seeds">The bootstrap peers through which to join. Without any, the peer is the first.</param>
 /// <param name="Strategy">The strategy that the peer follows.</param>
-/// <param name="IsServer">Whether the peer is already a server and so starts as a supernode. Otherwise it starts as a leaf.</param>
+/// <param name="IsServer">
+/// Whether the peer is already a server (a peer that is in routing tables) and so starts as a supernode. Otherwise it starts as a leaf.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoleStarted(IReadOnlyList<Contact> Seeds, RoutingStrategy Strategy, bool IsServer) : PeerSignal;
 
@@ -260,7 +262,7 @@ public sealed record StrategyChanged(RoutingStrategy From, RoutingStrategy To, i
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoleFrameReceived(Contact From, Frame Frame) : PeerSignal;
 
-/// <summary>The peer's role or attachments have changed. This is their current state.</summary>
+/// <summary>The peer's role, its supernodes or its leaves have changed. This is their current state.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RolePublished(RoleSnapshot Snapshot) : PeerSignal;
 
@@ -320,11 +322,11 @@ public sealed record JoinCompleted(int Contacts, int Lookups, int Queries) : Pee
 /// <summary>A maintenance round has ended.</summary>
 public sealed record MaintenanceCompleted(int Pinged, int Failed, int Lookups, int Queries) : PeerSignal;
 
-/// <summary>The number of peers that an acknowledged broadcast has reached.</summary>
+/// <summary>The number of peers that a broadcast has reached, if its publisher asked for that count.</summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Reached">The number of peers that are known to have the message, not counting the origin.</param>
 /// <param name="IsComplete">
-/// Whether the whole network was served. Otherwise the time limit came first, and more peers may have the message.
+/// Whether the count covers the whole network. Otherwise the time limit came first, and more peers may have the message.
 /// </param>
 public sealed record ReachKnown(Broadcast.MessageId Id, long Reached, bool IsComplete) : PeerSignal;
 
@@ -357,11 +359,11 @@ public sealed record PartReceived(Broadcast.MessageId Id, PeerId Origin, string 
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartsGivenUp(Broadcast.MessageId Id) : PeerSignal;
 
-/// <summary>The outcome of a routed message is known.</summary>
+/// <summary>The outcome of a direct message is known.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SendCompleted(Broadcast.MessageId Id, SendOutcome Outcome) : PeerSignal;
 
-/// <summary>The outcome of a routed message.</summary>
+/// <summary>The outcome of a direct message.</summary>
 public enum SendOutcome
 {
     /// <summary>The target has received the message.</summary>

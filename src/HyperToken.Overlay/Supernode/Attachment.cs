@@ -18,7 +18,7 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 
     public Contact Contact => Load.Contact;
 
-    /// <summary>The supernode's primary and standby leaves together.</summary>
+    /// <summary>The supernode's primary leaves (which get its payloads) and standby leaves (which get only ids) together.</summary>
     public int Leaves => Load.PrimaryLeaves + Load.StandbyLeaves;
 
     public int NetworkSize { get; private set; }

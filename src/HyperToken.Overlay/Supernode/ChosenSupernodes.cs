@@ -20,7 +20,7 @@ internal sealed class ChosenSupernodes
     /// <summary>The number of heartbeat intervals after which a full supernode may be asked again.</summary>
     private const int FullExpiryHeartbeats = 2;
 
-    /// <summary>A leaf whose primary has all leaves and whose standby has none moves on average once in this many heartbeats.</summary>
+    /// <summary>At the largest difference in load, a standby replaces the primary on average once in this many heartbeats.</summary>
     private const int MoveOneIn = 4;
 
     /// <summary>On average once in this many heartbeats, a standby is exchanged for a less loaded supernode.</summary>
@@ -85,7 +85,7 @@ internal sealed class ChosenSupernodes
         ChoosePrimary(directory, turn);
     }
 
-    /// <summary>Registers with a contact that is not in the directory, such as a bootstrap peer.</summary>
+    /// <summary>Registers with a contact that is not in the <see cref="SupernodeDirectory"/>, such as a bootstrap peer.</summary>
     public void RegisterWith(Contact contact, Turn turn)
     {
         if (Find(contact.Id) is null)
@@ -134,8 +134,7 @@ internal sealed class ChosenSupernodes
     }
 
     /// <summary>
-    /// Asks a supernode immediately because it did not acknowledge a message. That message counts as the first unanswered
-    /// request.
+    /// Sends a heartbeat at once to a supernode that did not acknowledge a message. That message counts as the first unanswered request.
     /// </summary>
     public void OnSuspected(in PeerId id, Turn turn)
     {

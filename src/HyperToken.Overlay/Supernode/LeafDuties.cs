@@ -5,8 +5,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// The leaf side of the role: it finds supernodes and stays attached to them. If there are none or too few, the peer may become a supernode
-/// itself, by election or by invitation.
+/// The leaf side of <see cref="SupernodeComponent"/>: it finds supernodes and stays attached to them. If there are none or too few, the
+/// peer may become a supernode itself, by election or by invitation.
 /// </summary>
 internal sealed class LeafDuties(
     SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, RandomSource random)
@@ -24,7 +24,7 @@ internal sealed class LeafDuties(
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(Supernodes.NextDeadline, _votersDue, _candidacy?.Until ?? Instant.Never);
 
-    /// <summary>Ends a vote that is due.</summary>
+    /// <summary>Ends the supernodes' vote on this peer's promotion, if its deadline has passed.</summary>
     public void Advance(Turn turn)
     {
         if (_candidacy is { } candidacy && candidacy.Until <= turn.Now)
@@ -139,7 +139,7 @@ internal sealed class LeafDuties(
         own.HasChanged |= Supernodes.OnLost(contact.Id, directory, turn);
     }
 
-    /// <summary>Becomes a candidate because a supernode asks for help.</summary>
+    /// <summary>Handles an invitation to become a supernode: if this peer qualifies, it asks its supernodes to vote.</summary>
     public void OnInvite(Contact from, InviteFrame invite, Turn turn)
     {
         if (!own.Self.IsDialable || own.Phase != RolePhase.Leaf || !Supernodes.Contains(from.Id) || !(invite.IsUrgent || own.IsEligible))
@@ -161,8 +161,8 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>
-    /// The first step to becoming a supernode: joins their mesh. The peer stays attached as a leaf until its routing table is
-    /// filled, so that it misses nothing.
+    /// The first step to becoming a supernode: joins the mesh, the Kademlia network of the supernodes. The peer stays attached as a leaf
+    /// until its routing table is filled, so that it misses nothing.
     /// </summary>
     public void EnterMesh(IPeerOutput output)
     {
@@ -174,8 +174,8 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>
-    /// Detaches from all supernodes because this peer has become one. Announces the new role to them, to the election rivals and to the
-    /// bootstrap peers.
+    /// Detaches from all supernodes because this peer has become one. Announces the new role to them, to its rivals (the other peers in the
+    /// <see cref="Election"/>) and to the bootstrap peers.
     /// </summary>
     public void End(AnnounceFrame announce, Turn turn)
     {
@@ -192,8 +192,8 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>
-    /// Reports the join once the peer has a primary supernode. A peer that was elected while joining waits until the peers it has notified
-    /// attach to it, or until a time-out. Until then, its broadcasts would reach nobody.
+    /// Reports the join once the peer has a primary supernode, the one that sends it broadcasts. A peer that was elected while joining
+    /// waits until the peers it has notified attach to it, or until a time-out. Until then, its broadcasts would reach nobody.
     /// </summary>
     /// <remarks>The role has to be published first, because the application may send a request at once.</remarks>
     public void ReportJoin(LeafSet leaves, Turn turn)
@@ -238,7 +238,7 @@ internal sealed class LeafDuties(
         }
     }
 
-    /// <summary>Records that the peer joins as a server. <see cref="Joining.Membership"/> reports that join.</summary>
+    /// <summary>Records that the peer joins as a supernode, not as a leaf. <see cref="Joining.Membership"/> reports that join.</summary>
     public void JoinedAsServer() => _isJoinReported = true;
 
     private void RegisterWith(IReadOnlyList<Contact> contacts, Turn turn)

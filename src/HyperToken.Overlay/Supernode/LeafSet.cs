@@ -24,7 +24,7 @@ internal sealed class LeafSet
     /// <summary>All attached leaves.</summary>
     public IEnumerable<Leaf> All => _leaves.Values;
 
-    /// <summary>Attaches a leaf, changes its kind, or records its heartbeat.</summary>
+    /// <summary>Attaches a leaf, switches it between primary and standby, or records its heartbeat.</summary>
     /// <returns>The leaf's current kind, and whether it has changed.</returns>
     public (RegisterOutcome Outcome, bool IsNew) Register(Contact contact, RegisterFrame register, Instant now)
     {

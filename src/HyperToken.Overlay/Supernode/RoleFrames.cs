@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// Checks that the numbers in a frame about roles are plausible. The codec refuses such frames already, but not every frame
+/// Checks that the numbers in a frame of the supernode protocol are plausible. The codec refuses such frames already, but not every frame
 /// passes through it. A score that is not a number would break every comparison of scores.
 /// </summary>
 internal static class RoleFrames

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// An immutable copy of a peer's role and attachments at one moment. Broadcasts and routed messages read it without asking the
+/// An immutable copy of a peer's role, supernodes and leaves at one moment. Broadcasts and direct messages read it without asking the
 /// component that owns the role.
 /// </summary>
 public sealed class RoleSnapshot
@@ -31,7 +31,7 @@ public sealed class RoleSnapshot
     /// <summary>The leaves that get only message ids from this supernode.</summary>
     public IReadOnlyList<Contact> StandbyLeaves { get; }
 
-    /// <summary>Whether the peer relies on supernodes. Such a peer serves no buckets and is in no routing table.</summary>
+    /// <summary>Whether the peer relies on supernodes. Such a peer forwards no broadcasts and is in no routing table.</summary>
     public bool IsLeaf => Role != PeerRole.Supernode;
 
     /// <summary>The supernode that a leaf sends its messages to. Null for supernodes, and for leaves without one.</summary>
@@ -50,6 +50,6 @@ public enum PeerRole : byte
     /// <summary>A leaf that has asked its supernodes for permission to become one.</summary>
     Candidate = 1,
 
-    /// <summary>A member of the mesh, which serves the leaves attached to it.</summary>
+    /// <summary>Forwards messages to other supernodes, and to and from the leaves attached to it.</summary>
     Supernode = 2,
 }

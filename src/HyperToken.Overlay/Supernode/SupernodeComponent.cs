@@ -12,7 +12,7 @@ namespace HyperToken.Overlay.Supernode;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SupernodeComponent
 {
-    /// <summary>The number of supernodes from the table that a former candidate turns to.</summary>
+    /// <summary>The number of supernodes from the routing table that a peer tries when it is restored as a leaf.</summary>
     private const int MaxFallbacks = 3;
 
     private readonly SupernodeSettings _settings;
@@ -71,8 +71,8 @@ public sealed class SupernodeComponent
     internal PeerNeighbours Neighbours => _neighbours;
 
     /// <summary>
-    /// Whether the strategy has roles. Otherwise every peer is a server in all routing tables, and still accepts leaves from peers
-    /// that have not changed their strategy yet.
+    /// Whether the strategy has supernodes and leaves. Otherwise every peer acts as a supernode, and still accepts leaves from peers that
+    /// have not changed their strategy yet.
     /// </summary>
     private bool HasRoles => StrategyPlans.HasRoles(_strategy);
 
@@ -167,9 +167,9 @@ public sealed class SupernodeComponent
     }
 
     /// <summary>
-    /// Restores the role after a crash of this component. A supernode continues with the leaves of its last snapshot, and the
-    /// ones that have left meanwhile are removed as usual. A leaf returns to the supernodes it had. A candidate becomes a leaf
-    /// again and leaves the mesh.
+    /// Restores the role after a crash of this component. A supernode continues with the leaves of its last snapshot, and the ones that
+    /// have left meanwhile are removed as usual. A leaf returns to the supernodes it had. A candidate (a leaf that was being promoted)
+    /// becomes a leaf again and gives up its routing table.
     /// </summary>
     /// <param name="last">The last published role and attachments.</param>
     /// <param name="table">The last published routing table.</param>

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// The supernodes that a peer knows, with their last reported loads. Leaves choose their supernodes from this directory, and supernodes use
-/// it for referrals.
+/// The supernodes that a peer knows, with their last reported loads (numbers of leaves). Leaves choose their supernodes from this
+/// directory, and supernodes use it for referrals: the other supernodes that they suggest to a leaf.
 /// </summary>
 internal sealed class SupernodeDirectory
 {

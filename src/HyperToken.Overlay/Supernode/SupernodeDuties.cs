@@ -7,8 +7,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// The part of the role that serves others. A supernode accepts leaves, reports its load to other supernodes, invites leaves to
-/// become supernodes if there are too few, and steps down if there are too many.
+/// The supernode side of <see cref="SupernodeComponent"/>. A supernode accepts leaves, reports its load to other supernodes, invites leaves
+/// to become supernodes if there are too few, and steps down if there are too many.
 /// </summary>
 internal sealed class SupernodeDuties(
     SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, RandomSource random)
@@ -16,7 +16,7 @@ internal sealed class SupernodeDuties(
     /// <summary>The number of supernodes to which this peer reports its load with each heartbeat.</summary>
     private const int GossipFanOut = 5;
 
-    /// <summary>The maximum number of ordinary neighbours that a referral lists as supernodes.</summary>
+    /// <summary>The maximum number of ordinary neighbours that this peer suggests to a leaf as other supernodes.</summary>
     private const int MaxNeighbourReferrals = 3;
 
     /// <summary>The maximum number of draws to find a contact with an open link.</summary>
@@ -41,7 +41,7 @@ internal sealed class SupernodeDuties(
     /// <summary>The leaves that rely on this supernode.</summary>
     public LeafSet Leaves { get; } = new(settings);
 
-    /// <summary>Whether there are as many stable peers as a leaf needs supernodes.</summary>
+    /// <summary>Whether enough known peers, this one included, have the score to give a leaf all the supernodes it needs.</summary>
     public bool HasStablePeers =>
         directory.Fresh.Count(known => known.Score >= settings.MinScore) + (own.IsEligible ? 1 : 0) >= settings.SupernodesPerLeaf;
 
@@ -75,7 +75,7 @@ internal sealed class SupernodeDuties(
         Leaves.Standby,
         own.Role == PeerRole.Supernode ? NetworkSize.Estimate(neighbours.Table) : 0);
 
-    /// <summary>Starts to serve after the routing table was filled.</summary>
+    /// <summary>Makes this peer a supernode, after the routing table was filled.</summary>
     public void Begin(Turn turn)
     {
         _enteredAt = turn.Now;

@@ -15,7 +15,7 @@ public sealed record SupernodePreset
     /// </summary>
     public static SupernodePreset Standard { get; } = new("standard", new SupernodeSettings());
 
-    /// <summary><c>quick</c>: roles within seconds, for demonstrations and simulations.</summary>
+    /// <summary><c>quick</c>: supernodes are chosen within seconds, for demonstrations and simulations.</summary>
     public static SupernodePreset Quick { get; } = new("quick", new SupernodeSettings
     {
         Minima = new SupernodeMinima { MinUptime = TimeSpan.FromSeconds(5), MinConnections = 1 },
@@ -45,8 +45,8 @@ public sealed record SupernodePreset
 }
 
 /// <summary>
-/// The minimum requirements for a supernode. Twice the minimum gives the full part of the score. A minimum of zero is always
-/// met.
+/// The minimum requirements for a supernode. Twice the minimum earns that measure's full weight in the <see cref="SupernodeScore"/>. A
+/// minimum of zero is always met.
 /// </summary>
 public sealed record SupernodeMinima
 {

@@ -6,7 +6,9 @@ namespace HyperToken.Overlay.Supernode;
 /// </summary>
 public sealed record SupernodeSettings
 {
-    /// <summary>Whether this peer is always a supernode, whatever its score and the number of others. For relays and servers.</summary>
+    /// <summary>
+    /// Whether this peer is always a supernode, whatever its <see cref="SupernodeScore"/> and the number of others. For relays and servers.
+    /// </summary>
     public bool IsPermanent { get; init; }
 
     /// <summary>The minimum requirements for becoming a supernode.</summary>
@@ -25,8 +27,8 @@ public sealed record SupernodeSettings
     public TimeSpan GracePeriod { get; init; } = TimeSpan.FromSeconds(300);
 
     /// <summary>
-    /// The interval of heartbeats between a leaf and its supernodes: above zero, 5 s by default. A silent primary is replaced
-    /// within this time.
+    /// The interval of heartbeats between a leaf and its supernodes: above zero, 5 s by default. A silent primary (the supernode that sends
+    /// the leaf its messages) is replaced within this time.
     /// </summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -39,13 +41,13 @@ public sealed record SupernodeSettings
     /// <summary>The maximum number of primary leaves of a supernode, 1 to 10,000. Further ones are referred to others.</summary>
     public int MaxLeaves { get; init; } = 100;
 
-    /// <summary>The maximum number of standby leaves of a supernode, 0 to 20,000.</summary>
+    /// <summary>The maximum number of standby leaves of a supernode, 0 to 20,000. They get only message ids from it.</summary>
     public int MaxStandbyLeaves { get; init; } = 200;
 
     /// <summary>The number of supernodes that a leaf attaches to, 1 to 16: one primary and the rest standbys.</summary>
     public int SupernodesPerLeaf { get; init; } = 3;
 
-    /// <summary>The number of subtrees into which a supernode divides the mesh for a broadcast, 1 to 255.</summary>
+    /// <summary>The number of subtrees into which a supernode divides the other supernodes for a broadcast, 1 to 255.</summary>
     public int MeshFanOut { get; init; } = 24;
 
     /// <summary>The number of supernodes to aim for in any network, at least 1; see <see cref="SupernodeTarget"/>.</summary>

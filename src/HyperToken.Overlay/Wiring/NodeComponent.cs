@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Wiring;
 
-/// <summary>A part of a node that runs beside its peer. All times are by the peer's clock.</summary>
+/// <summary>A part of a node that runs beside its peer: the log or the topics. All times are by the peer's clock.</summary>
 internal interface INodeComponent
 {
     /// <summary>The time at which <see cref="Advance"/> has to be called next. After an input it has usually passed.</summary>
@@ -28,7 +28,7 @@ internal abstract record NodeRequest : NodeSignal
     public HostRef Caller { get; init; }
 }
 
-/// <summary>An opaque handle to an object of the host, such as an actor or a caller. The core only compares it and hands it back.</summary>
+/// <summary>An opaque handle to an object of the host, such as an actor or a caller. Components only compare it and hand it back.</summary>
 internal readonly record struct HostRef(object? Target)
 {
     public static HostRef None => default;

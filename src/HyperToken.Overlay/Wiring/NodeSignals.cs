@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Wiring;
 /// <param name="Abilities">The frames that it accepts.</param>
 internal sealed record NeighbourLinked(Contact Contact, string? Member, LinkAbilities Abilities) : NodeSignal
 {
-    /// <summary>The host's link, if the topics may send their packets over it.</summary>
+    /// <summary>The host's link, if the topic component may send its packets over it.</summary>
     public HostRef Link { get; init; }
 }
 

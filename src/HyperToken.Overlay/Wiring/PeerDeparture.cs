@@ -2,12 +2,14 @@ namespace HyperToken.Overlay.Wiring;
 
 /// <summary>
 /// The last steps of a graceful shutdown, after the subscriptions and the topics have stopped. The peer waits until its own messages are
-/// acknowledged and its log is handed over, or until a deadline. Otherwise a message that only this node has would be lost.
+/// acknowledged and its log is handed over (copied to other nodes), or until a deadline. Otherwise a message that only this node has would
+/// be lost.
 /// </summary>
 internal sealed class PeerDeparture
 {
     /// <summary>
-    /// The time that a hand-over gets even if the earlier steps have used up the limit, as they do when a node has just crashed.
+    /// The time that a hand-over gets even if the earlier steps have used up the shutdown's time limit, as they do when another node has
+    /// just crashed.
     /// </summary>
     public static readonly TimeSpan MinHandOverTime = TimeSpan.FromMilliseconds(500);
 
@@ -53,7 +55,7 @@ internal sealed class PeerDeparture
 
     public void OnHandedOver() => _step = _step == Step.HandingOver ? Step.AwaitingAcknowledgements : _step;
 
-    /// <summary>Returns true once, when the peer has to say goodbye.</summary>
+    /// <summary>Returns true once, when the peer has to notify its neighbours and stop.</summary>
     public bool IsDue(bool isAllAcknowledged, Instant now)
     {
         if (now < NextDeadline && !(_step == Step.AwaitingAcknowledgements && isAllAcknowledged))

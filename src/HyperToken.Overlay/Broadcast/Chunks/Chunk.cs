@@ -58,8 +58,8 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
     }
 
     /// <summary>
-    /// Converts between the incarnation of an origin's messages and that of its chunks, in either direction. Chunks are a stream
-    /// of their own, so that a gap in the origin's messages always means a missing message.
+    /// Converts between the incarnation (the number that identifies a stream at its origin) of messages and that of their chunks, in either
+    /// direction. Chunks are a stream of their own, so that a gap in the origin's messages always means a missing message.
     /// </summary>
     public static ulong OtherStream(ulong incarnation) => ~incarnation;
 

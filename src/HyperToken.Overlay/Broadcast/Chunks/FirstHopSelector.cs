@@ -42,7 +42,8 @@ internal sealed class FirstHopSelector
     }
 
     /// <summary>
-    /// Returns the peer for the next chunk, or null if no contact is trusted. No peer is chosen again until all have been chosen.
+    /// Returns the peer for the next chunk, or null if no contact is <see cref="Trust.Trusted"/>. No peer is chosen again until all have
+    /// been chosen.
     /// </summary>
     public Contact? Next()
     {

@@ -14,7 +14,7 @@ internal sealed class OwnChunks
     /// <summary>The number of chunks to send at first. A message of 1 MB goes out at once.</summary>
     private const int InitialWindow = 64;
 
-    /// <summary>All chunks in flight may queue on the same link, which holds 2 MiB by default.</summary>
+    /// <summary>The maximum number of chunks in flight. All may queue on the same link, which holds 2 MiB by default.</summary>
     private const int MaxWindow = 120;
 
     /// <summary>Above this many queued bytes, the application's next message has to wait.</summary>
@@ -25,7 +25,9 @@ internal sealed class OwnChunks
     private int _inFlight;
     private long _waitingBytes;
 
-    /// <summary>The number of messages with chunks that have not been handed over to other peers yet.</summary>
+    /// <summary>
+    /// The number of messages with chunks that have not been handed over yet, that is, acknowledged by a peer that forwards them.
+    /// </summary>
     public int Unfinished => _sending?.Messages.Count ?? 0;
 
     /// <summary>Whether the queue is so long that the next message should wait.</summary>
@@ -97,7 +99,10 @@ internal sealed class OwnChunks
 
         public List<OwnLargeMessage> Progressed { get; } = [];
 
-        /// <summary>Late acknowledgements mean that chunks congest this peer's connection, which also delays its small messages.</summary>
+        /// <summary>
+        /// Limits the chunks in flight. Late acknowledgements mean that chunks congest this peer's connection, which also delays its small
+        /// messages.
+        /// </summary>
         public PublishWindow Window { get; } = new(InitialWindow, MaxWindow) { Slack = TimeSpan.FromMilliseconds(250) };
     }
 }
@@ -131,7 +136,7 @@ internal sealed class OwnLargeMessage
 
     public TimeSpan? ReachLimit { get; }
 
-    /// <summary>Chooses the first hop of each chunk. Null if this peer has no choice.</summary>
+    /// <summary>Chooses the first hop of each chunk. Null until a chunk needs one.</summary>
     public FirstHopSelector? FirstHops { get; set; }
 
     public bool IsSent => _sent == _chunks.Length;

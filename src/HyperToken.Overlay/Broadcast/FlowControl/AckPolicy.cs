@@ -10,7 +10,7 @@ internal static class AckPolicy
     /// <summary>The maximum number of delayed acknowledgements. It is less than a publisher's initial window.</summary>
     public const int MaxDelayed = 12;
 
-    /// <summary>Less than half of a sender's minimum time-out with default settings.</summary>
+    /// <summary>The longest delay of an acknowledgement: less than half of a sender's minimum time-out with default settings.</summary>
     public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(40);
 
     /// <summary>After this long without an acknowledgement a link is idle, and the next acknowledgement is sent at once.</summary>

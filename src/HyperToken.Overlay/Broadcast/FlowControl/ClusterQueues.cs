@@ -11,10 +11,10 @@ internal sealed class ClusterQueues
 {
     private const int MaxMembers = 256;
 
-    /// <summary>Fewer packets say nothing about a queue.</summary>
+    /// <summary>The minimum number of consecutive late packets that indicates a queue.</summary>
     private const int MinArrivals = 8;
 
-    /// <summary>From this many messages on, the overhead of the packet is only a small part of a pack's cost.</summary>
+    /// <summary>A pack of this many messages is not delayed, because the packet's overhead is only a small part of its cost.</summary>
     private const int EnoughMessages = 8;
 
     private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(2);

@@ -8,7 +8,9 @@ internal sealed class PublishWindow
 {
     private const int DefaultInitialSize = 16;
 
-    /// <summary>A smaller window would not speed up a busy network: a link carries several messages at nearly the cost of one.</summary>
+    /// <summary>
+    /// The minimum size. A smaller window would not speed up a busy network: a link carries several messages at nearly the cost of one.
+    /// </summary>
     private const int MinSize = 4;
 
     private const int DefaultMaxSize = 1 << 20;
@@ -20,7 +22,8 @@ internal sealed class PublishWindow
     private static readonly TimeSpan MaxBaseDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// If all acknowledgements are late for this long at the minimum window size, the cause is a slower path and not congestion.
+    /// If all acknowledgements are late for this long at the minimum window size, the minimum delay is reset: the cause is a slower path
+    /// and not congestion.
     /// </summary>
     private static readonly TimeSpan RecalibrateAfter = TimeSpan.FromSeconds(10);
 

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Broadcast;
 internal sealed class SendBuffer
 {
     /// <summary>
-    /// Enough to keep a publisher going between two turns of its peer. A crash of the process loses the buffered messages.
+    /// The buffer's size: enough to keep a publisher going until its peer next sends. A crash of the process loses the buffered messages.
     /// </summary>
     public static readonly PublishCapacity Capacity = new(Messages: 16 * Pack.MaxMessages, Bytes: 256 << 10);
 

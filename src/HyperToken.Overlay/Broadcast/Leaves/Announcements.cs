@@ -5,9 +5,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Leaves;
 
 /// <summary>
-/// Tracks messages that a leaf's standby supernodes have announced but that have not arrived. The leaf first gives its primary
-/// supernode some time, and then asks the standby supernodes one after another. If messages have arrived late before, it waits
-/// longer.
+/// Tracks messages that a leaf's standby supernodes have announced but that have not arrived. A standby sends only message ids, and the
+/// primary supernode sends the messages. The leaf first gives the primary some time, and then asks the standbys one after another. If
+/// messages have arrived late before, it waits longer.
 /// </summary>
 internal sealed class Announcements
 {

@@ -56,7 +56,7 @@ internal sealed class LeafService
         return sent;
     }
 
-    /// <summary>Sends an announced message to a leaf that requests it, within the leaf's budget.</summary>
+    /// <summary>Sends an announced message to a leaf that requests it, within the leaf's rate limit.</summary>
     public void OnWant(Contact leaf, MessageId id, Turn turn)
     {
         // Count messages, not requests: each request names one message, and after a crash a leaf may request every message that is
@@ -73,7 +73,7 @@ internal sealed class LeafService
         turn.Send(leaf, PayloadOf(held, turn.Now));
     }
 
-    /// <summary>An old message must have reached this supernode by repair, so the leaves get it with a repair header too.</summary>
+    /// <summary>Builds the frame for a leaf. An old message must have arrived here by repair, so it gets a repair header too.</summary>
     private static BroadcastFrame PayloadOf(HeldMessage held, Instant now) => held.AgeAt(now) >= RepairAgeThreshold
         ? new(held.ForRepair(now), held.Envelope)
         : new(new HopHeader(held.Id, BroadcastPlan.Supernode, TimeToLive: 0, (byte)Math.Min(byte.MaxValue, held.Hops + 1)), held.Envelope);

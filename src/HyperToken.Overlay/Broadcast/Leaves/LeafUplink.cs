@@ -9,8 +9,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Leaves;
 
 /// <summary>
-/// Sends a leaf's own messages to a supernode: first to the primary, and to the others in turn until one acknowledges. Messages
-/// wait while the leaf has no supernode.
+/// Sends a leaf's own messages to a supernode: first to its primary (main) supernode, and to the others in turn until one acknowledges.
+/// Messages wait while the leaf has no supernode.
 /// </summary>
 internal sealed class LeafUplink
 {

@@ -13,11 +13,11 @@ namespace HyperToken.Overlay.Broadcast.Packs;
 /// </summary>
 internal static class Pack
 {
-    /// <summary>Peers without pack support accept at most this many messages under one signature.</summary>
+    /// <summary>The maximum number of messages in a pack. Peers without pack support accept no more under one signature.</summary>
     public const int MaxMessages = MessageProof.MaxCount;
 
     /// <summary>
-    /// The maximum length of the messages. With its headers, a pack stays below 32 KiB, which every link writes in one piece.
+    /// The maximum total length of a pack's messages. With its headers, a pack stays below 32 KiB, which every link writes in one piece.
     /// </summary>
     public const int MaxBytes = 30 << 10;
 
@@ -25,7 +25,8 @@ internal static class Pack
     private const int MaxMessageBytes = 8 << 10;
 
     /// <summary>
-    /// A supernode may unpack the same pack for hundreds of leaves. The result is kept until the next garbage collection.
+    /// Caches the results of <see cref="Unpack"/> until the next garbage collection. A supernode may unpack the same pack for hundreds of
+    /// leaves.
     /// </summary>
     private static readonly ConditionalWeakTable<Envelope, WeakReference<(MessageId Id, byte[] Bytes)[]>> Unpacked = [];
 

@@ -15,7 +15,7 @@ internal static class PackCodec
 {
     private const byte PackTag = (Messages.Envelope.PackFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
 
-    /// <summary>A longer envelope could hold a message that, once unpacked, no longer fits into a frame.</summary>
+    /// <summary>The maximum length of a pack. A longer one could hold a message that, once unpacked, no longer fits into a frame.</summary>
     private const int MaxEnvelopeBytes = 32 << 10;
 
     /// <summary>Whether an envelope has the first byte and the length of a pack.</summary>
@@ -46,7 +46,7 @@ internal static class PackCodec
     }
 
     /// <summary>
-    /// Decodes a pack without copying its payloads. Each message gets the proof of the whole pack, which has not been checked.
+    /// Decodes a pack without copying its payloads. Each message gets the signature of the whole pack, which has not been checked.
     /// </summary>
     public static bool TryDecode(ReadOnlyMemory<byte> envelope, [NotNullWhen(true)] out EnvelopeBody[]? messages)
     {

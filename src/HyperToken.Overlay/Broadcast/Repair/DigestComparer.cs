@@ -15,7 +15,7 @@ internal sealed class DigestComparer
     /// <summary>The number of messages to check, newest first.</summary>
     private const int SampleSize = 64;
 
-    /// <summary>Messages younger than this may still be in flight to the sender.</summary>
+    /// <summary>Younger messages do not count as missing, because they may still be in flight to the sender.</summary>
     private static readonly TimeSpan MinAge = TimeSpan.FromSeconds(2);
 
     // The first and last entry of each stream in the current digest.
@@ -96,9 +96,9 @@ internal sealed class DigestComparer
     }
 
     /// <summary>
-    /// Returns the 75th percentile of the lag, or the maximum of up to four samples. A busy machine delays many messages. A hostile peer
-    /// delays only a few, which must not hold up the repair of the rest. A digest entry carries the age of its oldest message, which is
-    /// most likely its first.
+    /// Returns how much later messages arrive at one peer than at the other: the 75th percentile, or the maximum of up to four samples. A
+    /// busy machine delays many messages. A hostile peer delays only a few, which must not hold up the repair of the rest. A digest entry
+    /// carries the age of its oldest message, which is most likely its first.
     /// </summary>
     private TimeSpan Lag(IReadOnlyList<StreamRanges> streams, MessageRing window, Instant at, bool isOfSender)
     {
@@ -159,9 +159,9 @@ internal sealed class DigestComparer
 }
 
 /// <summary>
-/// Rate-limits the responses to digests that lack messages. Servers get digests from many peers, so only one server is answered per
-/// interval. Leaves get digests only from their supernodes, and after a crash all leaves of a supernode miss messages at once. So each leaf
-/// is answered once per interval.
+/// Rate-limits the responses to digests that lack messages. Servers (peers that are not leaves) get digests from many peers, so only one
+/// server is answered per interval. Leaves get digests only from their supernodes, and after a crash all leaves of a supernode miss
+/// messages at once. So each leaf is answered once per interval.
 /// </summary>
 internal sealed class DigestResponseLimiter(TimeSpan interval)
 {

@@ -17,11 +17,15 @@ internal sealed class MessageFetcher
     /// <summary>The number of bytes to request at once. The sender's link would drop the excess of a larger batch.</summary>
     private const int BatchBytes = 1 << 20;
 
-    /// <summary>With default settings, a peer without pack support can still send most of a batch of this size within a second.</summary>
+    /// <summary>
+    /// The limit of <see cref="PackFactor"/>. With default settings, a peer without pack support can still send most of such a batch within
+    /// a second.
+    /// </summary>
     private const int MaxPackFactor = 8;
 
     /// <summary>
-    /// The age from which messages are requested even from distrusted contacts. By then, trusted contacts should have sent them.
+    /// The age from which messages are requested even from contacts with a low score (<see cref="NeighbourScores"/>). By then, other
+    /// contacts should have sent them.
     /// </summary>
     private static readonly TimeSpan LastResortAge = TimeSpan.FromSeconds(3);
 
@@ -51,7 +55,10 @@ internal sealed class MessageFetcher
         ? _settings.MaxFetchMessages
         : (int)Math.Clamp((long)BatchBytes * _memory.Count / _memory.Bytes, 1, (long)_settings.MaxFetchMessages * PackFactor);
 
-    /// <summary>Messages in packs cost their sender less, and leave its window sooner, so more of them are requested at once.</summary>
+    /// <summary>
+    /// The average number of messages per envelope, which multiplies the limit of a batch. Messages in packs cost their sender less, and it
+    /// evicts them sooner.
+    /// </summary>
     private int PackFactor => Math.Min(MaxPackFactor, _memory.Count / _memory.Window.Count);
 
     /// <summary>Fetches the messages that a digest lists and this peer lacks. The digest is kept until all of them have arrived.</summary>

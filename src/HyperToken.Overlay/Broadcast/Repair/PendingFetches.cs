@@ -85,7 +85,8 @@ internal sealed class PendingFetches
     }
 
     /// <summary>
-    /// Prevents a penalty for a neighbour that sent the requested messages, if the neighbour accepts them but this peer does not.
+    /// Keeps the time-out of these requests from lowering the neighbour's score. It did send the messages, but this peer has rejected them
+    /// as unsigned.
     /// </summary>
     public void WaivePenalty(in StreamId stream, SequenceRange messages)
     {
@@ -138,7 +139,10 @@ internal sealed class PendingFetches
     {
         public Dictionary<(StreamId Stream, ulong Sequence), Requested> Messages { get; } = [];
 
-        /// <summary>A priority queue, because a later request expires before an earlier one when the time-out shrinks.</summary>
+        /// <summary>
+        /// The requests by deadline. It is a priority queue, because a later request expires before an earlier one when the time-out
+        /// shrinks.
+        /// </summary>
         public PriorityQueue<(StreamId Stream, ulong Sequence), Instant> Deadlines { get; } = new();
 
         /// <summary>How many messages each neighbour was asked for and has sent since its last time-out.</summary>

@@ -6,10 +6,10 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// Anti-entropy repair for all broadcast plans. It brings missed messages to peers that were skipped, cut off or restarted.
-/// Each peer sends digests of the messages it has: of the latest ones for some seconds after activity, and of all kept ones
-/// from time to time and to contacts that reconnect. A peer that lacks a listed message fetches it from one neighbour at a time,
-/// and then lists it in its own digests.
+/// Anti-entropy repair for all broadcast plans. It brings missed messages to peers that were skipped, cut off or restarted. Each peer sends
+/// digests of the messages it has: of the latest ones for some seconds after activity, and of all kept ones (the "window") from time to
+/// time and to contacts that reconnect. A peer that lacks a listed message fetches it from one neighbour at a time, and then lists it in
+/// its own digests.
 /// </summary>
 internal sealed class RepairExchange : IPeerFeature
 {
@@ -159,7 +159,7 @@ internal sealed class RepairExchange : IPeerFeature
             _counters.DigestsRefused++;
     }
 
-    /// <summary>Sends requested messages again, within the neighbour's budget.</summary>
+    /// <summary>Sends requested messages again, within the neighbour's rate limit.</summary>
     public void OnFetch(Contact from, FetchFrame fetch, Turn turn)
     {
         _counters.FetchesReceived++;
@@ -294,7 +294,7 @@ internal sealed class RepairExchange : IPeerFeature
     }
 
     /// <summary>
-    /// Answers a neighbour that is missing messages immediately. If its digest covers more than the latest messages, the
+    /// Sends a digest at once to a neighbour whose own digest lacks messages. If its digest covers more than the latest messages, the
     /// neighbour may lack older ones too, so it gets a digest of the whole window.
     /// </summary>
     private void OfferMissing(Contact from, DigestFrame digest, Turn turn)

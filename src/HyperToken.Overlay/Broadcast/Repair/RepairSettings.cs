@@ -33,8 +33,8 @@ public sealed record RepairSettings
     public int MaxStreams { get; init; } = 65_536;
 
     /// <summary>
-    /// The maximum number of gaps to remember in one stream, at least 1. Beyond it the oldest gap is given up and counted, and
-    /// messages that belong there are rejected.
+    /// The maximum number of gaps (ranges of missing sequence numbers) to remember in one stream, at least 1. Beyond it the oldest gap is
+    /// given up and counted, and messages that belong there are rejected.
     /// </summary>
     public int MaxStreamGaps { get; init; } = 1024;
 
@@ -47,7 +47,7 @@ public sealed record RepairSettings
     /// <summary>The time for which a peer keeps sending digests after the last new message, 10 s by default.</summary>
     public TimeSpan ActiveFor { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The average interval between these digests, 500 ms by default.</summary>
+    /// <summary>The average interval between digests during <see cref="ActiveFor"/>, 500 ms by default.</summary>
     public TimeSpan DigestInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The minimum age of messages in a digest, 1 s by default. Younger ones are still spreading.</summary>
@@ -64,7 +64,9 @@ public sealed record RepairSettings
     /// </summary>
     public TimeSpan WindowInterval { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>The minimum interval between full comparisons with the same contact, 10 s by default.</summary>
+    /// <summary>
+    /// The minimum interval between digests of all kept messages for a contact that reconnects or requests one, 10 s by default.
+    /// </summary>
     public TimeSpan ReturnInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum number of messages in one digest, 1 to 1,024. Further ones follow in the next part.</summary>

@@ -74,11 +74,12 @@ internal sealed class ClosedCluster(MessageSigner signer)
     }
 
     /// <summary>
-    /// Handles a member's warning: it has linked to an outside peer, started its log, or taken a role that serves leaves.
+    /// Makes this peer sign from now on, because another member has linked to an outside peer, started its log, or taken a role that serves
+    /// leaves.
     /// </summary>
     public void OnSigningRequested() => MustSign = true;
 
-    /// <summary>Warns the members that they must sign, by sending a second hello on each link.</summary>
+    /// <summary>Asks all linked members to sign. The request is a second <see cref="HelloFrame"/> on the link.</summary>
     private void WarnMembersOnce(Contact self, Turn turn)
     {
         if (_hasWarnedAll)

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Broadcast.Signatures;
 /// Proves that a message was written by its origin. The origin may sign many messages at once: it signs the root of a
 /// <see cref="HashTree"/> over them, and each message says how it is connected with the root.
 /// </summary>
-/// <param name="Point">The origin's public key, as the coordinates of the point.</param>
+/// <param name="Point">The origin's public key, as the coordinates of its elliptic-curve point.</param>
 /// <param name="Signature">The signature over the root.</param>
 /// <param name="Index">The position of the message in the tree.</param>
 /// <param name="Count">The number of messages in the tree.</param>

@@ -111,7 +111,7 @@ internal sealed class MessageSigner(KeyPair keys)
         _outbox.Flush(output);
     }
 
-    /// <summary>All chunks of a large message have the same signature.</summary>
+    /// <summary>Returns the signature that all chunks of a large message share, and caches it.</summary>
     private MessageProof ProofOf(EnvelopeBody chunk)
     {
         Span<byte> hash = stackalloc byte[HashTree.HashBytes];

@@ -8,8 +8,8 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Broadcast.Signatures;
 
 /// <summary>
-/// Verifies that messages were signed by their origins. It caches the keys of recent origins and the roots that they last signed, so most
-/// messages cost only a hash.
+/// Verifies that messages were signed by their origins. It caches the keys of recent origins and the hash-tree roots that they last signed
+/// (see <see cref="MessageProof"/>), so most messages cost only a hash.
 /// </summary>
 /// <param name="verifier">The known contact records, which show whether an origin signs its messages.</param>
 /// <param name="policy">Whether messages without a signature may be accepted.</param>
@@ -43,9 +43,9 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     /// sender's own messages.
     /// </summary>
     /// <remarks>
-    /// A peer cannot forward a message with an invalid signature, and its neighbours penalise it for listing that message. To stop peers
-    /// outside the cluster from planting many, it verifies a random sample of their messages at once, and all of them after the first
-    /// forgery.
+    /// A peer cannot forward a message with an invalid signature, and its neighbours penalise it for listing that message in its digests.
+    /// To stop peers outside the cluster from planting many such messages, this peer verifies a random sample of their messages at once,
+    /// and all of them after the first forgery.
     /// </remarks>
     public bool MayPostpone(Contact from, EnvelopeBody body, LinkTrust trust, RandomSource random) =>
         trust != LinkTrust.None && policy == SignaturePolicy.On && body.Proof is not null && body.Origin == from.Id
@@ -72,8 +72,8 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     }
 
     /// <summary>
-    /// Returns the origin whose unsigned message was just rejected, if its newest record should be fetched. It may have restarted with
-    /// signatures turned off, and only a record that it has signed can prove that.
+    /// Returns the origin whose unsigned message was just rejected, if its newest contact record should be fetched. It may have restarted
+    /// with signatures turned off, and only a record that it has signed can prove that.
     /// </summary>
     public PeerId? TakeOriginToRecheck(Instant now)
     {

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Chooses the delegate for a subtree: the nearest trusted contact by round trip. Contacts that forward a lot count as much
+/// Chooses the delegate for a subtree: the nearest trusted (responsive) contact by round trip. Contacts that forward a lot count as much
 /// farther away. Otherwise the peers that are close to many, or known to many, would do all the work. Contacts with recent faults count as
 /// farther away still.
 /// </summary>

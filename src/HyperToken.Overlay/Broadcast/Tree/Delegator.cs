@@ -8,7 +8,8 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// Divides the peers that a message has to reach into subtrees, and chooses a delegate for each. <see cref="SubtreeFailover"/> then handles
-/// retries. Every header here is that of the next hop.
+/// retries. Every header here is that of the next hop. To "serve" a subtree is to get the message to all its peers. A "height" h stands for
+/// the routing table's buckets below h. An "offer" sends only the message's id, so that the receiver can request the payload.
 /// </summary>
 internal sealed class Delegator(
     TreeSettings settings,
@@ -28,7 +29,8 @@ internal sealed class Delegator(
         var mode = held.Length >= settings.OfferFirstBytes ? ServeMode.Offer : ServeMode.Send;
         var entered = 0;
 
-        // Counting the reached peers needs a single tree for all regions: a courier is in two trees and would distort the count.
+        // Counting the reached peers needs a single tree for all regions: a courier (a delegate from another region) is in two trees and
+        // would distort the count.
         if (height == PeerId.Bits && header is { Scope: null, WantsReach: false } && turn.Neighbours.Region.IsSet)
             (entered, header) = EnterOtherRegions(held, header, mode, turn);
 
@@ -46,7 +48,7 @@ internal sealed class Delegator(
             Serve(held, header, served, height, isNewTree ? ServeMode.Send : ServeMode.Offer, turn);
     }
 
-    /// Offers a repaired message to the nearest neighbours; see <see cref="RepairOfferLimiter"/>.
+    /// <summary>Offers a repaired message to the nearest neighbours; see <see cref="RepairOfferLimiter"/>.</summary>
     public void OfferToNearest(HeldMessage held, in HopHeader header, Turn turn) =>
         Serve(held, header, 0, turn.Neighbours.Table.NearHeight, ServeMode.RepairOffer, turn);
 
@@ -111,7 +113,7 @@ internal sealed class Delegator(
         if (!split.Parts.IsEmpty && !memory.MayForward(held))
             split.Clear();
 
-        // A delegate without a region passes a message on without its scope.
+        // A delegate without a region passes a message on without its scope (the regions to reach).
         var hasLostScope = header.Scope is null && mode == ServeMode.Offer && turn.Neighbours.Region.IsSet;
         var subtrees = 0;
         foreach (ref readonly var part in split.Parts)

@@ -38,10 +38,11 @@ internal sealed class ForwardLoad
 }
 
 /// <summary>
-/// Chooses the number of subtrees that a peer divides its part into. Kademlia keeps old contacts, so some peers are in most
-/// routing tables and would forward far more than others. A peer with an above-average load therefore makes fewer and larger
-/// subtrees, which leaves more work to lesser-known peers. Larger subtrees take more hops, so this is limited when a message is
-/// already late. Only peers with an extreme load, such as the one that everybody joined through, are spared even then.
+/// Chooses the number of subtrees that a peer divides its part of the id space into. Kademlia keeps old contacts, so some peers are in most
+/// routing tables and would forward far more than others. A peer with an above-average load therefore makes fewer and larger subtrees,
+/// which leaves more work to lesser-known peers. Larger subtrees take more hops, so this is limited when a message is already late, that
+/// is, has taken more hops than expected. Only peers with an extreme load, such as the one that everybody joined through, are spared even
+/// then.
 /// </summary>
 internal static class FanOutBudget
 {
@@ -56,7 +57,9 @@ internal static class FanOutBudget
     /// <summary>A load above this multiple of the average, plus a margin, is extreme.</summary>
     private const double Overload = 1.5;
 
-    /// <summary>One hop with full fan-out reduces the height by about this many bits.</summary>
+    /// <summary>
+    /// One hop with full fan-out reduces the height (the number of id bits that vary within a subtree) by about this much.
+    /// </summary>
     private const int BitsPerHop = 5;
 
     /// <summary>The delay that is tolerated before a message counts as late: about two and a half hops.</summary>

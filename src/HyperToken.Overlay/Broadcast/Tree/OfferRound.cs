@@ -3,7 +3,10 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>The offers for one subtree: the contacts that were offered the message, how often, and their responses.</summary>
+/// <summary>
+/// The offers for one subtree: the contacts that were offered the message, how often, and their responses. An offer names the message by
+/// its id. A contact that needs it may then serve the subtree, that is, forward the message there.
+/// </summary>
 internal sealed class OfferRound
 {
     private readonly List<Recipient> _recipients = [];

@@ -15,10 +15,10 @@ internal sealed class OwnBroadcasts
         _chunks = chunks;
     }
 
-    /// <summary>The number of messages with unserved subtrees.</summary>
+    /// <summary>The number of messages with unserved subtrees: subtrees that still await a delegate's acknowledgement.</summary>
     public int Unacknowledged { get; private set; }
 
-    /// <summary>The number of envelopes that occupy the publish window.</summary>
+    /// <summary>The number of envelopes that occupy the <see cref="PublishWindow"/>.</summary>
     public int InFlight { get; private set; }
 
     /// <summary>The envelopes that a responsive receiver has yet to acknowledge, without chunks.</summary>

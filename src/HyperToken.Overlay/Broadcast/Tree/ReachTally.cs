@@ -5,10 +5,13 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>Acknowledged broadcast: the number of peers reached through this peer, and the contact that waits for it.</summary>
+/// <summary>
+/// Counts the peers reached through this peer, for an acknowledged broadcast: one whose origin wants that number. The parent is the contact
+/// that sent the message here and waits for the count.
+/// </summary>
 internal sealed class ReachTally
 {
-    /// <summary>Creates the tally of a peer that serves the buckets below a height for its parent.</summary>
+    /// <summary>Creates the tally of a peer that serves (forwards to) a subtree for its parent; see <see cref="Subtree.Height"/>.</summary>
     public ReachTally(Contact parent, int height)
     {
         Parent = parent;

@@ -6,13 +6,14 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Chooses the other regions that get a tree of their own, so that a broadcast enters each of them once. One more tree reaches all
-/// remaining peers, so a peer is reached even if the root does not know its region.
+/// Chooses the other geographic regions that get a tree of their own, so that a broadcast enters each of them once. One more tree reaches
+/// all remaining peers, so a peer is reached even if the root does not know its region.
 /// </summary>
 internal static class RegionSplit
 {
     /// <summary>
-    /// A delegate without a region serves all regions in its subtree. A larger share of such contacts causes too many duplicates.
+    /// Above this share of contacts without a region, no region gets its own tree. Such a contact forwards to all regions in its subtree,
+    /// which causes duplicates.
     /// </summary>
     private const double MaxShareWithoutRegion = 0.25;
 
@@ -26,7 +27,7 @@ internal static class RegionSplit
         if (byRegion[default].Count() > MaxShareWithoutRegion * table.Count)
             return [];
 
-        // A region with less than one contact in a full bucket would need a courier in most subtrees.
+        // A region with less than one contact in a full bucket would need a delegate from another region in most subtrees.
         var minContacts = Math.Max(2, table.Count / table.K);
         return
         [

@@ -1,9 +1,9 @@
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Limits the rate at which repaired messages are offered to this peer's nearest neighbours. A peer that got a message only by repair was
-/// skipped, most likely together with its neighbours in the same subtree. An immediate offer is faster than waiting for digests. The limit
-/// keeps a peer that catches up on hundreds of messages from offering them all.
+/// Limits the rate at which repaired messages are offered (announced by id) to this peer's nearest neighbours. A peer that got a message
+/// only by repair was skipped, most likely together with its neighbours in the same subtree. An immediate offer is faster than waiting for
+/// digests. The limit keeps a peer that catches up on hundreds of messages from offering them all.
 /// </summary>
 internal sealed class RepairOfferLimiter
 {

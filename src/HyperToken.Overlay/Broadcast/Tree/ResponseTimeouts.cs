@@ -8,24 +8,24 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Estimates how long each contact takes to answer. The time-out is the smoothed round trip plus four times its variation (RFC
-/// 6298), and doubles with each silence after the first. Silent contacts also lose trust. Where nothing was measured here, the
-/// routing table's round trips are used.
+/// Estimates how long each contact takes to answer. The time-out is the smoothed round trip plus four times its variation (RFC 6298), and
+/// doubles with each consecutive time-out after the first. A time-out also lowers the contact's <see cref="Trust"/>. Where nothing was
+/// measured here, the routing table's round trips are used.
 /// </summary>
 internal sealed class ResponseTimeouts
 {
     private const int MaxContacts = 4096;
 
     /// <summary>
-    /// Three failures, because two consecutive pings do get lost in a network that sends millions. A contact that is wrongly
-    /// considered dead misses the message.
+    /// A contact counts as dead after three failures, because two consecutive pings do get lost in a network that sends millions. A contact
+    /// that is wrongly considered dead misses the message.
     /// </summary>
     private const int FailuresUntilDead = 3;
 
     /// <summary>The average load adapts over about this many reports.</summary>
     private const float LoadSmoothing = 32;
 
-    /// <summary>Loads that differ by only a few payloads count as equal.</summary>
+    /// <summary>Added to loads before they are compared, so that a difference of a few payloads hardly counts.</summary>
     private const float LoadOffset = 10;
 
     /// <summary>The upper limit of the time-out, however slow the responses are.</summary>
@@ -42,7 +42,10 @@ internal sealed class ResponseTimeouts
     /// </summary>
     private static readonly TimeSpan SlowConnection = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>In a busy network, frames from every contact arrive at shorter intervals than this.</summary>
+    /// <summary>
+    /// A contact that sends nothing for this long after a time-out counts as silent. In a busy network, frames from every contact arrive at
+    /// shorter intervals.
+    /// </summary>
     private static readonly TimeSpan LongSilence = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
@@ -156,7 +159,7 @@ internal sealed class ResponseTimeouts
         _lateness = late > _lateness ? late : _lateness + ((late - _lateness) / 16);
     }
 
-    /// <summary>Records the load that a contact has reported.</summary>
+    /// <summary>Records the <see cref="ForwardLoad"/> that a contact has reported.</summary>
     public void RecordLoad(Contact contact, ushort load)
     {
         MeanLoad += (load - MeanLoad) / LoadSmoothing;
@@ -205,7 +208,7 @@ internal sealed class ResponseTimeouts
         return entry.IsSuspect || (SuspectCount > 0 && Read(entry.Contact).ConsecutiveTimeouts > 0) ? Trust.Doubtful : Trust.Trusted;
     }
 
-    /// <summary>Describes a contact in the routing table as a candidate.</summary>
+    /// <summary>Describes a contact in the routing table as a possible delegate.</summary>
     public Candidate Assess(in PeerId self, in TableEntry entry)
     {
         var estimate = Read(entry.Contact);
@@ -251,7 +254,7 @@ internal sealed class ResponseTimeouts
         return ref CollectionsMarshal.GetValueRefOrAddDefault(_estimates, contact.Id, out _);
     }
 
-    /// <summary>Round trips and their variation are in microseconds, and 0 if nothing was measured.</summary>
+    /// <summary>One contact's measurements. Round trips and their variation are in microseconds, and 0 if nothing was measured.</summary>
     private record struct Estimate(
         int Smoothed, int Variation, int Shortest, CoarseTime LateSince, uint Frames, Instant SilentSince, byte ConsecutiveTimeouts,
         bool HasLoad, ushort Load);
@@ -263,7 +266,7 @@ internal enum Trust : byte
     /// <summary>No recent failures: the contact may be given a subtree.</summary>
     Trusted = 0,
 
-    /// <summary>The contact was silent: ask it before giving it anything.</summary>
+    /// <summary>The contact was silent: it gets a payload only after it has responded to an offer (the message's id).</summary>
     Doubtful,
 
     /// <summary>The contact was silent repeatedly: skip it.</summary>

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Kademlia;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>Finds contacts that could serve a subtree in place of its silent delegate.</summary>
+/// <summary>Finds contacts that could forward a broadcast to a subtree in place of its unresponsive delegate.</summary>
 internal sealed class Substitutes
 {
     private readonly ResponseTimeouts _timeouts;
@@ -16,8 +16,8 @@ internal sealed class Substitutes
     }
 
     /// <summary>
-    /// Returns the contact in the subtree that was asked least often, and not in this round. Trusted ones come before doubtful ones.
-    /// Null if all have been asked <paramref name="maxTries"/> times.
+    /// Returns the contact in the subtree that was offered the message least often, and not in the current <see cref="OfferRound"/>.
+    /// <see cref="Trust"/> breaks ties. Null if all have been asked <paramref name="maxTries"/> times.
     /// </summary>
     public Contact? Inside(SubtreeTask task, ReadOnlySpan<TableEntry> entries, int maxTries)
     {

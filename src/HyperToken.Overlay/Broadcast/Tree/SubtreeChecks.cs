@@ -5,9 +5,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Checks that delegates do what they have acknowledged. Some time after the acknowledgement, this peer offers the message to a
-/// random other contact of the subtree, which needs it only if the delegate has not served the subtree. Then that contact takes
-/// over, and the delegate's score falls.
+/// Checks that delegates really forward the broadcasts that they have acknowledged. Some time after the acknowledgement, this peer offers
+/// the message (sends its id) to a random other contact of the subtree, which needs it only if the delegate has not served (forwarded to)
+/// the subtree. Then that contact takes over, and the delegate's score falls.
 /// </summary>
 internal sealed class SubtreeChecks
 {

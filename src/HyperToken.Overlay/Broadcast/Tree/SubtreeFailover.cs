@@ -6,20 +6,23 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Makes sure that a subtree gets served. If the delegate is silent, several contacts are offered the message, which costs no
-/// payload. If one of them has served the subtree, nothing is left to do. Otherwise one that needs the message replaces the
-/// delegate.
+/// Makes sure that a subtree gets served: that some peer forwards the broadcast there. If the delegate is silent, several contacts are
+/// offered the message, which sends only its id. If one of them has served the subtree, nothing is left to do. Otherwise one that needs the
+/// message replaces the delegate.
 /// </summary>
 internal sealed class SubtreeFailover
 {
-    /// <summary>How often a contact is asked. In a complete subtree, mostly a single peer, there is nobody else to ask.</summary>
+    /// <summary>
+    /// The number of offers per contact. It is higher in a complete subtree (one whose peers are all known, mostly a single peer), because
+    /// there is nobody else to ask.
+    /// </summary>
     private const int Tries = 3;
     private const int TriesInComplete = 7;
 
     /// <summary>How often the deadline of a slow but live delegate is extended, each time for twice as long.</summary>
     private const int MaxExtensions = 4;
 
-    /// <summary>Acknowledged broadcast: the interval at which a delegate is asked whether it is still alive.</summary>
+    /// <summary>The interval of liveness checks of a delegate that has yet to report how many peers it has reached.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
     private readonly TreeSettings _settings;
@@ -299,7 +302,7 @@ internal sealed class SubtreeFailover
         _timers.Set(task, turn.Now + longest);
     }
 
-    /// <summary>Another contact could take over. Give the delegate one more regular time-out, because it may have the message.</summary>
+    /// <summary>Waits one more regular time-out before replacing the delegate, because it may have the message.</summary>
     private void WaitForDelegate(SubtreeTask task, Turn turn)
     {
         var latest = task.Offers!.Since + _timeouts.WithoutBackOff(task.Delegate!, turn.Neighbours);

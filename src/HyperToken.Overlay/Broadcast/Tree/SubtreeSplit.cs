@@ -7,12 +7,12 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Divides the part of the id space that a peer serves into subtrees. It starts with one subtree per bucket and keeps halving the
-/// largest by its next bit until the fan-out is reached. Compared with one delegate per bucket, this halves the number of hops
-/// at no extra copies. Subtrees that are known completely can be halved freely. A peer knows the k contacts closest to it, so
-/// those are the buckets that hold no others. Other subtrees are halved only if both halves have enough trusted contacts. A
-/// bucket that is not full proves nothing, because it may have lost its dead contacts. Instances are working memory and serve
-/// one peer at a time.
+/// Divides the part of the id space that a peer serves (forwards a broadcast to) into subtrees. It starts with one subtree per bucket and
+/// keeps halving the largest by its next bit until the fan-out is reached. Compared with one delegate per bucket, this halves the number of
+/// hops at no extra copies. A subtree whose peers are all known can be halved freely. That applies to the buckets that hold only some of
+/// the k closest peers, because a peer knows all of those. Other subtrees are halved only if both halves have enough trusted (responsive)
+/// contacts. A bucket that is not full proves nothing, because it may have lost its dead contacts. An instance is working memory for one
+/// peer at a time.
 /// </summary>
 internal sealed class SubtreeSplit
 {
@@ -25,7 +25,7 @@ internal sealed class SubtreeSplit
     /// <summary>Returns the contacts of a subtree, at least one.</summary>
     public ReadOnlySpan<Candidate> CandidatesOf(in Part part) => CollectionsMarshal.AsSpan(_candidates).Slice(part.Start, part.Count);
 
-    /// <summary>Divides the buckets between two heights into subtrees.</summary>
+    /// <summary>Divides the buckets between two heights (bucket indexes) into subtrees.</summary>
     /// <param name="table">The peer's routing table.</param>
     /// <param name="timeouts">The peer's estimates for its contacts.</param>
     /// <param name="from">The lowest bucket to serve, 0 to 256.</param>
@@ -184,8 +184,8 @@ internal sealed class SubtreeSplit
     internal readonly record struct Part(int Start, int Count, int Length, bool IsComplete, bool IsFinal)
     {
         /// <summary>
-        /// Whether the subtree may have peers of the scope although the table has none of them. The delegate then is a courier: a peer of
-        /// another region, which knows the subtree better.
+        /// Whether the subtree may have peers in the target regions although the table has none of them. The delegate then is a courier: a
+        /// peer of another region, which knows the subtree better.
         /// </summary>
         public bool NeedsCourier { get; init; }
     }
@@ -194,7 +194,9 @@ internal sealed class SubtreeSplit
 /// <summary>The peers that a tree has to reach.</summary>
 /// <param name="Needs">The abilities that they need.</param>
 /// <param name="Scope">Their regions, or null for all.</param>
-/// <param name="Origin">The origin of a chunk, which has it. Null for other messages, which come back only by chance.</param>
+/// <param name="Origin">
+/// The origin of a chunk, which is skipped. Null for other messages, which return to their origin only by chance.
+/// </param>
 internal readonly record struct Receivers(PlanSet Needs, RegionScope? Scope = null, PeerId? Origin = null)
 {
     /// <summary>Whether a contact may be sent the message, whatever its region.</summary>

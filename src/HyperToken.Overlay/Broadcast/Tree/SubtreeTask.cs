@@ -4,7 +4,10 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>The delivery of one message to one subtree, from the first frame until the subtree is served or given up.</summary>
+/// <summary>
+/// The delivery of one message to one subtree, from the first frame until the subtree is given up or served. It is served once a peer has
+/// acknowledged that it forwards the message there.
+/// </summary>
 internal sealed class SubtreeTask
 {
     private readonly Contact _anchor;
@@ -69,10 +72,10 @@ internal sealed class SubtreeTask
 
     public Instant Deadline { get; set; }
 
-    /// <summary>The offers made after the delegate was silent, or null.</summary>
+    /// <summary>The offers (of the message's id) made after the delegate was silent, or null.</summary>
     public OfferRound? Offers { get; set; }
 
-    /// <summary>Acknowledged broadcast: the number of peers reached in the subtree so far.</summary>
+    /// <summary>The number of peers reached in the subtree so far, if the origin wants that count (an "acknowledged broadcast").</summary>
     public uint Reached { get; set; }
 
     public bool IsOpen => Phase != SubtreePhase.Served;

@@ -6,8 +6,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Tracks the subtrees that this peer has delegated. It matches responses and time-outs to their subtree, and reports when all subtrees
-/// of a message are served.
+/// Tracks the subtrees that this peer has delegated. It matches responses and time-outs to their subtree, and reports when all subtrees of
+/// a message are served, that is, acknowledged by a peer that forwards the message there.
 /// </summary>
 internal sealed class SubtreeTracker(
     MessageMemory memory,
@@ -61,7 +61,7 @@ internal sealed class SubtreeTracker(
         }
     }
 
-    /// <summary>Handles a contact that already has an offered message.</summary>
+    /// <summary>Handles a contact that already has a message that was offered to it by id.</summary>
     public void OnHave(Contact from, HaveFrame have, Turn turn)
     {
         if (checks.TryPass(from, have.Id, turn.Now))
@@ -117,7 +117,7 @@ internal sealed class SubtreeTracker(
         ReportIfClosed(task, turn);
     }
 
-    /// <summary>Acknowledged broadcast: processes a delegate's report that its subtree is served.</summary>
+    /// <summary>Processes a delegate's report of how many peers it has reached, and closes its subtree.</summary>
     public void OnDone(Contact from, DoneFrame done, Turn turn)
     {
         if (MessageOf(done.Id)?.OpenSubtreeOf(from, done.Height, isServe: false) is not { } task)

@@ -7,9 +7,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// The tree plan at one peer (docs/explanation/broadcast.md). A peer that receives a payload with height h serves its own buckets below h:
-/// it divides them into subtrees and sends the message to one delegate in each. This class acknowledges payloads and answers the
-/// requests of their senders. <see cref="SubtreeTracker"/> handles the responses of the delegates.
+/// The tree plan at one peer (docs/explanation/broadcast.md). A peer that receives a payload with height h "serves" the buckets of its
+/// routing table below index h: it divides them into subtrees and sends the message to one delegate in each. This class acknowledges
+/// payloads and answers the requests of their senders. <see cref="SubtreeTracker"/> handles the responses of the delegates.
 /// </summary>
 internal sealed class TreeBroadcasts
 {
@@ -117,7 +117,8 @@ internal sealed class TreeBroadcasts
     }
 
     /// <summary>
-    /// Handles a duplicate payload. If its height is larger than the part already served, the difference is served by offers.
+    /// Handles a duplicate payload. If its height is larger than the part already served, the remaining buckets get offers, which carry
+    /// only the message's id.
     /// </summary>
     public void OnDuplicatePayload(HeldMessage held, Contact from, in HopHeader header, Turn turn)
     {
@@ -141,7 +142,7 @@ internal sealed class TreeBroadcasts
         _delegator.OfferToNearest(held, header, turn);
     }
 
-    /// <summary>Answers an offer.</summary>
+    /// <summary>Responds to an offer: requests the message, or reports that this peer has it.</summary>
     public void OnOffer(Contact from, OfferFrame offer, Turn turn)
     {
         // Without the second condition, a delegate that forwards only the last message of each pack would pass every check.

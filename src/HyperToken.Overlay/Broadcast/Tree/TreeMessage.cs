@@ -4,7 +4,10 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>A message that this peer is forwarding, with its subtrees.</summary>
+/// <summary>
+/// A message that this peer is forwarding, with its subtrees. A subtree is "open" or "unserved" until a delegate acknowledges it or this
+/// peer gives it up.
+/// </summary>
 internal sealed class TreeMessage
 {
     public TreeMessage(HeldMessage held, HopHeader header)
@@ -15,7 +18,9 @@ internal sealed class TreeMessage
 
     public HeldMessage Held { get; }
 
-    /// <summary>The hop header for the next hop, without height and scope.</summary>
+    /// <summary>
+    /// The hop header for the next hop, without the fields that differ by subtree: <see cref="Subtree.Height"/> and the regions to reach.
+    /// </summary>
     public HopHeader Header { get; }
 
     /// <summary>All subtrees. Served ones are kept, because their delegates may be asked for help.</summary>
@@ -49,7 +54,7 @@ internal sealed class TreeMessage
         }
     }
 
-    /// <summary>Acknowledged broadcast: the count of reached peers. Null for other broadcasts.</summary>
+    /// <summary>The count of reached peers, or null if the origin has not asked for it.</summary>
     public ReachTally? Reach { get; set; }
 
     /// <summary>Returns a message's forwarding state. If there is none, it is created with this header.</summary>
@@ -109,7 +114,7 @@ internal enum ServeMode
     /// <summary>Send the payload to the delegates.</summary>
     Send = 0,
 
-    /// <summary>Offer the message first, because it is large, or because many peers may have it.</summary>
+    /// <summary>Send only the id first, because the message is large, or because many peers may have it.</summary>
     Offer,
 
     /// <summary>Offer a repaired message to the neighbours, which most likely have it; see <see cref="Tree.RepairOfferLimiter"/>.</summary>

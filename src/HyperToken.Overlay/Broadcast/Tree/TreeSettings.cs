@@ -11,12 +11,14 @@ public sealed record TreeSettings
     /// <summary>The number of random contacts in a subtree that are compared to find the nearest and least loaded: 1 to 255.</summary>
     public int DelegateSample { get; init; } = 20;
 
-    /// <summary>The number of other contacts that are offered the message at once when a delegate is silent: 1 to 255.</summary>
+    /// <summary>
+    /// The number of other contacts that are offered the message (sent its id) at once when a delegate is silent: 1 to 255.
+    /// </summary>
     public int Offers { get; init; } = 3;
 
     /// <summary>
-    /// The minimum number of trusted contacts in each half of a subtree that is not known completely: 1 to 255. Otherwise the
-    /// subtree is not halved.
+    /// The minimum number of responsive contacts in each half of a subtree that is not known completely: 1 to 255. Otherwise the subtree is
+    /// not halved.
     /// </summary>
     public int MinPerHalf { get; init; } = 4;
 
@@ -41,8 +43,8 @@ public sealed record TreeSettings
     public int OfferFirstBytes { get; init; } = 64 << 10;
 
     /// <summary>
-    /// A subtree of this many peers or more is always checked after its delegate has acknowledged it, and a smaller one with a
-    /// probability in proportion. 0 turns checks off.
+    /// A subtree of this many peers or more is always checked after its delegate has acknowledged it, and a smaller one with a probability
+    /// in proportion. The check asks another peer of the subtree whether the message has arrived. 0 turns checks off.
     /// </summary>
     public double PeersPerCheck { get; init; } = 128;
 

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Peer;
 /// <summary>
 /// Sends this peer's direct messages, and splits large ones into chunks. Each chunk is a routed message of its own, so intermediate peers
 /// need not support chunks. A peer of version 0.1 would mistake a chunk for a whole message. So a target gets chunks only if its contact
-/// record or its locate record says that it accepts them.
+/// record or, for a leaf, its <see cref="LocateRecord"/> says that it accepts them.
 /// </summary>
 internal sealed class ChunkSender : IPeerFeature
 {
@@ -69,7 +69,7 @@ internal sealed class ChunkSender : IPeerFeature
         }
     }
 
-    /// <summary>Continues with the messages that waited for this search.</summary>
+    /// <summary>Sends the messages that waited for the search for their target's locate record.</summary>
     public void OnLeafLocated(LocateResult located, Turn turn)
     {
         var found = _searching.FindAll(IsFound);
@@ -88,8 +88,8 @@ internal sealed class ChunkSender : IPeerFeature
     }
 
     /// <summary>
-    /// Runs inside <see cref="SendNext"/> if the router refuses a chunk at once. The chunk's message then pauses or ends, so the
-    /// two methods call each other at most once for each message.
+    /// Records a chunk's outcome and sends further chunks. It runs inside <see cref="SendNext"/> if the router refuses a chunk at once. The
+    /// chunk's message then pauses or ends, so the two methods call each other at most once for each message.
     /// </summary>
     private void OnChunkCompleted(MessageId chunk, SendOutcome chunkOutcome, Turn turn)
     {

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>Validates routed messages, and delivers those for this peer once.</summary>
+/// <summary>Validates direct messages, and delivers those for this peer once.</summary>
 internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, SignatureChecks? signatures, PeerCounters counters)
 {
     private ChunkReceiver? _chunks;

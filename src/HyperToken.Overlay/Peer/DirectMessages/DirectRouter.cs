@@ -7,11 +7,11 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Delivers a message to one peer. The message goes straight to the target if it is known, otherwise to the closest known
-/// contact, which does the same. Each hop is strictly closer to the target than the one before, so a message never loops. The
-/// outcome travels back along the same path. If a hop cannot be reached, the next closest contact takes its place. With locate
-/// records, the closest peer hands a message for a leaf to the leaf's supernodes. If nobody knows the target, the sender tries
-/// once more later, because the target may just be joining.
+/// Delivers a message to one peer. The message goes straight to the target if it is known, otherwise to the closest known contact, which
+/// does the same. Each hop is strictly closer to the target than the one before, so a message never loops. The outcome travels back along
+/// the same path. If a hop cannot be reached, the next closest contact takes its place. If the target is a leaf with a
+/// <see cref="LocateRecord"/>, the closest peer hands the message to the supernodes that the record names. If nobody knows the target, the
+/// sender tries once more later, because the target may just be joining.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectRouter : IPeerFeature
@@ -51,7 +51,7 @@ public sealed class DirectRouter : IPeerFeature
     /// </summary>
     internal Action<MessageId, SendOutcome, Turn>? OnChunkCompleted { get; set; }
 
-    /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
+    /// <summary>Signs this peer's messages, or null if it does not sign.</summary>
     internal MessageSigner? Signer { get; init; }
 
     /// <summary>Verifies the signatures of other peers' messages. Null if messages are not signed.</summary>
@@ -203,7 +203,8 @@ public sealed class DirectRouter : IPeerFeature
     private Route? Find(MessageId id) => _routes?.Find(id);
 
     /// <summary>
-    /// Signs at once if no other message is in flight. A sender that awaits each delivery would otherwise also wait for a batch to fill.
+    /// Encodes a message, and signs it at once if no other message is in flight. A sender that awaits each delivery would otherwise also
+    /// wait for a batch to fill.
     /// </summary>
     private Envelope Seal(EnvelopeBody body, Turn turn) =>
         Signer?.Seal(body, mayWait: OwnCount > 0, turn.Now, turn.Output) ?? Envelope.Seal(body);

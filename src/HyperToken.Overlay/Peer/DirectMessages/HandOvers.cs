@@ -4,9 +4,9 @@ using HyperToken.Overlay.Records;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Carries messages to leaves on their last hops, in a network with locate records. If no known peer is closer to the target, the
-/// target's record names the supernodes that it is attached to. A supernode that gets a message this way either has a link to
-/// the leaf or reports a failure, so an outdated record cannot cause loops.
+/// Carries messages to leaves on their last hops, in a network with locate records. If no known peer is closer to the target, the message
+/// is "handed over" to one of the supernodes that the target's <see cref="LocateRecord"/> names. A supernode that gets a message this way
+/// either has a link to the leaf or reports a failure, so an outdated record cannot cause loops.
 /// </summary>
 internal sealed class HandOvers
 {
@@ -38,7 +38,7 @@ internal sealed class HandOvers
     public bool IsHandedOver(Route route, PeerNeighbours neighbours) =>
         route.From is { } from && !IsLeaf(from, neighbours) && route.Frame.Target.CompareDistance(from.Id, _self) < 0;
 
-    /// <summary>Continues with a message that cannot get closer to its target by id.</summary>
+    /// <summary>Sends a message that cannot get closer by id to its target's next supernode, or searches for the supernodes.</summary>
     /// <returns>False if there is no supernode left to try.</returns>
     public bool TryNext(Route route, Turn turn)
     {
@@ -90,7 +90,7 @@ internal sealed class HandOvers
         return waiting;
     }
 
-    /// <summary>Stops waiting for a message.</summary>
+    /// <summary>Stops waiting for a supernode's response to a message, or for the search for its target.</summary>
     public void Forget(Route route)
     {
         if (route.HandOver is not { } handOver)

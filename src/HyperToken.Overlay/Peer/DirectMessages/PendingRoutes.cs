@@ -2,7 +2,7 @@ using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>The routed messages in flight through this peer, with their deadlines and scheduled retries.</summary>
+/// <summary>The direct messages in flight through this peer, with their deadlines and scheduled retries.</summary>
 /// <param name="maxRoutes">The maximum number of messages that the caller keeps in flight.</param>
 internal sealed class PendingRoutes(int maxRoutes)
 {

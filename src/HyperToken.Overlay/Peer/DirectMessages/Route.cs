@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>A message in flight: its frame, the contact it came from (null for this peer) and the contacts tried so far.</summary>
+/// <summary>A direct message in flight: its frame, the contact it came from (null for this peer) and the contacts tried so far.</summary>
 internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
 {
     public RouteFrame Frame { get; } = frame;
@@ -18,7 +18,7 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
 
     public Contact? Next => Tried.Count == 0 ? null : Tried[^1];
 
-    /// <summary>The delivery by the target's locate record, or null while the message is still routed by id.</summary>
+    /// <summary>The delivery through the supernodes of a target that is a leaf, or null while the message is still routed by id.</summary>
     public HandOver? HandOver { get; set; }
 
     /// <summary>The time of the second attempt, or <see cref="Instant.Never"/> if none is scheduled.</summary>

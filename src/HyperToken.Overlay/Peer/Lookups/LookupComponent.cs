@@ -12,7 +12,7 @@ namespace HyperToken.Overlay.Peer;
 public sealed class LookupComponent
 {
     /// <summary>
-    /// Marks the request number of a retried query. Its response is no round-trip sample, because the query may have been late.
+    /// Marks the request number of a retried query. Its response is no round-trip sample, because it may belong to the first attempt.
     /// </summary>
     private const ulong RetryFlag = 1UL << 32;
 

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Tracks the recent failure rate of queries, and derives k and α from it. Both grow so that a lookup can expect as many responses as in a
-/// network without failures.
+/// Tracks the recent failure rate of queries, and derives Kademlia's k (the number of closest contacts to query) and α (the number of
+/// parallel queries) from it. Both grow so that a lookup can expect as many responses as in a network without failures.
 /// </summary>
 /// <remarks>
 /// Buckets and results keep their size: the tree plan infers from a bucket that is not full that it knows all peers in that range.

@@ -44,7 +44,7 @@ internal sealed class LookupStarter
     public uint Start(
         LookupPurpose purpose, in PeerId target, int width, PeerNeighbours neighbours, IPeerOutput output, LookupRange? range = null)
     {
-        // Hostile peers around the target can fill one bucket, so a range lookup also needs contacts from another bucket.
+        // Hostile peers around the target can fill one bucket, so a lookup of a whole range of ids also needs contacts from another bucket.
         var count = range is not null ? _settings.AnswerSize : _settings.InitialContactsFor(width);
         IReadOnlyList<Contact> seeds = neighbours.Role is { IsLeaf: true } leaf ? leaf.Supernodes : neighbours.Table.Closest(target, count);
 

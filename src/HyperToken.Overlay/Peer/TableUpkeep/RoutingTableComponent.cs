@@ -5,8 +5,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Owns a peer's <see cref="RoutingTable"/>. It applies what other components learn about contacts, pings old contacts before
-/// it evicts them, retries dormant ones, and publishes snapshots.
+/// Owns a peer's <see cref="RoutingTable"/>. It applies what other components learn about contacts, pings old contacts before it evicts
+/// them, retries dormant ones (those evicted after failing), and publishes snapshots.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RoutingTableComponent
@@ -45,7 +45,7 @@ public sealed class RoutingTableComponent
     /// <summary>The number of contacts that were evicted after failing.</summary>
     public int DormantCount => _table.Dormant.Count;
 
-    /// <summary>The peer's own address. Contacts of the same network are not limited.</summary>
+    /// <summary>The peer's own address. Contacts in its IP network are exempt from the limit per network.</summary>
     public string OwnAddress
     {
         get => _table.OwnAddress;
@@ -55,8 +55,8 @@ public sealed class RoutingTableComponent
     private Instant SnapshotDue => _snapshots.DueAt(_table);
 
     /// <summary>
-    /// Restores the contacts of an earlier snapshot after a restart. Suspects stay suspects. Requests made before the restart
-    /// may be lost, which the host reports with a <see cref="TableRestarted"/> signal.
+    /// Restores the contacts of an earlier snapshot after a restart. Contacts that had failed to respond stay marked as suspects. Requests
+    /// made before the restart may be lost, which the host reports with a <see cref="TableRestarted"/> signal.
     /// </summary>
     public void Restore(NeighbourSnapshot snapshot, Instant now, IPeerOutput output)
     {
@@ -234,7 +234,7 @@ public sealed class RoutingTableComponent
 
     /// <summary>
     /// Applies a delayed report about a contact. It may refresh the contact or put it into the replacement cache. A contact that has failed
-    /// meanwhile is only pinged: it may have sent the frame before.
+    /// meanwhile is only pinged: the reported frame may predate the failure.
     /// </summary>
     private void OnSeenEarlier(Contact contact, Instant now, IPeerOutput output)
     {

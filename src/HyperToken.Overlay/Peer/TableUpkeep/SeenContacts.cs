@@ -31,12 +31,12 @@ internal sealed class SeenContacts
         _unknownContactInterval = TimeSpan.FromTicks(Math.Min(interval.Ticks, TimeSpan.TicksPerSecond));
     }
 
-    /// <summary>Notified of each frame from a suspect, which indicates packet loss.</summary>
+    /// <summary>Notified of each frame from a contact that had failed to respond. Such a frame indicates packet loss.</summary>
     public LookupConditions? Conditions { get; init; }
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Processes a valid frame. Only servers have a routing table, so leaves report nobody.</summary>
+    /// <summary>Records the sender of a valid frame, unless this peer is a leaf, which has no routing table.</summary>
     public void OnFrame(Contact from, Frame frame, bool isServer, Turn turn)
     {
         // The sender is leaving the routing tables, so it must not be added to one because of this frame.

@@ -17,7 +17,9 @@ internal sealed class BandwidthMeter
     /// </summary>
     private const double RecoveryWeight = 0.125;
 
-    /// <summary>A measurement expires, because the congestion may have ended, and a leaf sends too little to measure again.</summary>
+    /// <summary>
+    /// How long a measurement is valid. It expires because the congestion may have ended, and a leaf sends too little to measure again.
+    /// </summary>
     private static readonly TimeSpan ValidFor = TimeSpan.FromHours(1);
 
     private Dictionary<PeerId, SendQueue> _previous = [];

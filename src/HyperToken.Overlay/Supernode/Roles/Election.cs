@@ -4,8 +4,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// Elects a supernode among peers that know none. The best of them becomes one, even if it does not meet the minimum
-/// requirements. Each peer reports the best rival that it knows to its contacts. So even peers that only share a bootstrap peer agree.
+/// Elects a supernode among peers that know none. The peer with the best <see cref="SupernodeScore"/> becomes one, even if it does not meet
+/// the minimum requirements. Each peer reports the best rival (a peer in the election) that it knows to its contacts. So even peers that
+/// only share a bootstrap peer agree.
 /// </summary>
 internal sealed class Election
 {
@@ -54,7 +55,7 @@ internal sealed class Election
     private static (float Score, PeerId Id) Rank(Rival rival) => (-rival.Score, rival.Contact.Id);
 }
 
-/// <summary>The vote on a candidate. It becomes a supernode if more supernodes agree than disagree.</summary>
+/// <summary>The vote on a leaf that a supernode has invited. The leaf becomes a supernode if more supernodes agree than disagree.</summary>
 internal sealed class Candidacy
 {
     private readonly HashSet<PeerId> _asked;

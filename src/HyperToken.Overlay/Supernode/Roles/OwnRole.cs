@@ -4,7 +4,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Supernode;
 
-/// <summary>This peer's contact record, its score, and its phase in the transition between roles.</summary>
+/// <summary>
+/// This peer's contact record, its <see cref="SupernodeScore"/>, and its phase in the transition between leaf and supernode.
+/// </summary>
 internal sealed class OwnRole(Contact self)
 {
     /// <summary>The peer's own contact record.</summary>
@@ -24,13 +26,13 @@ internal sealed class OwnRole(Contact self)
     /// <summary>Whether the peer's uplink was saturated below the minimum bandwidth of a supernode.</summary>
     public bool HasSlowUplink { get; set; }
 
-    /// <summary>Whether the role or the attachments have changed since they were last published.</summary>
+    /// <summary>Whether the peer's role, supernodes or leaves have changed since they were last published.</summary>
     public bool HasChanged { get; set; }
 
     /// <summary>This peer as a candidate in an election.</summary>
     public Rival Rival => new(Self, Score);
 
-    /// <summary>Restores the role of a supernode whose crash nobody has noticed.</summary>
+    /// <summary>Restores the supernode phase after a restart of the component, without signalling a change of role.</summary>
     public void StaySupernode() => Phase = RolePhase.Supernode;
 
     public void Enter(RolePhase next, IPeerOutput output)

@@ -1,9 +1,9 @@
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// Measures a peer's own reliability. It counts lost links, failed sends and missing acknowledgements against successes. Both
-/// counts decay to about a third in ten minutes, which is longer than a grace period and shorter than the uptime required of a
-/// supernode.
+/// Measures a peer's own reliability. It counts the supernodes that stopped responding to it against the responses that arrived. Both
+/// counts decay to about a third in ten minutes, which is longer than the default <see cref="SupernodeSettings.GracePeriod"/> and shorter
+/// than the uptime required of a supernode.
 /// </summary>
 /// <remarks>
 /// The rate starts with a few assumed successes. So a single failure after a start does not disqualify a peer, and old failures

@@ -6,7 +6,7 @@ internal enum RolePhase
     /// <summary>The peer relies on supernodes, or looks for some.</summary>
     Leaf = 0,
 
-    /// <summary>A supernode has invited the peer, which waits for the votes of the others.</summary>
+    /// <summary>A supernode has invited the peer to become one. The peer waits for the votes of its supernodes.</summary>
     Applying,
 
     /// <summary>The peer joins the mesh of supernodes. It stays attached as a leaf until its routing table is filled.</summary>
@@ -43,7 +43,7 @@ internal static class RolePhases
         // The supernodes rejected the candidate.
         (RolePhase.Applying, RolePhase.Leaf) => true,
 
-        // The peer wins an election, or changes to a strategy without roles, in which every peer is a server.
+        // The peer wins an election, or changes to a strategy without roles, in which every peer acts as a supernode.
         (RolePhase.Leaf, RolePhase.Entering) or (RolePhase.SteppingDown, RolePhase.Supernode) => true,
 
         // The peer starts as a supernode.

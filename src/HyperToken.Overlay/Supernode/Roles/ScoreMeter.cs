@@ -2,7 +2,7 @@ using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Overlay.Supernode;
 
-/// <summary>Measures this peer's uptime, bandwidth and reliability, and computes its score from them.</summary>
+/// <summary>Measures this peer's uptime, bandwidth and reliability, and computes its <see cref="SupernodeScore"/> from them.</summary>
 internal sealed class ScoreMeter(SupernodeSettings settings)
 {
     private BandwidthMeter? _bandwidth;

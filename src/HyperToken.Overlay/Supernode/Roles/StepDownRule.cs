@@ -1,25 +1,27 @@
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// Decides whether a supernode should step down. It should if there are far too many supernodes, or if its score is low and
-/// there are enough others. Either must last for the grace period. The decision is random, because otherwise all supernodes
-/// that notice a surplus would step down together.
+/// Decides whether a supernode should step down, that is, become a leaf. It should if there are far too many supernodes, or if its score is
+/// low and there are enough others. Either must last for <see cref="SupernodeSettings.GracePeriod"/>. The decision is random, because
+/// otherwise all supernodes that notice a surplus would step down together.
 /// </summary>
 internal sealed class StepDownRule
 {
     /// <summary>
-    /// The factor above the target at which there are too many supernodes. Below it none step down, so that their number does
-    /// not oscillate.
+    /// The multiple of the <see cref="SupernodeTarget"/> at which there are too many supernodes. Below it none step down, so that their
+    /// number does not oscillate.
     /// </summary>
     private const double SurplusFactor = 1.4;
 
     /// <summary>
-    /// The largest share of supernodes that step down in one evaluation. When a network of servers introduces roles, nearly all
-    /// are surplus, but enough must remain to serve the leaves.
+    /// The largest share of supernodes that step down in one evaluation. When a network switches to a strategy with leaves, all peers start
+    /// as supernodes. Nearly all are surplus, but enough must remain to serve the leaves.
     /// </summary>
     private const double MaxShrinkShare = 0.5;
 
-    /// <summary>The lead in score that another supernode needs to count as better. A third of the full bandwidth is worth this.</summary>
+    /// <summary>
+    /// The lead in score that another supernode needs to count as better. It is a third of the bandwidth's weight in the score.
+    /// </summary>
     private const float ClearLead = 0.1f;
 
     private readonly SupernodeSettings _settings;

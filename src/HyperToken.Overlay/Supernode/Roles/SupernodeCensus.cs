@@ -3,8 +3,8 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// An estimate of the network's size by one supernode. It averages the density of its own routing table with the estimates of
-/// other supernodes, and takes the average number of leaves from their loads.
+/// An estimate of the network's size by one supernode. It estimates the number of supernodes from the density of its routing table, and
+/// averages that with the estimates of other supernodes. It also averages their numbers of leaves.
 /// </summary>
 /// <param name="Supernodes">The estimated number of supernodes, at least 1.</param>
 /// <param name="Leaves">The average number of leaves per supernode.</param>
@@ -17,7 +17,7 @@ internal readonly record struct SupernodeCensus(double Supernodes, double Leaves
     public double Shortage(SupernodeSettings settings) => SupernodeTarget.Of((int)Math.Ceiling(Peers), settings) - Supernodes;
 
     /// <param name="table">The peer's routing table, which contains only supernodes.</param>
-    /// <param name="primaryLeaves">The number of its primary leaves.</param>
+    /// <param name="primaryLeaves">The number of leaves that get their payloads from this peer.</param>
     /// <param name="reports">The supernodes with a recent load report.</param>
     public static SupernodeCensus Of(NeighbourSnapshot table, int primaryLeaves, IEnumerable<SupernodeDirectory.Entry> reports)
     {

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// Scores how well a peer would serve others, from 0 to 1. Uptime counts for 0.25, bandwidth and reliability for 0.30 each, and
-/// connections for 0.15. Uptime, bandwidth and connections reach their full part at twice the minimum.
+/// Scores how well a peer would serve others, from 0 to 1. Uptime counts for 0.25, bandwidth and reliability for 0.30 each, and connections
+/// for 0.15. Uptime, bandwidth and connections earn their full weight at twice their <see cref="SupernodeMinima"/>.
 /// </summary>
 /// <remarks>
 /// The score is always in range, whatever the input. Negative values count as zero, infinite ones as very large, and values
@@ -16,7 +16,7 @@ public static class SupernodeScore
     private const double ReliabilityWeight = 0.30;
     private const double ConnectionsWeight = 0.15;
 
-    /// <summary>Returns the score, 0 to 1. A minimum of zero or less gives its full part.</summary>
+    /// <summary>Returns the score, 0 to 1. A minimum of zero or less always earns the full weight.</summary>
     public static double Of(in NodeStats stats, SupernodeMinima minima)
     {
         ArgumentNullException.ThrowIfNull(minima);

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// The runs of sequence numbers below the highest run of a <see cref="SequenceSet"/>, in ascending order. A gap follows each of
-/// them.
+/// The runs (unbroken ranges) of sequence numbers below the highest run of a <see cref="SequenceSet"/>, in ascending order. A gap of
+/// missing numbers follows each of them.
 /// </summary>
 internal sealed class EarlierRuns
 {
@@ -13,7 +13,10 @@ internal sealed class EarlierRuns
     /// <summary>Sequence numbers up to this one are rejected. It is 0 if no gap was abandoned.</summary>
     public ulong Floor { get; private set; }
 
-    /// <summary>The highest sequence number at <see cref="MarkedAt"/>, or 0 before the first mark.</summary>
+    /// <summary>
+    /// The highest sequence number at <see cref="MarkedAt"/>, or 0 if none was recorded. <see cref="SequenceSet.ExpireGaps"/> uses this
+    /// checkpoint to find old gaps.
+    /// </summary>
     public ulong Mark { get; private set; }
 
     public CoarseTime MarkedAt { get; private set; }

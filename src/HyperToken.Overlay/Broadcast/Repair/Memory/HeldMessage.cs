@@ -78,7 +78,7 @@ public sealed class HeldMessage
     /// <summary>The number of this peer's leaves that the message was sent to.</summary>
     internal ushort Leaves { get; set; }
 
-    /// <summary>Tree plan: this peer has served or is serving its buckets below this height.</summary>
+    /// <summary>Tree plan: this peer forwards or has forwarded the message to its routing table's buckets below this index.</summary>
     internal ushort ServedHeight { get; set; }
 
     /// <summary>Tree plan: the peers that <see cref="ServedHeight"/> applies to, or null for all.</summary>
@@ -175,7 +175,9 @@ internal enum MessageForm : byte
     /// <summary>A message whose postponed verification failed. It is never forwarded, because receivers would blame this peer.</summary>
     Forged,
 
-    /// <summary>A whole, unsigned message from a member of a closed cluster. This peer forwards it only to other members.</summary>
+    /// <summary>
+    /// A whole, unsigned message from a member of a <see cref="ClosedCluster"/>. This peer forwards it only to other members.
+    /// </summary>
     Unsigned,
 
     /// <summary>An unsigned message of this peer. It is signed when a peer outside the closed cluster requests it.</summary>

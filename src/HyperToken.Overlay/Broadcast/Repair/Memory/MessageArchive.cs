@@ -6,15 +6,18 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal sealed class MessageArchive(MessageRing window)
 {
-    /// <summary>The newest messages are not archived, because they may have to be resent. A quiet peer never exceeds this limit.</summary>
+    /// <summary>
+    /// This many bytes of the newest ("young") messages are not archived, because they may have to be resent. A quiet peer never exceeds
+    /// this limit.
+    /// </summary>
     private const int YoungBytes = 2 << 20;
 
     private const int BlockBytes = 1 << 20;
 
-    /// <summary>Longer envelopes would leave too much of a block unused.</summary>
+    /// <summary>Longer envelopes are not archived, because they would leave too much of a block unused.</summary>
     private const int MaxEnvelopeBytes = BlockBytes / 16;
 
-    /// <summary>The blocks in use, oldest first. Messages leave the window in the same order.</summary>
+    /// <summary>The blocks in use, oldest first. Messages leave the window (the <see cref="MessageRing"/>) in the same order.</summary>
     private readonly Queue<Block> _blocks = [];
 
     private Block? _last;
@@ -27,7 +30,7 @@ internal sealed class MessageArchive(MessageRing window)
 
     public void OnAdded(HeldMessage message) => _youngBytes += message.Length;
 
-    /// <summary>Call it right after the oldest message has left the window.</summary>
+    /// <summary>Frees a message's space. Call it right after the oldest message has left the window.</summary>
     public void OnRemoved(HeldMessage message)
     {
         if (window.RemovedCount > _firstYoung)

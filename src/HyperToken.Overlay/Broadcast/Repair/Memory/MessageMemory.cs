@@ -65,7 +65,7 @@ public sealed class MessageMemory
     /// <summary>The number of streams remembered.</summary>
     public int Streams => _streams.Count;
 
-    /// <summary>The number of gaps remembered, over all streams.</summary>
+    /// <summary>The number of gaps (ranges of missing sequence numbers) remembered, over all streams.</summary>
     public int Gaps => _streams.Gaps;
 
     /// <summary>The counters for losses. They belong to the peer that currently uses the memory.</summary>
@@ -75,7 +75,7 @@ public sealed class MessageMemory
         set => _counters = value;
     }
 
-    /// <summary>Verifies the signatures of received messages, or null if peers do not sign. It belongs to the current peer.</summary>
+    /// <summary>Verifies the signatures of received messages, or null if peers do not sign. A restarted peer replaces it.</summary>
     internal SignatureChecks? Signatures { get; set; }
 
     /// <inheritdoc cref="SignatureChecks.Cluster"/>

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// The kept messages in order of arrival, indexed by id. It combines a ring buffer with an open-addressed hash table of
-/// positions. With a dictionary instead, <c>simulate --peers 100000 --broadcasts 40</c> takes 10 % more memory.
+/// The messages kept for repair (the "window"), in order of arrival and indexed by id. It combines a ring buffer with an open-addressed
+/// hash table of positions. With a dictionary instead, <c>simulate --peers 100000 --broadcasts 40</c> takes 10 % more memory.
 /// </summary>
 internal sealed class MessageRing
 {
@@ -136,7 +136,10 @@ internal sealed class MessageRing
 /// <summary>The neighbours that are receiving a digest of the whole window, or have recently received one.</summary>
 internal sealed class WindowReaders
 {
-    /// <summary>Enough for all leaves that may switch to one supernode at once. Beyond it, the oldest reader is evicted.</summary>
+    /// <summary>
+    /// The maximum number of readers: enough for all leaves that may switch to one supernode at once. Beyond it, the oldest reader is
+    /// evicted.
+    /// </summary>
     private const int MaxReaders = 512;
 
     private readonly OrderedDictionary<PeerId, WindowReader> _readers = [];

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// The sequence numbers received from one stream. The highest run is stored in place, and earlier runs are allocated only if
-/// there are gaps. This is a mutable struct: keep it in a field and never copy it.
+/// The sequence numbers received from one stream. The highest run (unbroken range) is stored inline. Earlier runs are allocated only if
+/// there are gaps: missing numbers between runs. This is a mutable struct: keep it in a field and never copy it.
 /// </summary>
 internal struct SequenceSet
 {
@@ -43,7 +43,7 @@ internal struct SequenceSet
         return true;
     }
 
-    /// <summary>Abandons the oldest gap.</summary>
+    /// <summary>Abandons the oldest gap, so that its numbers are rejected from now on.</summary>
     public void CloseOldestGap()
     {
         if (_earlier is { Count: > 0 } earlier)
@@ -51,8 +51,8 @@ internal struct SequenceSet
     }
 
     /// <summary>
-    /// Abandons gaps that are older than the retention time. The method regularly marks the highest number. Once the mark is older than the
-    /// retention time, so is everything below it. Call this with every added number.
+    /// Abandons gaps that are older than the retention time. The method regularly records the highest number as a checkpoint. Once the
+    /// checkpoint is older than the retention time, so is everything below it. Call this with every added number.
     /// </summary>
     public readonly void ExpireGaps(CoarseTime now, TimeSpan retention)
     {

@@ -21,7 +21,9 @@ internal sealed class StreamTable(RepairSettings settings)
     /// <summary>Whether a new stream has to wait until a known one has been silent for long enough.</summary>
     public bool IsFull => Count >= settings.MaxStreams;
 
-    /// <summary>The number of gaps over all streams. Callers that change a record must update it.</summary>
+    /// <summary>
+    /// The number of gaps (ranges of missing sequence numbers) over all streams. Callers that change a record must update it.
+    /// </summary>
     public int Gaps { get; set; }
 
     /// <summary>
@@ -158,9 +160,9 @@ internal struct StreamRecord
     public CoarseTime LastReceivedAt { get; private set; }
 
     /// <summary>
-    /// Checks whether a message is new, and records it if it is. A message is too old if its number is at or below the floor.
-    /// It is also too old if its origin created it more than the retention time before the newest message. The origin's clock
-    /// is used only for messages below the highest number received.
+    /// Checks whether a message is new, and records it if it is. A message is too old if its number is at or below
+    /// <see cref="SequenceSet.Floor"/>. It is also too old if its origin created it more than the retention time before the newest message.
+    /// The origin's clock is used only for messages below the highest number received.
     /// </summary>
     public MemoryVerdict Admit(EnvelopeBody body, CoarseTime now, TimeSpan retention)
     {
@@ -186,7 +188,7 @@ internal struct StreamRecord
 }
 
 /// <summary>An <see cref="Instant"/> in four bytes, in steps of 65.536 ms. It wraps around after nine years.</summary>
-/// <param name="Steps">The number of steps since the host's origin.</param>
+/// <param name="Steps">The number of steps since <see cref="Instant.Zero"/>.</param>
 internal readonly record struct CoarseTime(uint Steps)
 {
     private const int StepBits = 16;
