@@ -75,7 +75,7 @@ public sealed class Claim
     /// <summary>The SHA-256 over key, author and value. It is equal for claims that differ only in their expiry.</summary>
     internal PeerId Statement => KeyOf([.. Key.ToByteArray(), .. Author.ToByteArray(), .. Value.Span]);
 
-    /// <summary>Domain separation: nothing else that the key signs begins with these bytes.</summary>
+    /// <summary>The prefix of the signed bytes, for domain separation: nothing else that the author signs begins with it.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken claim v1\0"u8;
 
     /// <summary>Returns the key for a text: the SHA-256 of its UTF-8 bytes.</summary>

@@ -12,7 +12,10 @@ namespace HyperToken.Overlay.Claims;
 /// </summary>
 internal sealed class ClaimExchange : IPeerFeature
 {
-    /// <summary>The expiry is rounded down to whole seconds, and a little time passes between signing a claim and submitting it.</summary>
+    /// <summary>
+    /// How far a new claim may fall short of the minimum lifetime. The expiry is rounded down to whole seconds, and a little time passes
+    /// between signing a claim and submitting it.
+    /// </summary>
     private static readonly TimeSpan LifetimeTolerance = TimeSpan.FromSeconds(2);
 
     private readonly PeerId _self;
@@ -185,7 +188,7 @@ internal sealed class ClaimExchange : IPeerFeature
 
     public DateTimeOffset DateOf(Instant now) => now.ToDate(TimeOrigin);
 
-    /// <summary>The contacts or this peer's role have changed, so there may be new keepers.</summary>
+    /// <summary>Schedules a search for new keepers, because the contacts or this peer's role have changed.</summary>
     private void OnNeighboursChanged(Instant now)
     {
         if (_store.Count > 0)

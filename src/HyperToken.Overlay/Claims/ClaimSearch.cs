@@ -42,7 +42,9 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     /// <summary>The number of peers that were asked in lookups. The keepers are among them.</summary>
     public int Contacts { get; set; }
 
-    /// <summary>The request is sent along with the lookup's queries, so the search waits for the slowest keeper only once.</summary>
+    /// <summary>
+    /// The peers that get the request along with the lookup's queries, so that the search waits for the slowest keeper only once.
+    /// </summary>
     public override LookupRange Range =>
         new(radius, Claim is null ? new FindClaimsFrame(Request, Key) : new KeepClaimFrame(Request, Claim), PlanSet.Claims)
         {

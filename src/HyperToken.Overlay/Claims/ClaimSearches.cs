@@ -7,7 +7,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Claims;
 
-/// <summary>Queries keepers on behalf of the application. If this peer is a keeper itself, its own exchange responds too.</summary>
+/// <summary>
+/// Queries keepers on behalf of the application. If this peer is a keeper itself, its own <see cref="ClaimExchange"/> responds too.
+/// </summary>
 internal sealed class ClaimSearches(
     PeerId self, ClaimExchange exchange, KeeperRounds rounds, ConflictAnnouncer announcer, LookupStarter lookups, PeerCounters counters)
     : KeeperSearches<ClaimSearch>(lookups, LookupPurpose.Claim)

@@ -31,7 +31,8 @@ internal sealed class ClaimStore
     private readonly CheckBudget _neighbourBudget = new();
 
     /// <summary>
-    /// A larger budget for fetched claims, because a new keeper fetches all at once. A neighbour cannot spend it with unsolicited claims.
+    /// A larger budget of signature checks for fetched claims, because a new keeper fetches all at once. A neighbour cannot spend it with
+    /// unsolicited claims.
     /// </summary>
     private readonly CheckBudget _fetchBudget;
     private readonly CheckBudget _authorBudget;
@@ -212,7 +213,7 @@ internal sealed class ClaimStore
 /// <summary>The claims of one key: one, or two that contradict each other.</summary>
 internal readonly record struct KeptClaims(Claim[] Claims) : IKept<DateTimeOffset>
 {
-    /// <summary>Keepers compare tags all the time, so the tag is stored beside the key, and a comparison reads no claim.</summary>
+    /// <summary>Identifies the claims in digests. It is cached here, because keepers compare tags all the time.</summary>
     public ClaimTag Tag { get; } = Claims is [var only] ? only.Tag : ClaimTag.Conflict;
 
     public PeerId Key => Claims[0].Key;

@@ -48,7 +48,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         NextDeadline = Instant.Min(NextDeadline, now + SearchInterval);
     }
 
-    /// <summary>A peer that has restarted since its last digest may have lost its claims, so it counts as a newcomer.</summary>
+    /// <summary>Treats a peer that has restarted since its last digest as a newcomer, because it may have lost its claims.</summary>
     public void OnLinkOpened(Contact peer, Instant now)
     {
         if (!_compared.TryGetValue(peer.Id, out var last) || last.Sequence >= peer.Sequence)

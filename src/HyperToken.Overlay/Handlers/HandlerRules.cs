@@ -11,7 +11,9 @@ internal sealed record HandlerRules
     /// </summary>
     public int MaxUnconfirmed { get; init; } = 1;
 
-    /// <summary>Whether the subscriber rejects a group's messages unless their dispatcher keeps the order of their keys.</summary>
+    /// <summary>
+    /// Whether the subscriber rejects a group's messages unless their dispatcher keeps messages with the same ordering key in order.
+    /// </summary>
     public bool NeedsOrder { get; init; }
 
     /// <summary>The number of failed attempts after which a message is parked.</summary>
@@ -25,7 +27,10 @@ internal sealed record HandlerRules
     /// <summary>The time after which an attempt fails, or null for no time-out.</summary>
     public TimeSpan? Timeout { get; init; }
 
-    /// <summary>An actor may collect messages before it confirms them, and loses them silently if it crashes.</summary>
+    /// <summary>
+    /// Returns the rules for an actor. It may collect several messages before it confirms them. It needs a time-out, because it loses them
+    /// silently if it crashes.
+    /// </summary>
     public static HandlerRules OfActor(Log.LogSettings settings) =>
         new() { MaxUnconfirmed = settings.SubscriberWindow, Timeout = settings.ConfirmTimeout };
 

@@ -22,7 +22,7 @@ internal sealed class Job(HostRef id, HostRef content) : QueuedJob
     /// <summary>Whether the job also goes back to the dispatcher if it waits here for too long.</summary>
     public bool MayBeReassigned { get; init; }
 
-    /// <summary>Whether its dispatcher keeps the order of keys.</summary>
+    /// <summary>Whether its dispatcher keeps jobs with the same <see cref="QueuedJob.Key"/> in order.</summary>
     public bool IsOrdered { get; init; }
 
     /// <summary>Whether the message is marked as a possible duplicate: it may have been handled before it reached this worker.</summary>

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Handlers;
 
 /// <summary>
-/// Decides which job starts next: the oldest job whose retry delay is over and that has no unfinished predecessor with the same key. Each
-/// <see cref="Worker"/> and each group's dispatcher has such a queue.
+/// Decides which job starts next: the oldest job whose retry delay is over and that has no unfinished predecessor with the same ordering
+/// key. Each <see cref="Worker"/> and each group's dispatcher has such a queue.
 /// </summary>
 internal sealed class JobQueue<TJob>
     where TJob : QueuedJob

@@ -20,10 +20,13 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private readonly JobQueue<Job> _queue = new();
     private readonly Dictionary<HostRef, Job> _jobs = [];
 
-    /// <summary>The attempts that are open or running, oldest first.</summary>
+    /// <summary>The attempts that are open (without an outcome) or still running, oldest first.</summary>
     private readonly LinkedList<Attempt> _attempts = [];
 
-    /// <summary>A held attempt is open but has stopped running. A cancelled attempt counts while it still runs.</summary>
+    /// <summary>
+    /// The number of attempts in each state. A held attempt is open but has stopped running. A cancelled attempt counts while it still
+    /// runs.
+    /// </summary>
     private (int Open, int Running, int Held, int Cancelled) _counts;
 
     /// <summary>The moving average of the time from taking a message to confirming it.</summary>
@@ -212,7 +215,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         RestartTimeout(attempt, now);
         Cancel(attempt);
 
-        // A failure would let another member, or the next message with its key, run concurrently with this attempt.
+        // A failure would let another member, or the next message with its ordering key, run concurrently with this attempt.
         var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.Key is not null && attempt.Number >= rules.MaxAttempts);
         if (!attempt.IsRunning || !wouldFreeKey)
             FailOverdue(attempt, now);
@@ -313,7 +316,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         _counts.Cancelled += attempt is { IsCancelled: true, IsRunning: true } ? step : 0;
     }
 
-    /// <summary>The capacity is the sum of the messages that the subscriber holds, can handle concurrently, and prefetches.</summary>
+    /// <summary>
+    /// Reports <see cref="Capacity"/> if it has changed. It is the sum of the messages that the subscriber holds, can handle concurrently,
+    /// and prefetches.
+    /// </summary>
     private void ReportCapacity()
     {
         var free = rules.MaxRunning - _counts.Cancelled;

@@ -13,7 +13,10 @@ public sealed class NetworkSecret
 
     internal const int ProofBytes = HMACSHA256.HashSizeInBytes;
 
-    /// <summary>An eavesdropper can brute-force the secret offline from one handshake, so each guess must be expensive.</summary>
+    /// <summary>
+    /// The number of PBKDF2 iterations. An eavesdropper can brute-force the secret offline from one handshake, so each guess must be
+    /// expensive.
+    /// </summary>
     private const int Iterations = 100_000;
 
     private readonly (byte[] Key, string Fingerprint)[] _keys;

@@ -92,7 +92,7 @@ public sealed class Contact
     /// </summary>
     internal RegionId Region { get; private init; }
 
-    /// <summary>Domain separation: nothing else that the key signs begins with these bytes.</summary>
+    /// <summary>The prefix of the signed bytes, for domain separation: nothing else that the peer signs begins with it.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken contact v1\0"u8;
 
     /// <summary>Creates the next version of the record with another mode. Only the peer itself may call this.</summary>

@@ -42,7 +42,7 @@ public readonly struct Distance : IEquatable<Distance>, IComparable<Distance>
     public static bool operator >(in Distance left, in Distance right) => left.CompareTo(right) > 0;
 
     /// <summary>
-    /// Draws a random distance within one sub-prefix of a bucket. The highest set bit is <paramref name="bucket"/>, the
+    /// Draws a random distance within one sub-prefix (an equal part) of a bucket. The highest set bit is <paramref name="bucket"/>, the
     /// <paramref name="subPrefixBits"/> bits below it equal <paramref name="subPrefix"/>, and the rest are random.
     /// </summary>
     /// <param name="bucket">The bucket, 0 to 255.</param>

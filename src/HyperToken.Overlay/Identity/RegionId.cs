@@ -12,7 +12,7 @@ internal readonly record struct RegionId(uint Hash)
 
     public bool IsSet => Hash != 0;
 
-    /// <summary>Ignores case and surrounding spaces. An empty name gives no region.</summary>
+    /// <summary>Hashes a region's name, ignoring case and surrounding spaces. An empty name gives no region.</summary>
     public static RegionId Of(string? name)
     {
         if (string.IsNullOrWhiteSpace(name))

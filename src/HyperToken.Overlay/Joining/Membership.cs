@@ -100,7 +100,7 @@ internal sealed class Membership
         _nextTry = _refreshDue = Instant.Never;
     }
 
-    /// <summary>Runs a maintenance round: pings every contact, then fills thin parts of the table.</summary>
+    /// <summary>Runs a maintenance round: pings every contact, then fills the parts of the table that have too few contacts.</summary>
     public void Maintain(IPeerOutput output)
     {
         if (_activity == Activity.None)
@@ -225,7 +225,7 @@ internal sealed class Membership
         if (_fill is not { } fill)
             return;
 
-        // A regular refresh is not urgent, so it looks up one thin sub-prefix at a time.
+        // A regular refresh is not urgent, so it looks up one sparse part of a bucket at a time.
         var parallelism = _activity == Activity.Refresh ? 1 : _settings.RefreshParallelism;
         while (fill.Next(turn.Neighbours.Table, parallelism) is { } next)
         {

@@ -4,9 +4,10 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Overlay.Joining;
 
 /// <summary>
-/// Fills a routing table by lookups: first the peer's own id, then every thin sub-prefix of the farther buckets, then its own id again if
-/// that may find more. This follows Maymounkov and Mazières 2002, section 2.3, but looks up eight points per bucket instead of one. A
-/// bucket filled from a single point holds only the neighbours of that point, while broadcast trees need contacts in all parts of a bucket.
+/// Fills a routing table by lookups: first the peer's own id, then every thin sub-prefix (an eighth of a bucket, with too few contacts) of
+/// the farther buckets, then its own id again if that may find more. This follows Maymounkov and Mazières 2002, section 2.3, but looks up
+/// eight points per bucket instead of one. A bucket filled from a single point holds only the neighbours of that point, while broadcast
+/// trees need contacts in all parts of a bucket.
 /// </summary>
 internal sealed class TableFill
 {

@@ -95,7 +95,7 @@ internal struct LookupCandidate(Contact contact, ulong distance, byte depth)
 
     public CandidateState State { get; set; }
 
-    /// <summary>Whether the contact is queried even if the lookup knows enough closer ones.</summary>
+    /// <summary>Whether the contact is queried even if the lookup knows enough closer ones; see <see cref="LookupPaths"/>.</summary>
     public bool IsOnPath { get; set; }
 
     /// <summary>Whether the query was sent a second time.</summary>

@@ -39,7 +39,7 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         return count;
     }
 
-    /// <summary>For each key in a vector, counts the keys that are smaller and the keys that are equal.</summary>
+    /// <summary>For each sort key in a vector, counts the keys that are smaller and the keys that are equal.</summary>
     private static (Vector<long> Below, Vector<long> Equal) Rank(Vector<long> batch, ReadOnlySpan<long> keys)
     {
         var (below, equal) = (Vector<long>.Zero, Vector<long>.Zero);
@@ -53,7 +53,7 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         return (below, equal);
     }
 
-    /// <summary>Allocates the keys. The JIT would optimise the sorting loops less if they were in the same method.</summary>
+    /// <summary>Allocates the sort keys, and sorts. The JIT would optimise the sorting loops less if they were in this method.</summary>
     private int Sort(ReadOnlySpan<TableEntry> entries, Span<Contact> destination) =>
         entries.IsEmpty ? 0 : Sort(entries, stackalloc long[entries.Length + Vector<long>.Count], destination);
 

@@ -17,7 +17,7 @@ internal sealed class KBucket
     private int _count;
     private int _replacementCount;
 
-    /// <summary>Creates a bucket from the contacts of a view, which is never modified.</summary>
+    /// <summary>Creates a bucket from the contacts of a snapshot's array (see <see cref="View"/>), which is never modified.</summary>
     public KBucket(TableEntry[] view, Instant touched)
     {
         _entries = view;
@@ -100,7 +100,10 @@ internal sealed class KBucket
         return new FailedOutcome(entry.Contact, Promote(self, now));
     }
 
-    /// <summary>Marks a contact as a suspect. Returns false if it is not in the bucket or was a suspect before.</summary>
+    /// <summary>
+    /// Marks a contact as a suspect, which is skipped until it is seen again. Returns false if it is not in the bucket or was a suspect
+    /// before.
+    /// </summary>
     public bool Suspect(in PeerId id)
     {
         var index = IndexOf(_entries, _count, id);
@@ -157,8 +160,8 @@ internal sealed class KBucket
     }
 
     /// <summary>
-    /// Promotes the most recently seen newcomer from the sub-prefix with the fewest contacts, which keeps the bucket's contacts
-    /// spread evenly.
+    /// Promotes the most recently seen newcomer from the sub-prefix (an eighth of the bucket's id range) with the fewest contacts, which
+    /// keeps the bucket's contacts spread evenly.
     /// </summary>
     private Contact? Promote(in PeerId self, Instant now)
     {
@@ -251,7 +254,7 @@ public enum SeenOutcome
     /// <summary>Put into the replacement cache, because its bucket is full.</summary>
     Waiting,
 
-    /// <summary>Refused, because the table has enough contacts of the same network.</summary>
+    /// <summary>Refused, because the table has enough contacts of the same subnet or domain.</summary>
     Crowded,
 }
 

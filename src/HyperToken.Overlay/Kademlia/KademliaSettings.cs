@@ -77,20 +77,22 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// <summary>A contact seen within this time is not pinged when a newcomer finds its bucket full.</summary>
     public TimeSpan FreshFor { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The interval at which one dormant and one stale contact are pinged.</summary>
+    /// <summary>The interval at which one evicted contact and one contact that was not seen recently are pinged.</summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>A bucket that was not touched for this long is refreshed (Maymounkov and Mazières 2002, section 2.3).</summary>
+    /// <summary>
+    /// A bucket that has had no new contact and no refresh for this long is refreshed (Maymounkov and Mazières 2002, section 2.3).
+    /// </summary>
     public TimeSpan BucketRefresh { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// The minimum interval between snapshots that only update round trips. A snapshot is published at once when a contact is added,
-    /// evicted or suspected.
+    /// The minimum interval between snapshots of the routing table that only update round trips. A snapshot is published at once when a
+    /// contact is added, evicted or suspected.
     /// </summary>
     public TimeSpan SnapshotInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The number of bits that divide a bucket into sub-prefixes, here 8 of them. Refreshes and replacements spread contacts
+    /// The number of bits that divide a bucket's id range into 8 equal parts, its sub-prefixes. Refreshes and replacements spread contacts
     /// evenly over them.
     /// </summary>
     public const int SubPrefixBits = 3;
@@ -111,8 +113,8 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     public int AnswerSize => Math.Min(2 * K, byte.MaxValue);
 
     /// <summary>
-    /// Returns the number of contacts to request in a lookup of the given width. A refresh needs just a few: it takes any live
-    /// contacts, and asks one peer after another.
+    /// Returns the number of contacts to request in a lookup for the <paramref name="width"/> closest peers. A refresh needs just a few: it
+    /// takes any live contacts, and asks one peer after another.
     /// </summary>
     internal int WantedFor(int width) => width < K ? Math.Min(K, 3 * width) : AnswerSize;
 

@@ -30,7 +30,9 @@ internal sealed record LookupPace(TimeSpan RetryAfter, TimeSpan FailAfter, ulong
     /// <summary>The number of repeated queries with which a lookup tests whether silence means a lost frame or a dead contact.</summary>
     public const int TrialRepeats = 3;
 
-    /// <summary>Responses take a little longer than the average round trip.</summary>
+    /// <summary>
+    /// The factor from a measured time to a time-out, because responses take a little longer than the average round trip.
+    /// </summary>
     private const double Margin = 1.25;
 
     private const double IdSpace = 18446744073709551616.0;

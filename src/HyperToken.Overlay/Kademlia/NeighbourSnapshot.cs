@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// </summary>
 public sealed class NeighbourSnapshot : IBucketsByDepth
 {
-    // A bucket is null until it is first read, if the table has a source.
+    // A bucket is null until it is first read, if the table has an IBucketSource.
     private readonly TableEntry[]?[] _byDepth;
     private readonly IBucketSource? _source;
 
@@ -42,10 +42,10 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
         }
     }
 
-    /// <summary>Whether live contacts were rejected because of their network. Then even the nearest buckets may lack peers.</summary>
+    /// <summary>Whether live contacts were rejected by <see cref="NetworkLimits"/>. Then even the nearest buckets may lack peers.</summary>
     internal bool IsPartial { get; private init; }
 
-    /// <summary>The height below which the buckets contain the owner's nearest neighbours, all of which it knows.</summary>
+    /// <summary>The bucket index below which the buckets contain the owner's nearest neighbours, all of which it knows.</summary>
     /// <remarks>Every acknowledgement reads it, so it is cached. Threads that compute it at the same time write the same value.</remarks>
     internal int NearHeight => field > 0 ? field : field = FindNearHeight();
 
@@ -102,7 +102,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <summary>Whether the bucket for this id has capacity for another contact.</summary>
     public bool HasRoomFor(in PeerId id) => SizeAt(Self.DistanceTo(id).LeadingZeros) < K;
 
-    /// <summary>Whether the table has a contact with this id that is not a suspect.</summary>
+    /// <summary>Whether the table has a contact with this id whose last exchange did not fail.</summary>
     public bool Trusts(in PeerId id) => EntryOf(id) is { IsSuspect: false };
 
     /// <summary>Returns the contacts closest to an id in a new array, closest first.</summary>

@@ -2,7 +2,9 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Kademlia;
 
-/// <summary>Limits how many contacts of one network enter a routing table. The networks of known addresses are remembered.</summary>
+/// <summary>
+/// Limits how many contacts of one network (a subnet or domain) enter a routing table. The networks of known addresses are remembered.
+/// </summary>
 internal sealed class NetworkLimits(KademliaSettings settings)
 {
     private const int MaxAddresses = 4096;

@@ -80,8 +80,8 @@ public sealed class NodeLookup
     public Instant NextDeadline => EarliestDeadline();
 
     /// <summary>
-    /// The number of contacts remembered. It is bounded by <see cref="KademliaSettings.MaxCandidates"/> contacts still to
-    /// query, or by <see cref="KademliaSettings.NarrowCandidates"/> in a narrow lookup, plus those already queried.
+    /// The number of contacts remembered. It is bounded by <see cref="KademliaSettings.MaxCandidates"/> contacts still to query, or by
+    /// <see cref="KademliaSettings.NarrowCandidates"/> in a lookup of fewer than k contacts, plus those already queried.
     /// </summary>
     internal int CandidateCount => _candidates.Count;
 
@@ -219,7 +219,8 @@ public sealed class NodeLookup
     /// </summary>
     private int FirstPending(Func<CandidateState, bool> wanted, bool skipsLate = false, int spares = 0)
     {
-        // With spares, a contact that has not answered is weighted by the probability that it is alive: width ÷ (width + spares).
+        // With LookupPace.Spares, a contact that has not answered is weighted by the probability that it is alive: width ÷ (width +
+        // spares).
         var (live, fullWeight) = (0, _width + spares);
         for (var i = 0; i < _candidates.Count && live < _width * fullWeight; i++)
         {

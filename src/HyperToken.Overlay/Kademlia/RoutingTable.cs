@@ -34,9 +34,9 @@ public sealed class RoutingTable : IBucketsByDepth
     }
 
     /// <summary>Restores a table from a snapshot. Each bucket is copied when it first changes.</summary>
-    /// <param name="snapshot">The contacts to restore, suspects included.</param>
+    /// <param name="snapshot">The contacts to restore, including those whose last exchange failed.</param>
     /// <param name="settings">The size of a bucket, and further limits.</param>
-    /// <param name="now">The current time. All buckets count as touched now.</param>
+    /// <param name="now">The current time. All buckets count as refreshed now.</param>
     public RoutingTable(NeighbourSnapshot snapshot, KademliaSettings settings, Instant now)
         : this(snapshot?.Self ?? throw new ArgumentNullException(nameof(snapshot)), settings)
     {
@@ -48,7 +48,10 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <summary>The id of the peer that owns the table.</summary>
     public PeerId Self { get; }
 
-    /// <summary>The address of the peer that owns the table. Contacts of the same network are not limited.</summary>
+    /// <summary>
+    /// The address of the peer that owns the table. Its subnet or domain is exempt from <see cref="KademliaSettings.MaxPerNetwork"/> and
+    /// the limit per bucket.
+    /// </summary>
     public string OwnAddress
     {
         get => _limits.OwnAddress;

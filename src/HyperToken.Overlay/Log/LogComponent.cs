@@ -18,7 +18,7 @@ internal sealed class LogComponent : INodeComponent
     /// <summary>A reader yields after this many entries, so that a long replay does not block other work.</summary>
     public const int EntriesPerTurn = 64;
 
-    /// <summary>The interval of housekeeping, which expires old state and polls the partners.</summary>
+    /// <summary>The interval of housekeeping, which expires old state and polls the partners (see <see cref="LogPartners"/>).</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly LogContext _context;
@@ -91,7 +91,7 @@ internal sealed class LogComponent : INodeComponent
 
     public Instant NextDeadline { get; private set; }
 
-    /// <summary>A log that only responds to other logs needs no partners.</summary>
+    /// <summary>Whether this log has to query other logs, and does not only respond to them.</summary>
     private bool NeedsPartners =>
         _file is not null || _subscriptions.All.Count > 0 || _cursors.All.Count > 0 || _copies.NextDeadline != Instant.Never;
 

@@ -34,7 +34,7 @@ internal sealed record LogContext(Contact Self, string Member, LogSettings Setti
     /// </summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>Signs the messages that the peer has published unsigned in a closed cluster.</summary>
+    /// <summary>Signs the messages that the peer has published unsigned in a <see cref="Broadcast.Signatures.ClosedCluster"/>.</summary>
     public MessageSigner? Signer { get; init; }
 
     public LogCounters Counters { get; } = new();
@@ -62,6 +62,6 @@ internal static class StreamBytes
         return ByteString.CopyFrom(bytes);
     }
 
-    /// <summary><see cref="LogFrame"/> has checked the length.</summary>
+    /// <summary>Parses a stream's id. <see cref="LogFrame"/> has checked the length.</summary>
     public static StreamId ToStream(this ByteString bytes) => StreamId.Read(bytes.Span);
 }

@@ -24,15 +24,15 @@ internal sealed class LogFeed
         for (var i = 0; i < memory.Window.Count; i++)
             _fresh.Add(memory.Window[i]);
 
-        // The messages may be evicted before the next update, and archived messages would then lose their bytes.
+        // Restore the messages' bytes now: an archived message loses them if it is evicted before the next update.
         _fresh.ForEach(static held => held.Restore());
         _evicted = [.. FindEvicted(now)];
         memory.NewForLog = _fresh;
     }
 
     /// <summary>
-    /// Takes the broadcasts that have arrived since the last call, which may be <see cref="LogUpdate.None"/>. Call it between the peer's
-    /// turns.
+    /// Takes the broadcasts that have arrived since the last call, which may be <see cref="LogUpdate.None"/>. Call it only while the peer
+    /// is not handling an input.
     /// </summary>
     public LogUpdate Take()
     {

@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 /// <param name="self">The peer.</param>
 /// <param name="feed">The peer's broadcasts.</param>
-/// <param name="unsent">The peer's memory if the log has a file, so that commits can pace the packs. Otherwise null.</param>
+/// <param name="unsent">The peer's memory if the log has a file, so that packs can be sized to share a commit. Otherwise null.</param>
 /// <param name="output">Receives the signals for the log.</param>
 internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsent, INodeOutput output)
 {
@@ -54,7 +54,10 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
             Send(new LogFrameArrived(from, frame, bytes + Overhead));
     }
 
-    /// <summary>Begins a publisher's wait. Call it in the turn in which the message gets its sequence number.</summary>
+    /// <summary>
+    /// Registers a publisher that waits until its message is on disk. Call it in the <see cref="Overlay.Peer.Turn"/> in which the message
+    /// gets its sequence number.
+    /// </summary>
     public void AwaitDisk(DiskWait wait)
     {
         _waits.Add(wait);
@@ -83,7 +86,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
         _waits = [];
     }
 
-    /// <summary>Never drops this peer's own messages, because no other copy may exist.</summary>
+    /// <summary>Drops other peers' messages from an update. This peer's own messages stay, because no other copy may exist.</summary>
     private LogUpdate DropOthers(LogUpdate update)
     {
         var own = update.Envelopes.Where(each => each.Entry.Envelopes().First().OpenAll()[0].Origin == self).ToArray();

@@ -17,7 +17,7 @@ internal sealed record LogReport(
 }
 
 /// <summary>How far a named subscription is behind.</summary>
-/// <param name="Topic">Its topic, or empty for a peer's handler.</param>
+/// <param name="Topic">Its topic, or empty if it subscribes to the application's broadcasts.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="State">Whether it is running, or what it is waiting for.</param>
 /// <param name="Behind">
@@ -59,7 +59,7 @@ internal sealed record SubscriptionReport(
 /// <param name="For">How long it has waited.</param>
 internal sealed record StuckMessage(ulong Id, TimeSpan For);
 
-/// <summary>The numeric values must match status.proto.</summary>
+/// <summary>Whether a subscription runs, or why not. The numeric values must match status.proto.</summary>
 internal enum SubscriptionState
 {
     Running,

@@ -13,7 +13,7 @@ internal sealed record LogSettings
 
     public string NodeName { get; init; } = "";
 
-    /// <summary>Null unless the user has set it.</summary>
+    /// <summary>The user's limit on a subscription's unconfirmed messages, or null if none is set.</summary>
     public int? MaxUnconfirmed { get; init; }
 
     /// <summary>The maximum number of unconfirmed messages of an actor or a stream.</summary>
@@ -25,6 +25,6 @@ internal sealed record LogSettings
 
     public int ReplayBytesPerSecond { get; init; } = 16 << 20;
 
-    /// <summary>A stream is remembered for longer than its messages are kept, so that their loss can be reported.</summary>
+    /// <summary>How long a stream is remembered: longer than its messages are kept, so that their loss can be reported.</summary>
     public TimeSpan RememberFor => KeepFor + TimeSpan.FromDays(1);
 }

@@ -8,7 +8,9 @@ namespace HyperToken.Overlay.Log;
 /// <summary>An input that counts against the bound of the log's mailbox, until <see cref="LogInputRead"/> releases its bytes.</summary>
 internal abstract record LogInput(long Bytes) : NodeSignal;
 
-/// <summary>The broadcasts of one turn of the peer, and the publishers that wait until their messages are on disk.</summary>
+/// <summary>
+/// The broadcasts of one <see cref="Overlay.Peer.Turn"/> of the peer, and the publishers that wait until their messages are on disk.
+/// </summary>
 internal sealed record BroadcastsKept(LogUpdate Update, IReadOnlyList<DiskWait> Waits, long Bytes) : LogInput(Bytes);
 
 internal sealed record LogFrameArrived(PeerId From, LogFrame Frame, long Bytes) : LogInput(Bytes);
@@ -36,7 +38,10 @@ internal sealed record ConnectToMember(string Node) : NodeSignal;
 
 internal sealed record MemberHasNoPeer(string Node) : NodeSignal;
 
-/// <summary>Looks up the peers closest to an id. The response is <see cref="DirectoryFound"/>.</summary>
+/// <summary>
+/// Looks up the peers closest to an id, which serve as the directory of <see cref="LogPartners"/>. The response is
+/// <see cref="DirectoryFound"/>.
+/// </summary>
 internal sealed record FindDirectory(PeerId Target) : NodeSignal;
 
 internal sealed record DirectoryFound(IReadOnlyList<Contact> Closest) : NodeSignal;

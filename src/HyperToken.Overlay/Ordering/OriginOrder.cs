@@ -54,7 +54,7 @@ internal sealed class OriginOrder<TItem>
     /// <summary>The time at which the next gap is skipped.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Whether the first message received from an incarnation waits for earlier ones.</summary>
+    /// <summary>Whether the first message received from an incarnation (one run of an origin) waits for earlier ones.</summary>
     private bool WaitsForEarlier => _settleTime > TimeSpan.Zero;
 
     /// <summary>Adds a message that has arrived for the first time.</summary>
@@ -160,7 +160,7 @@ internal sealed class OriginOrder<TItem>
     }
 
     /// <summary>
-    /// Starts the stream immediately at sequence number 1. Otherwise restarts the settle time for each new lowest sequence number.
+    /// Decides where a new origin's messages begin. Sequence number 1 begins at once. Any other new lowest number restarts the settle time.
     /// </summary>
     private void Settle(Stream stream, ulong sequence, Instant now)
     {
@@ -233,7 +233,7 @@ internal sealed class OriginOrder<TItem>
 
     private sealed class Stream
     {
-        /// <summary>Sequence numbers start at 1.</summary>
+        /// <summary>The value of <see cref="Next"/> before counting starts. Sequence numbers start at 1.</summary>
         public const ulong NotBegun = 0;
 
         private Instant _beginsAt = Instant.Never;

@@ -8,8 +8,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Records;
 
 /// <summary>
-/// Finds the supernodes of a leaf through its locate record. Every received record is verified. If an honest peer could not have stored a
-/// record, the link to its sender is closed.
+/// Finds the supernodes of a leaf through its <see cref="LocateRecord"/>. Every received record is verified. If an honest peer could not
+/// have stored a record, the link to its sender is closed.
 /// </summary>
 internal sealed class LeafLocator : KeeperSearches<LocateSearch>
 {
@@ -39,7 +39,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
             : located?.Supernodes;
     }
 
-    /// <summary>Starts a search for a leaf, or joins a running one. The result goes to <c>onLocated</c> in a later turn.</summary>
+    /// <summary>Starts a search for a leaf, or joins a running one. The result goes to <c>onLocated</c> later.</summary>
     /// <returns>False if too many searches are running.</returns>
     public bool Search(in PeerId leaf, Turn turn) =>
         Begin(leaf, turn) is not null;

@@ -7,14 +7,14 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Records;
 
 /// <summary>
-/// Publishes a leaf's locate record: stores it at the supernodes closest to the leaf's id. It does so shortly after the
-/// attachments have changed, so that several quick changes need only one record, and renews the record after half of its life.
+/// Publishes a leaf's <see cref="LocateRecord"/>: stores it at the supernodes closest to the leaf's id. It does so shortly after the leaf's
+/// supernodes have changed, so that several quick changes need only one record, and renews the record after half of its life.
 /// </summary>
 internal sealed class LocatePublisher
 {
     /// <summary>
-    /// The amount to raise the sequence number by if peers already store a higher one. That happens if an earlier start had a
-    /// higher incarnation.
+    /// The amount to raise the sequence number by if peers already store a higher one. That happens if an earlier start had a higher
+    /// incarnation (the number that identifies a run of the peer).
     /// </summary>
     private const ulong SequenceJump = 1 << 20;
 

@@ -28,7 +28,7 @@ internal sealed class LocateRecord
     /// <summary>The leaf's plans and capabilities. They are repeated here because only its supernodes know its contact record.</summary>
     public PlanSet Plans { get; }
 
-    /// <summary>Creates a leaf's record. If the addresses are too long to fit, the last standbys are left out.</summary>
+    /// <summary>Creates a leaf's record. If the addresses are too long to fit, the last supernodes are left out.</summary>
     /// <param name="leaf">The leaf that the record belongs to.</param>
     /// <param name="supernodes">
     /// The leaf's supernodes, the primary first: 1 to <see cref="MaxSupernodes"/> different ones, without the leaf itself.

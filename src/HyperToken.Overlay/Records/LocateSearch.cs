@@ -46,7 +46,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
 
     /// <summary>
-    /// Takes the target's plans from a keeper's contacts. The target is among them if it is a server that missed the lookup's query.
+    /// Takes the target's plans from a keeper's contacts. The target is among them if it is not a leaf, and missed the lookup's query.
     /// </summary>
     public void OnContacts(IReadOnlyList<Contact> known) => _plans = known.FirstOrDefault(contact => contact.Id == Key)?.Plans ?? _plans;
 

@@ -7,8 +7,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Records;
 
 /// <summary>
-/// A peer's feature for records. It stores the records of other peers, publishes its own record while the peer is a leaf, and uses records
-/// to find leaves.
+/// A peer's feature for records (see <see cref="SignedRecord"/>). It stores the records of other peers, publishes its own record while the
+/// peer is a leaf, and uses records to find leaves.
 /// </summary>
 internal sealed class RecordExchange : IPeerFeature
 {
@@ -71,7 +71,9 @@ internal sealed class RecordExchange : IPeerFeature
         return number;
     }
 
-    /// <summary>Applies a change of strategy. With <see cref="RoutingStrategy.Hybrid"/>, a leaf publishes its attachments.</summary>
+    /// <summary>
+    /// Applies a change of strategy. With <see cref="RoutingStrategy.Hybrid"/>, a leaf publishes a record of its supernodes.
+    /// </summary>
     public void OnStrategyChanged(RoutingStrategy strategy, RoleSnapshot? role, Instant now)
     {
         _publishes = strategy == RoutingStrategy.Hybrid;

@@ -76,7 +76,7 @@ public sealed class SignedRecord
 
     internal uint TimeToLiveMillis { get; }
 
-    /// <summary>Domain separation: nothing else that the key signs begins with these bytes.</summary>
+    /// <summary>The prefix of the signed bytes, for domain separation: nothing else that the owner signs begins with it.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken record v1\0"u8;
 
     /// <summary>Creates a record and signs it.</summary>
@@ -140,8 +140,8 @@ public sealed class SignedRecord
     }
 
     /// <summary>
-    /// The bytes that are signed: domain, kind (1 byte), key (32), sequence (8), time to live in milliseconds (4), and the
-    /// content. The key stands for the public key, because it is its hash.
+    /// The bytes that are signed: domain, kind (1 byte), key (32), sequence (8), time to live in milliseconds (4), and the content. The
+    /// public key is left out, because <see cref="Key"/> is its hash.
     /// </summary>
     internal byte[] SignedBytes()
     {

@@ -12,7 +12,10 @@ public sealed class MissingPeers
     private const int MaxRemembered = 1_000;
     private static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 
-    /// <summary>After a goodbye, the link closes and the contact is evicted. Within this time, neither counts as a loss.</summary>
+    /// <summary>
+    /// After a goodbye (a peer's notice of its graceful shutdown), the link closes and the contact is evicted. Within this time, neither
+    /// counts as a loss.
+    /// </summary>
     private static readonly TimeSpan LeaveGracePeriod = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<PeerId, KnownPeer> _known = [];
@@ -157,12 +160,12 @@ public sealed class MissingPeers
 
         public Instant SeenAt { get; set; } = seenAt;
 
-        /// <summary>Null unless it has answered.</summary>
+        /// <summary>The name from its last status response, or null if it has not responded.</summary>
         public string? Name { get; init; }
 
         public Instant AnsweredAt { get; init; }
 
-        /// <summary>Null unless it is a lost neighbour.</summary>
+        /// <summary>Its address if it is a lost neighbour, otherwise null.</summary>
         public string? LostAddress { get; set; }
 
         public Instant LeavingUntil { get; set; }

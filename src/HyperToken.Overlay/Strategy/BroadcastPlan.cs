@@ -12,7 +12,7 @@ public enum BroadcastPlan : byte
     /// <summary>Gossip: each peer forwards a new message to k contacts from different buckets, until the time to live is spent.</summary>
     Epidemic = 2,
 
-    /// <summary>Tree: each receiver serves its buckets below a given height, and every payload is acknowledged.</summary>
+    /// <summary>Tree: each receiver forwards to one subtree, its buckets below a given index, and every payload is acknowledged.</summary>
     Tree = 3,
 
     /// <summary>Leaves send their messages to a supernode. Among supernodes the tree plan applies.</summary>

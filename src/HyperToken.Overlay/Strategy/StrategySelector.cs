@@ -6,9 +6,9 @@ namespace HyperToken.Overlay.Strategy;
 /// </summary>
 /// <remarks>
 /// Hysteresis keeps the strategy stable. A threshold is crossed upwards only if the size exceeds it by the margin in
-/// <see cref="AutoSettings.Hysteresis"/>, and downwards only if the size falls below it by the same margin. An exact count
-/// needs no margin upwards. A network whose size oscillates around a threshold therefore changes only once. After a change, the
-/// strategy stays for the dwell time.
+/// <see cref="AutoSettings.Hysteresis"/>, and downwards only if the size falls below it by the same margin. An exact count needs no margin
+/// upwards. A network whose size oscillates around a threshold therefore changes only once. After a change, the strategy stays for the
+/// dwell time, <see cref="AutoSettings.Dwell"/>.
 /// </remarks>
 internal sealed class StrategySelector
 {

@@ -4,7 +4,9 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Hands objects to the subscribers of a node. These are calls and not signals, because they run once per object.</summary>
+/// <summary>
+/// Hands published objects to the subscribers of a node. These are calls and not signals, because they run once per object.
+/// </summary>
 internal interface ITopicOutput
 {
     /// <summary>Hands over an object from another node.</summary>

@@ -6,7 +6,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Describes a delayed broadcast of a selective topic's object. The publisher sends it when it learns that a log wants the topic.
+/// Describes the delayed broadcast of an object that was first sent only to nodes with subscribers (a selective topic). The publisher
+/// broadcasts it when it learns that a log wants the topic.
 /// </summary>
 /// <param name="Delay">The age of the object at the time of its broadcast.</param>
 /// <param name="Dropped">

@@ -8,7 +8,7 @@ internal static class LoggedTopic
 {
     public static string OfPattern(string pattern) => $"\n{pattern}";
 
-    /// <summary>Returns null if it is a single topic.</summary>
+    /// <summary>Returns the pattern that a topic stands for, or null if it is a single topic.</summary>
     public static string? PatternOf(string topic) => topic is ['\n', .. var pattern] && HasWildcard(pattern) ? pattern : null;
 
     /// <summary>Returns the topic or the pattern as the user wrote it.</summary>

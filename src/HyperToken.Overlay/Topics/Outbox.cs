@@ -5,8 +5,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Sends this node's messages of selective topics, and retains them for a while. A new registration takes time to arrive, especially across
-/// a partition. When it arrives, its node is sent the messages published in the meantime.
+/// Sends this node's messages of selective topics, which go only to nodes with subscribers, and retains them for a while. A new
+/// <see cref="Registration"/> takes time to arrive, especially across a partition. When it arrives, its node is sent the messages published
+/// in the meantime.
 /// </summary>
 /// <remarks>
 /// A newly discovered log may have been offline for a long time, and all nodes that knew of it may have restarted. So that log is sent all

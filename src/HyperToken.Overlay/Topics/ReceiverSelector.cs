@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Chooses the nodes that get a message for registered actors or for queues, and sends it to them.</summary>
+/// <summary>
+/// Chooses the nodes that get a message for registered actors or for queues (DistributedPubSub's groups), and sends it to them.
+/// </summary>
 internal sealed class ReceiverSelector(TopicContext context, SessionTable sessions, Registry registry)
 {
     private long _turn;
@@ -86,7 +88,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
     }
 }
 
-/// <summary>The receivers of an object that continuesly to the nodes that listen.</summary>
+/// <summary>The receivers of an object that goes only to the nodes with subscribers.</summary>
 internal enum TopicRoute
 {
     Topic,

@@ -2,7 +2,7 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>An object of this node that continuesly to the nodes that listen.</summary>
+/// <summary>An object of this node that goes only to the nodes with subscribers.</summary>
 /// <param name="Route">Chooses its receivers.</param>
 /// <param name="Name">The topic, or the name of the actors.</param>
 /// <param name="Payload">The object for other nodes.</param>
@@ -21,7 +21,7 @@ internal readonly record struct RoutedObject(
 internal sealed record RoutePart(bool IsThisNode)
 {
     /// <summary>
-    /// The names and queues for which one receiver already has the object, so that no second receiver gets it. Both parts share this set.
+    /// The registrations for which one receiver already has the object, so that no second receiver gets it. Both parts share this set.
     /// </summary>
     public HashSet<Registration> Served { get; } = [];
 

@@ -12,7 +12,9 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class TopicComponent : INodeComponent, IRouterOutput
 {
-    /// <summary>The maximum number of broadcasts of selective topics that may wait for the peer before more are added.</summary>
+    /// <summary>
+    /// The maximum number of <see cref="BroadcastObject"/> signals that may wait for the peer. At this limit, publishers wait.
+    /// </summary>
     private const int MaxOpenBroadcasts = 1024;
 
     private readonly TopicContext _context;
@@ -66,7 +68,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _context.Now = now;
         switch (signal)
         {
-            // Broadcast objects are the most frequent inputs, and need no turn of the router.
+            // Broadcast objects are the most frequent inputs, and do not involve the router.
             case BroadcastsReceived received:
                 OnBroadcasts(received);
                 return;

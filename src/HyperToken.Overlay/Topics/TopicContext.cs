@@ -20,7 +20,7 @@ internal sealed record TopicContext(Contact Contact, TopicNode Self, PeerSetting
 
     public TopicCounters Counters { get; } = new();
 
-    /// <summary>Selective topics are kept and repaired within the same limits as broadcasts.</summary>
+    /// <summary>The retention limits of broadcasts. They also apply to selective topics, which go only to nodes with subscribers.</summary>
     public RepairSettings Repair => Peer.Broadcast.Repair;
 
     public void Drop(int count, string subject, string message)

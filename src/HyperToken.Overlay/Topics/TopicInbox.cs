@@ -109,7 +109,7 @@ public sealed class TopicInbox
             .OfType<TopicMessage>();
     }
 
-    /// <summary>Null is a placeholder for a broadcast that carries no topic message.</summary>
+    /// <summary>Delivers a message whose turn has come. Null is a placeholder for a broadcast that carries no topic message.</summary>
     private void Release(TopicMessage? message)
     {
         if (message is null)

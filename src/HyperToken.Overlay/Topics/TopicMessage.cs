@@ -16,13 +16,16 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>The type of the broadcasts that carry such messages. Relays do not pass them to their clients.</summary>
     public const string MessageType = "hypertoken:topic";
 
-    /// <summary>Whether subscribers get it through a session. Its broadcast, if there is one, is for logs and older peers.</summary>
+    /// <summary>
+    /// Whether it goes only to nodes with subscribers, through a <see cref="Session"/>. Its broadcast, if there is one, is for logs and
+    /// older peers.
+    /// </summary>
     internal bool IsSelective { get; init; }
 
     /// <summary>The trace context of the publishing span, or empty.</summary>
     internal string TraceParent { get; init; } = "";
 
-    /// <summary>The default if the publisher runs an earlier version.</summary>
+    /// <summary>The object's id and publication time, or the default if the publisher runs an earlier version.</summary>
     internal ObjectStamp Stamp { get; init; }
 
     /// <summary>The payload of the broadcast.</summary>
@@ -42,7 +45,9 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         return broadcast is { Type: MessageType, ClientId: null } ? TryRead(broadcast.Payload.Span) : null;
     }
 
-    /// <summary>Reads a broadcast for the subscribers of this node, which receive selective topics through sessions instead.</summary>
+    /// <summary>
+    /// Reads a broadcast for this node's subscribers. Returns null for a selective topic, which they get through a session.
+    /// </summary>
     internal static TopicMessage? TryReadForSubscribers(EnvelopeBody broadcast) =>
         TryRead(broadcast) is { IsSelective: false } message ? message : null;
 

@@ -12,7 +12,7 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class TopicRouter : ISessionHandler
 {
     /// <summary>
-    /// How long a member of a cluster waits for its first session, before it concludes that no other member uses sessions.
+    /// How long a member of a cluster waits for its first <see cref="Session"/>, before it concludes that no other member uses sessions.
     /// </summary>
     private static readonly TimeSpan FirstSessionTimeout = TimeSpan.FromSeconds(5);
 
@@ -114,7 +114,8 @@ internal sealed class TopicRouter : ISessionHandler
     }
 
     /// <summary>
-    /// Greets a node that has broadcast a selective topic. If only older peers lie between the two, no node has introduced them.
+    /// Opens a session with a node that has broadcast a selective topic. If only older peers lie between the two, no node has introduced
+    /// them.
     /// </summary>
     public void OnSelectiveBroadcast(PeerId origin)
     {
@@ -148,7 +149,10 @@ internal sealed class TopicRouter : ISessionHandler
                 new Registration(RegistrationKind.File, Registry.AllTopics, Label: "patterns"), Math.Min(1, _loggedPatterns.Count));
     }
 
-    /// <summary>Begins a sync, and returns its number. Without sessions there is nothing to wait for, and the number is 0.</summary>
+    /// <summary>
+    /// Begins a sync (see <see cref="RegistryExchange"/>), and returns its number. Without sessions there is nothing to wait for, and the
+    /// number is 0.
+    /// </summary>
     public ulong Sync() => IsStarted && !_hasLeft ? _exchange.Sync() : 0;
 
     /// <summary>Whether all responsive nodes know this node's registrations up to a sync, and this node knows theirs.</summary>
@@ -159,7 +163,8 @@ internal sealed class TopicRouter : ISessionHandler
         _outbox.Publish(topic, payload, isBroadcastAnyway);
 
     /// <summary>
-    /// Whether any node subscribes to a topic. Queues do not count, because they receive only messages addressed to them.
+    /// Whether any node subscribes to a topic. Queues (DistributedPubSub's groups) do not count, because they receive only messages
+    /// addressed to them.
     /// </summary>
     public bool HasSubscribers(string topic) => Registry.SubscribersOf(topic).Any(each => each.Registration.Kind != RegistrationKind.Queue);
 
@@ -252,7 +257,7 @@ internal sealed class TopicRouter : ISessionHandler
     private void RegisterOlderPeers() =>
         Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), Math.Min(1, _olderPeers.Count));
 
-    /// <summary>Items of later versions are skipped.</summary>
+    /// <summary>Handles an item from a session. Items of later versions are skipped.</summary>
     private void OnItem(TopicNode from, SessionItem? item)
     {
         switch (item)

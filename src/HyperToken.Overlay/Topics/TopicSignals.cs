@@ -7,7 +7,7 @@ using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>The broadcasts of any type that the peer received in one turn.</summary>
+/// <summary>The broadcasts of any type that the peer received in one <see cref="Overlay.Peer.Turn"/>.</summary>
 internal sealed record BroadcastsReceived(List<EnvelopeBody> Messages) : NodeSignal;
 
 /// <summary>An object of this node is on its way, so the node's own subscribers get it now.</summary>
@@ -18,7 +18,10 @@ internal sealed record PacketArrived(PeerId From, SessionPacket Packet) : NodeSi
 /// <summary>Sends a packet over a link, or through other peers if there is none. It may get lost.</summary>
 internal sealed record SendPacket(PeerId To, SessionPacket Packet, HostRef Link) : NodeSignal;
 
-/// <summary>Broadcasts an object of a selective topic, for logs and older peers. The peer sends the receipt when it has done so.</summary>
+/// <summary>
+/// Broadcasts an object that otherwise goes only to nodes with subscribers, because logs or older peers need it. The peer sends the receipt
+/// when it has done so.
+/// </summary>
 internal sealed record BroadcastObject(ReadOnlyMemory<byte> Payload, BroadcastsTaken? Receipt) : NodeSignal;
 
 /// <summary>The peer has taken this many <see cref="BroadcastObject"/> signals in total.</summary>
@@ -36,7 +39,7 @@ internal sealed record TopicsReported(TopicCounters Counters) : NodeSignal;
 
 internal abstract record TopicRequest : NodeRequest;
 
-/// <summary>Answered when the other nodes know of the subscriber, and its group has begun if it has one.</summary>
+/// <summary>Adds a subscriber. Answered when the other nodes know of the subscriber, and its group has begun if it has one.</summary>
 internal sealed record AddSubscriber(Registration To, HostRef Subscriber) : TopicRequest
 {
     /// <summary>Whether the subscriber receives objects without waiting for earlier ones.</summary>
@@ -51,11 +54,16 @@ internal sealed record AddSubscriber(Registration To, HostRef Subscriber) : Topi
     /// <summary>For a member: whether it supplies the keys by which its group is ordered.</summary>
     public bool IsOrdered { get; init; }
 
-    /// <summary>Subscribers of topics and patterns do not start the router. They wait until a publisher greets their node.</summary>
+    /// <summary>
+    /// Whether the request starts the <see cref="TopicRouter"/>. Subscribers of topics and patterns instead wait until a publisher opens a
+    /// session with their node.
+    /// </summary>
     public bool StartsRouter => To.Kind is not (RegistrationKind.Topic or RegistrationKind.Pattern or RegistrationKind.Named);
 }
 
-/// <summary>Answered when no more messages will be delivered. A member of a group first has a moment to confirm its messages.</summary>
+/// <summary>
+/// Removes a subscriber. Answered when no more messages will be delivered. A member of a group first has a moment to confirm its messages.
+/// </summary>
 internal sealed record RemoveSubscriber(Registration From, HostRef Subscriber) : TopicRequest;
 
 /// <summary>Ends all subscriptions of a subscriber that has stopped.</summary>
@@ -70,13 +78,17 @@ internal sealed record SetCapacity(Registration Member, int Capacity) : TopicReq
 /// <summary>Starts the router, because an object is waiting to be routed.</summary>
 internal sealed record StartRouter : TopicRequest;
 
-/// <summary>Answered with an array of <see cref="ListenerInfo"/>: those of one topic, or all.</summary>
+/// <summary>Lists the subscribers of one topic, or of all. Answered with an array of <see cref="ListenerInfo"/>.</summary>
 internal sealed record ListListeners(string? Topic, bool IsOfThisNode = false) : TopicRequest;
 
-/// <summary>Answered when this node's members have finished their messages, and other nodes can take over its groups.</summary>
+/// <summary>
+/// Removes this node from all groups. Answered when this node's members have finished their messages, and other nodes can take over its
+/// groups.
+/// </summary>
 internal sealed record LeaveGroups : TopicRequest;
 
 /// <summary>
-/// Answered after the sessions are closed. They close when the other nodes have acknowledged everything, or at the deadline.
+/// Shuts this node's topics down. Answered after the sessions are closed. They close when the other nodes have acknowledged everything, or
+/// at the deadline.
 /// </summary>
 internal sealed record LeaveTopics(Instant Deadline) : TopicRequest;

@@ -8,7 +8,8 @@ using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 namespace HyperToken.Overlay.Wire;
 
 /// <summary>
-/// Encodes and decodes frames. Byte 0 is the version, byte 1 the <see cref="FrameKind"/>. Numbers are big-endian.
+/// Encodes and decodes frames. Byte 0 is the version, byte 1 the <see cref="FrameKind"/>. Numbers are big-endian. The table gives each
+/// field's length in bytes.
 /// <list type="table">
 /// <item><term>Ping, Pong</term><description>request 8: 10 bytes</description></item>
 /// <item><term>Broadcast</term><description>the header of <see cref="HopHeaderCodec"/>, then the envelope</description></item>
@@ -163,7 +164,7 @@ public static class FrameCodec
     }
 
     /// <summary>Decodes a frame. It never throws on invalid input.</summary>
-    /// <param name="encoded">The bytes. A frame from a stream has all of them in its head.</param>
+    /// <param name="encoded">The bytes. A frame from a socket has all of them in <see cref="EncodedFrame.Head"/>.</param>
     /// <param name="maxFrameBytes">The maximum length. Longer frames are rejected.</param>
     /// <param name="frame">The frame, if the result is <see cref="FrameError.None"/>.</param>
     public static FrameError TryDecode(in EncodedFrame encoded, int maxFrameBytes, out Frame? frame)
@@ -367,7 +368,7 @@ public static class FrameCodec
         return error;
     }
 
-    /// <summary>The envelope follows the header, or is in the tail if sender and receiver share memory.</summary>
+    /// <summary>Returns a frame's envelope. It follows the header, or is in the tail if sender and receiver share memory.</summary>
     private static Envelope EnvelopeOf(in EncodedFrame encoded, int headerBytes) =>
         encoded.Envelope ?? Envelope.FromWire(encoded.Head.Length > headerBytes ? encoded.Head[headerBytes..] : encoded.Tail);
 

@@ -43,7 +43,7 @@ public enum FrameKind : byte
     /// <summary>Tree plan: the sender needs the offered message. Fixed layout.</summary>
     Want = 13,
 
-    /// <summary>Tree plan: asks the receiver to serve a subtree. Fixed layout.</summary>
+    /// <summary>Tree plan: asks the receiver to serve a subtree, that is, to forward a message to it. Fixed layout.</summary>
     Serve = 14,
 
     /// <summary>Acknowledged broadcast: the sender has served its whole subtree. Fixed layout.</summary>
@@ -70,7 +70,7 @@ public enum FrameKind : byte
     /// <summary>Asks a leaf to become a supernode. Fixed layout.</summary>
     Invite = 22,
 
-    /// <summary>A candidate asks a supernode for confirmation. Fixed layout.</summary>
+    /// <summary>A leaf that wants to become a supernode asks a supernode for confirmation. Fixed layout.</summary>
     Candidate = 23,
 
     /// <summary>Answers a Candidate. Fixed layout.</summary>

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Wire;
 
 /// <summary>
-/// Helpers for frames with a fixed layout: the common prefix, the exact length, and heights. On a byte stream, the length of a
-/// frame precedes it.
+/// Helpers for frames with a fixed layout: the common prefix, the exact length, and subtree heights (see <see cref="HopHeader.Height"/>).
+/// On a byte stream, the length of a frame precedes it.
 /// </summary>
 internal static class FrameLayout
 {

@@ -43,7 +43,7 @@ internal enum LinkAbilities : ulong
     /// <summary><see cref="LogFrame"/>. Peers without this flag get no log requests.</summary>
     Log = 2,
 
-    /// <summary><see cref="SessionFrame"/>. Peers without this flag get selective topics by broadcast.</summary>
+    /// <summary><see cref="SessionFrame"/>. Peers without this flag get all topics by broadcast.</summary>
     Sessions = 4,
 
     /// <summary>The hand-over of a departing node's log. Peers without this flag are offered none.</summary>
@@ -58,7 +58,8 @@ internal enum LinkAbilities : ulong
     All = Packs | Log | Sessions | HandOver | Steering | LateAcks,
 
     /// <summary>
-    /// Broadcasts without a signature, from other members of a closed cluster. It depends on settings, so it is not in <see cref="All"/>.
+    /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so
+    /// it is not in <see cref="All"/>.
     /// </summary>
     ClosedCluster = 64,
 }
@@ -131,7 +132,7 @@ public sealed record BroadcastFrame(HopHeader Header, Envelope Envelope) : Frame
 /// <param name="Plan">The plan by which the receiver forwards the message.</param>
 /// <param name="TimeToLive">The number of hops that may follow this one, 0 to 255.</param>
 /// <param name="Hops">The number of hops made on arrival, 1 to 255.</param>
-/// <param name="Height">Tree plan: the receiver serves its buckets below this height, 0 to 256. It is 0 in all other plans.</param>
+/// <param name="Height">Tree plan: the receiver forwards to its buckets below this index, 0 to 256. It is 0 in all other plans.</param>
 /// <param name="WantsReach">Tree plan: whether the origin asks for the number of peers reached.</param>
 /// <param name="Age">
 /// The message's age in whole seconds, 0 to <see cref="MaxAge"/>, as far as the sender knows. The repair plan puts the age into
@@ -144,7 +145,7 @@ public readonly record struct HopHeader(
     /// <summary>The highest age that a header can hold, in seconds. Older messages carry this value.</summary>
     public const byte MaxAge = 127;
 
-    /// <summary>Tree plan: the peers that the receiver serves, or null for all. A scope is sent only to peers with a region.</summary>
+    /// <summary>Tree plan: the peers that the receiver forwards to, or null for all. A scope is sent only to peers with a region.</summary>
     internal RegionScope? Scope { get; init; }
 
     /// <summary>Returns the header for the next hop.</summary>

@@ -7,8 +7,8 @@ namespace HyperToken.Overlay.Wire;
 
 /// <summary>
 /// Encodes and decodes the part of a broadcast frame that changes from hop to hop. The fields and their lengths in bytes are: prefix 2,
-/// plan 1, time to live 1, hops 1, flags 1, height 2, message id 16. A scope may follow. Its first byte is the number of excluded regions,
-/// or 0 for one included region. Each region then takes 4 bytes.
+/// plan 1, time to live 1, hops 1, flags 1, height 2, message id 16. A <see cref="RegionScope"/> may follow. Its first byte is the number
+/// of excluded regions, or 0 for one included region. Each region then takes 4 bytes.
 /// </summary>
 internal static class HopHeaderCodec
 {

@@ -9,11 +9,12 @@ namespace HyperToken.Overlay.Wire;
 internal sealed record LogFrame(LogMessage Message) : Frame
 {
     /// <summary>
-    /// The maximum number of heads or sequence numbers in a frame. That many fit the smallest frame limit that a peer may set.
+    /// The maximum number of heads (descriptions of streams) or sequence numbers in a frame. That many fit the smallest frame limit that a
+    /// peer may set.
     /// </summary>
     public const int MaxItems = 512;
 
-    /// <summary>The maximum number of heads, and of ranges, in one hand-over.</summary>
+    /// <summary>The maximum number of heads, and of ranges, in a leaving node's hand-over of its log.</summary>
     public const int MaxHandOverItems = MaxItems / 2;
 
     /// <summary>The maximum number of peers with a log file that one frame lists.</summary>
@@ -22,7 +23,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The maximum number of gaps in one cursor.</summary>
     public const int MaxGaps = 64;
 
-    /// <summary>The maximum number of merged lineages that a cursor lists.</summary>
+    /// <summary>The maximum number of merged lineages that a cursor lists; see <see cref="Overlay.Log.CursorLineage"/>.</summary>
     public const int MaxAbsorbed = 16;
 
     /// <summary>The maximum length of the name of a node, a topic or a subscription.</summary>
@@ -30,7 +31,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
 
     public override FrameKind Kind => FrameKind.Log;
 
-    /// <summary>Returns null if a field is out of range. A request of a later version is valid, and stays unanswered.</summary>
+    /// <summary>
+    /// Wraps a message in a frame. Returns null if a field is out of range. A request of a later version is valid, and stays unanswered.
+    /// </summary>
     public static LogFrame? FromMessage(LogMessage message) => IsValid(message) ? new LogFrame(message) : null;
 
     public static bool IsValid(Cursor cursor) =>

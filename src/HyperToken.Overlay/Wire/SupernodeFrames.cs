@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Wire;
 /// A leaf attaches to a supernode. It repeats this frame as a heartbeat. The response is a <see cref="RegisteredFrame"/>.
 /// </summary>
 /// <param name="IsPrimary">Whether the leaf wants full payloads, or only the ids of messages.</param>
-/// <param name="Score">The leaf's score, 0 to 1.</param>
+/// <param name="Score">The leaf's score, its fitness to be a supernode: 0 to 1.</param>
 /// <param name="IsEligible">Whether the leaf could become a supernode, because it meets the minimum score and resources.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterFrame(bool IsPrimary, float Score, bool IsEligible) : Frame
@@ -103,7 +103,9 @@ public sealed record InviteFrame(bool IsUrgent) : Frame
     public override FrameKind Kind => FrameKind.Invite;
 }
 
-/// <summary>A candidate asks a supernode for confirmation. The response is a <see cref="ConfirmFrame"/>.</summary>
+/// <summary>
+/// A leaf that wants to become a supernode asks a supernode for confirmation. The response is a <see cref="ConfirmFrame"/>.
+/// </summary>
 /// <param name="Score">The candidate's score, 0 to 1.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CandidateFrame(float Score) : Frame

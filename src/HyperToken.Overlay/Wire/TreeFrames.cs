@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Wire;
 /// <see cref="OfferFrame"/> from a peer that waits for a <see cref="DoneFrame"/> and has to keep waiting.
 /// </summary>
 /// <param name="Id">The message's id.</param>
-/// <param name="Height">The height in the acknowledged frame, 0 to 256.</param>
+/// <param name="Height">The subtree's height (<see cref="HopHeader.Height"/>) in the acknowledged frame, 0 to 256.</param>
 /// <param name="Load">
 /// The number of payloads that the sender has forwarded lately. Busy peers are given less to forward; see <c>ForwardLoad</c>.
 /// </param>
@@ -28,7 +28,7 @@ public sealed record AckFrame(MessageId Id, ushort Height, ushort Load, uint? Re
 
 /// <summary>Tree plan: asks whether the receiver has a message and, if not, whether it would forward it.</summary>
 /// <param name="Id">The message's id.</param>
-/// <param name="Height">The receiver would serve its buckets below this height, 0 to 256.</param>
+/// <param name="Height">The receiver would serve (forward the message to) its buckets below this height, 0 to 256.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OfferFrame(MessageId Id, ushort Height) : Frame
 {

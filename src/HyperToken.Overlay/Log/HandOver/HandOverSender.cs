@@ -56,7 +56,10 @@ internal sealed class HandOverSender(
             || context.IsDueElseWake(_firstDoneAt + GraceAfterFirst);
     }
 
-    /// <summary>Members are ordered by directory rank, because every reader queries the directory.</summary>
+    /// <summary>
+    /// Returns the peers that may take over, best first. In a cluster, the members that every log queries come first (see
+    /// <see cref="LogPartners"/>).
+    /// </summary>
     private IEnumerable<LogPeer> Candidates()
     {
         var eligible = partners.Known.Where(

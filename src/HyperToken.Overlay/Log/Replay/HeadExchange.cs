@@ -6,8 +6,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Exchanges the head (the latest sequence number) of each stream with the partners. This reveals missing messages that no later message
-/// would reveal: a publisher's last messages, and whole incarnations that the log has missed.
+/// Exchanges the head (the latest sequence number) of each stream with the <see cref="LogPartners"/>. This reveals missing messages that no
+/// later message would reveal: a publisher's last messages, and whole streams that the log has missed.
 /// </summary>
 internal sealed class HeadExchange(
     LogContext context, StreamCatalog catalog, StreamEnds ends, LogPartners partners, LogRequests requests, bool hasFile)
@@ -120,7 +120,8 @@ internal sealed class HeadExchange(
     }
 
     /// <summary>
-    /// Two peers with the same name run concurrently if their requests interleave. Otherwise the node has only restarted.
+    /// Records the requester's node name, and returns whether another live node has it too. Two peers with the same name run concurrently
+    /// if their requests interleave. Otherwise the node has only restarted.
     /// </summary>
     private bool IsNameTaken(LogPeer requester, string name)
     {

@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Chooses the partners, the few peers that a log queries, and keeps links to them: some neighbours, the peers with a file, and the
+/// Chooses the partners, the few peers that a log queries, and keeps links to them: some neighbours, the peers with a log file, and the
 /// directory. The directory is a handful of peers that every log queries, so they know all peers with a file. A cluster member chooses only
 /// other members.
 /// </summary>
@@ -58,7 +58,7 @@ internal sealed class LogPartners(LogContext context)
     public IEnumerable<string> UnlinkedMembers =>
         MembersWithPeers.Except(Known.Where(peer => peer.IsLinked).Select(peer => peer.Node ?? ""));
 
-    /// <summary>The members that rank first are the directory.</summary>
+    /// <summary>Returns a member's rank. The members with the lowest ranks form the directory.</summary>
     public static PeerId DirectoryRankOf(string node) => HashOf(node);
 
     public LogPeer? Find(PeerId id) => _peers.GetValueOrDefault(id);
@@ -213,7 +213,7 @@ internal sealed class LogPeer(Contact contact)
 
     public bool IsLinked { get; set; }
 
-    /// <summary>Assumed until a link shows otherwise.</summary>
+    /// <summary>The protocol extensions that the peer accepts. Support for logs is assumed until a link shows otherwise.</summary>
     public LinkAbilities Abilities { get; set; } = LinkAbilities.Log;
 
     public bool SupportsLog => Abilities.HasFlag(LinkAbilities.Log);
@@ -235,7 +235,7 @@ internal sealed class LogPeer(Contact contact)
     /// <summary>Whether it has listed all its streams since its link opened.</summary>
     public bool IsSurveyed { get; set; }
 
-    /// <summary>The version of the last head that it has listed.</summary>
+    /// <summary>The <see cref="LogStream.Version"/> up to which the peer has listed its streams.</summary>
     public ulong SurveyedVersion { get; set; }
 
     public Instant SurveyAt { get; set; }

@@ -1,8 +1,9 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Reads all streams, oldest entry first and in order within each stream. At a hole it fetches the missing messages, and reports a gap if
-/// no peer has them. Each named subscription has a reader. The file has one too, to fill its own holes.
+/// Reads all streams, oldest entry first and in order within each stream. At a <see cref="Hole"/> (messages that the local log lacks) it
+/// fetches them, and reports a gap if no peer has them. Each named subscription has a reader. The log file has one too, to fill its own
+/// holes.
 /// </summary>
 internal sealed class LogReader(
     LogContext context,
@@ -15,7 +16,7 @@ internal sealed class LogReader(
 {
     private const int ReadAheadBytes = 64 << 10;
 
-    /// <summary>Most holes come from reordered broadcasts, and close without a fetch within this time.</summary>
+    /// <summary>The wait before a fetch. Most holes come from reordered broadcasts, and close without a fetch within this time.</summary>
     private static readonly TimeSpan ReorderGracePeriod = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -29,7 +30,7 @@ internal sealed class LogReader(
 
     public bool IsBehind => _behind.Count > 0;
 
-    /// <summary>Records that a stream may have more to read, and returns its track.</summary>
+    /// <summary>Records that a stream may have more to read, and returns this reader's progress in it.</summary>
     public Track Follow(LogStream stream)
     {
         if (!_tracks.TryGetValue(stream, out var track))
@@ -122,9 +123,9 @@ internal sealed class LogReader(
     }
 
     /// <summary>
-    /// Returns the earliest time at which an unread stream ends. Streams that began later wait for that stream: they may be the next
-    /// incarnation of the same publisher, under another key. Holes block them only for a limited time, because a malicious peer can keep
-    /// inventing holes.
+    /// Returns the earliest time at which an unread stream ends. Streams that began later wait for that stream: they may be the next run of
+    /// the same publisher, under another peer id. Holes block them only for a limited time, because a malicious peer can keep inventing
+    /// holes.
     /// </summary>
     private Instant FirstEnd()
     {
@@ -140,7 +141,8 @@ internal sealed class LogReader(
     }
 
     /// <summary>
-    /// Waits until a restarted publisher has listed its streams, because its file may hold unsent messages of its previous incarnation.
+    /// Whether the reader may begin a stream. It waits for earlier streams, and until a restarted publisher has listed its streams, because
+    /// its file may hold unsent messages of its previous run.
     /// </summary>
     private bool MayBegin(LogStream stream, Instant firstEnd) =>
         stream.FirstAt <= firstEnd && !(stream.Publisher is { } publisher && partners.AwaitsHeadsOf(publisher));

@@ -7,8 +7,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Fills holes in the local log from the logs of other peers. It requests one page when a reader reaches a hole, so a slow subscriber slows
-/// its replay down.
+/// Fills each <see cref="Hole"/> in the local log from the logs of other peers. It requests one page (a batch of entries) when a reader
+/// reaches a hole, so a slow subscriber slows its replay down.
 /// </summary>
 internal sealed class PageFetcher(
     LogContext context, LocalLog local, LogPartners partners, LogRequests requests, SignatureChecks? signatures)

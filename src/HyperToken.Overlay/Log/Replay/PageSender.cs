@@ -11,7 +11,10 @@ namespace HyperToken.Overlay.Log;
 internal sealed class PageSender(
     LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, LogRequests requests, Func<LogEntry, bool> mayPassOn)
 {
-    /// <summary>The minimum page size. An empty response costs a search, so the rate limit charges this much for it.</summary>
+    /// <summary>
+    /// The minimum size of a page, the batch of entries in one response. An empty response costs a search, so the rate limit charges this
+    /// much for it.
+    /// </summary>
     public const int MinBytes = 4 << 10;
 
     /// <summary>An upper estimate of the overhead of an entry in a page.</summary>
@@ -62,8 +65,8 @@ internal sealed class PageSender(
         var remainingBytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
         foreach (var entry in Read(stream, read.First, remainingBytes).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
         {
-            // A peer outside the closed cluster would reject the unsigned entry as forged. That peer asks the publisher next, which signs
-            // the entry.
+            // A peer outside this node's members-only cluster would reject the unsigned entry as forged. That peer asks the publisher next,
+            // which signs the entry.
             if (context.Peer.IsInClosedCluster && stream.NeedsSignatures && !reader.Abilities.HasFlag(LinkAbilities.ClosedCluster)
                 && !entry.HasSignature)
                 break;

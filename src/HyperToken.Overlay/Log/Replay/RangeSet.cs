@@ -24,7 +24,7 @@ internal sealed class RangeSet
         return set;
     }
 
-    /// <summary>Returns null if the set lacks the number.</summary>
+    /// <summary>Returns the end of the range that contains a number, or null if the set lacks the number.</summary>
     public ulong? EndOfRangeWith(ulong number) => Overlaps(number, number) ? _ranges[IndexOf(number)].Last : null;
 
     public bool Overlaps(ulong first, ulong last) => IndexOf(first) is var index && index < _ranges.Count && _ranges[index].First <= last;

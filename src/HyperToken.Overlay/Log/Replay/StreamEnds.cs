@@ -3,9 +3,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Determines how the streams of publishers without a file end. A publisher that shuts down gracefully announces the end. A publisher that
-/// crashes while connected to this log loses only the messages in flight. Any other publisher may have kept publishing while it or this log
-/// was unreachable. Those messages cannot be counted, so subscriptions report a gap of unknown length.
+/// Determines how the streams of publishers without a log file end. A publisher that shuts down gracefully announces the end. A publisher
+/// that crashes while connected to this log loses only the messages in flight. Any other publisher may have kept publishing while it or
+/// this log was unreachable. Those messages cannot be counted, so subscriptions report a gap of unknown length.
 /// </summary>
 internal sealed class StreamEnds
 {
@@ -34,7 +34,10 @@ internal sealed class StreamEnds
     /// <summary>The stream to which this node may still add messages that only its memory has.</summary>
     public LogStream? Running { get; private set; }
 
-    /// <summary>A peer that restarts after a crash of its actor continues in a new stream.</summary>
+    /// <summary>
+    /// Records the stream to which this node publishes, and closes the previous one. The stream changes when the peer's actor restarts
+    /// after a crash.
+    /// </summary>
     public void OnOwnBroadcast(LogStream stream)
     {
         if (stream != Running)
@@ -52,7 +55,7 @@ internal sealed class StreamEnds
         Running = null;
     }
 
-    /// <summary>Records a partner's report that it still publishes to a stream.</summary>
+    /// <summary>Records the report of a partner (see <see cref="LogPartners"/>) that it still publishes to a stream.</summary>
     public void OnRunning(LogPeer publisher, LogStream stream)
     {
         if (stream.Publisher != publisher.Contact.Id)

@@ -21,7 +21,9 @@ internal sealed class Track(LogStream stream)
 
     public bool IsBehind => Next <= stream.Last;
 
-    /// <summary>The time of the entry at the reader's position, or of the entry before a hole.</summary>
+    /// <summary>
+    /// The time of the entry at the reader's position, or of the entry before a hole (messages that the local log lacks).
+    /// </summary>
     public Instant NextAt { get; set; }
 
     public Queue<LogEntry> Ahead { get; } = [];
@@ -31,10 +33,10 @@ internal sealed class Track(LogStream stream)
 
     public Hole? Hole { get; set; }
 
-    /// <summary>A head of the stream, and when the log learned of it.</summary>
+    /// <summary>The stream's latest sequence number when a hole was found, and the time from which that hole's time-out counts.</summary>
     public TimestampedSequence Known { get; set; }
 
-    /// <summary>Whether all partners have been asked for a hole without success.</summary>
+    /// <summary>Whether all <see cref="LogPartners"/> have been asked for a hole without success.</summary>
     public bool HasAskedAllPartners { get; set; }
 
     public ulong LastGapEnd { get; set; }
@@ -42,7 +44,7 @@ internal sealed class Track(LogStream stream)
     /// <summary>The last message that was skipped because the reader began later.</summary>
     public ulong Start { get; set; }
 
-    /// <summary>The messages ahead that the reader skips, because an earlier run or lineage has confirmed them.</summary>
+    /// <summary>The messages ahead that the reader skips, because an earlier run of the subscription has confirmed them.</summary>
     public RangeSet Done { get; set; } = new();
 
     /// <summary>The messages that could not be read. The subscription retries them after each restart, but never waits for them.</summary>

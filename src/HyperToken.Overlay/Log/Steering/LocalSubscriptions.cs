@@ -24,7 +24,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         return page;
     }
 
-    /// <summary>Returns the number of messages retried or skipped.</summary>
+    /// <summary>Retries or skips one message, or all parked ones. Returns the number of messages affected.</summary>
     public uint Steer(Steer request)
     {
         if (Find(request.Name) is not { } subscription)
@@ -55,7 +55,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         };
     }
 
-    /// <summary>Returns true if there are more items than fit into a page.</summary>
+    /// <summary>Fills one page of a response. Returns true if there are more items than fit into a page.</summary>
     private bool Fill<T>(ICollection<T> page, IEnumerable<T> items, int skip)
         where T : IMessage
     {
@@ -125,7 +125,10 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         };
     }
 
-    /// <summary>The time is an estimate: the messages are unread, and arrived after the cursor was saved.</summary>
+    /// <summary>
+    /// Returns the size of a cursor's backlog, and the time of its oldest message. That time is an estimate, which assumes that the unread
+    /// messages arrived after the cursor was saved.
+    /// </summary>
     private (long Behind, Instant Oldest) BacklogOf(Cursor cursor)
     {
         var saved = cursor.Streams.ToDictionary(each => each.Stream.ToStream());

@@ -8,12 +8,12 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 internal abstract record SteeringRequest : NodeRequest;
 
-/// <summary>Answered with a <see cref="SurveyResult"/>.</summary>
+/// <summary>Lists the subscriptions of all nodes. Answered with a <see cref="SurveyResult"/>.</summary>
 internal sealed record SurveySubscriptions : SteeringRequest;
 
 internal abstract record SubscriptionRequest(CursorName Name) : SteeringRequest;
 
-/// <summary>Answered with an array of <see cref="FailedMessage"/>.</summary>
+/// <summary>Lists a subscription's failed and parked messages. Answered with an array of <see cref="FailedMessage"/>.</summary>
 internal sealed record ListFailedMessages(CursorName Name) : SubscriptionRequest(Name);
 
 /// <summary>Retries or skips one message, or with no id all parked ones. Answered with the number of messages affected.</summary>

@@ -6,14 +6,16 @@ namespace HyperToken.Overlay.Log;
 
 /// <summary>
 /// Carries out operators' requests, on whatever node they arrive. The node that runs a subscription retries and skips its messages. A
-/// rewind or a deletion is a cursor of a higher generation, which goes to all nodes, so it works whether the subscription runs or not.
+/// rewind or a deletion sends all nodes a new cursor, whose higher generation number overrides the old one. So it works whether the
+/// subscription runs or not.
 /// </summary>
 internal sealed class SubscriptionSteering(
     LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, CursorKeepers keepers, LogPartners partners,
         LogRequests requests)
 {
     /// <summary>
-    /// Exceeds the growth of a running subscription's version until the new cursor reaches it. A group's version counts microseconds.
+    /// How far the new cursor's version is set ahead, so that a running subscription cannot overtake it before it arrives. A group's
+    /// version counts microseconds.
     /// </summary>
     private const ulong VersionLead = 60_000_000;
 

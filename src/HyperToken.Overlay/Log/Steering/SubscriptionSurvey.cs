@@ -3,7 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Asks all members of the cluster, or outside a cluster all neighbours, which subscriptions they run and which cursors they keep.
+/// Runs surveys. A survey asks all members of the cluster, or outside a cluster all neighbours, which subscriptions they run and which
+/// cursors they keep.
 /// </summary>
 internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions local, LogPartners partners, LogRequests requests)
 {

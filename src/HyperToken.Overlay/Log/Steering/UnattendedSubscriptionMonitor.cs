@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Finds the subscriptions and groups that have a backlog and run nowhere. Many nodes keep their cursors, so only the first node of the
-/// directory reports them. That node receives every orphaned cursor.
+/// Finds the subscriptions and groups that have a backlog and run nowhere. Many nodes keep their cursors, so only one reports them: in a
+/// cluster, the first by <see cref="LogPartners.DirectoryRankOf"/>. That node receives every cursor that no running subscription saves.
 /// </summary>
 internal sealed class UnattendedSubscriptionMonitor(
     LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, LogPartners partners)
@@ -42,7 +42,10 @@ internal sealed class UnattendedSubscriptionMonitor(
             Reports = [];
     }
 
-    /// <summary>Outside a cluster, no other node knows this node's named subscriptions.</summary>
+    /// <summary>
+    /// Builds <see cref="Reports"/> from the subscriptions that the nodes have listed. Only the reporting node includes groups. Outside a
+    /// cluster, each node reports its own named subscriptions, because no other node knows them.
+    /// </summary>
     private void OnSurveyed(SurveyResult result) => Reports =
     [
         .. result.Subscriptions.Select(each => each.Info)

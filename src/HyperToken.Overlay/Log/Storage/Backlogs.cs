@@ -43,7 +43,7 @@ internal sealed class Backlogs
         return unread;
     }
 
-    /// <summary>Returns null if all messages are unread, because some cursor does not know the stream.</summary>
+    /// <summary>Returns a stream's unread messages, or null if all are unread, because some cursor does not know the stream.</summary>
     private RangeSet? UnreadOf(StreamId stream) =>
         _streams.TryGetValue(stream, out var known) && known.Cursors >= _cursors.Length ? known.Unread : null;
 }

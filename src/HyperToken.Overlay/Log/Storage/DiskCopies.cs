@@ -68,7 +68,10 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
         requests.Answer(from, request, new LogMessage { OnDisk = found });
     });
 
-    /// <summary>A node that restarts has the same file under a new key, so only linked peers count, and each address once.</summary>
+    /// <summary>
+    /// Counts the distinct log files of these peers. A node that restarts has the same file under a new peer id, so only linked peers
+    /// count, and each address once.
+    /// </summary>
     private static int FilesOf(HashSet<LogPeer> holders) => holders
         .Where(peer => peer.IsLinked)
         .DistinctBy(peer =>

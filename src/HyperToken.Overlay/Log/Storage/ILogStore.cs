@@ -23,7 +23,9 @@ internal interface ILogStore : IDisposable
 
     IReadOnlyList<StreamHead> ReadHeads();
 
-    /// <summary>Returns null if there is no such cursor, and no bytes if it is damaged.</summary>
+    /// <summary>
+    /// Reads a cursor of this node or of a group. Returns null if there is no such cursor, and no bytes if it is damaged.
+    /// </summary>
     byte[]? ReadCursor(SubscriptionKey key);
 
     /// <summary>Reads a cursor that is kept for another member. Returns null if there is none, and no bytes if it is damaged.</summary>
@@ -47,14 +49,15 @@ internal interface ILogStore : IDisposable
     /// since it was written, so <paramref name="now"/> may jump: a step counts for at most two minutes, and a step back not at all.
     /// </summary>
     /// <remarks>
-    /// On a full disk, the store removes more entries, and may commit a batch in parts: forgotten streams, entries, heads, cursors. After
-    /// a failure, write the batch again. An entry that is too large for that disk fails one call, and is left out of the next.
+    /// On a full disk, the store removes more entries, and may commit a batch in parts: forgotten streams, entries, stream metadata,
+    /// cursors. After a failure, write the batch again. An entry that is too large for that disk fails one call, and is left out of the
+    /// next.
     /// </remarks>
     void Write(LogBatch batch, Instant now);
 }
 
 /// <summary>The changes of one transaction.</summary>
-/// <param name="Entries">New entries. The head of each entry's stream is in this batch or in an earlier one.</param>
+/// <param name="Entries">New entries. The <see cref="StreamHead"/> of each entry's stream is in this batch or in an earlier one.</param>
 /// <param name="Heads">Heads that are new or have changed.</param>
 /// <param name="Forgotten">Streams to remove with their entries, before anything is added.</param>
 /// <param name="Cursors">Cursors that are new or have changed.</param>
@@ -71,7 +74,7 @@ internal sealed record StreamHead(
     StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled,
     bool IsOwn, bool IsSigned)
 {
-    /// <summary>Valid only for this value of <see cref="Last"/>.</summary>
+    /// <summary>How the stream ended. Valid only for this value of <see cref="Last"/>.</summary>
     public StreamEnd End { get; init; }
 }
 
@@ -93,7 +96,7 @@ internal enum StreamEnd
 /// <summary>Identifies a subscription of another member of the cluster.</summary>
 internal readonly record struct MemberCursorKey(string Node, string Topic, string Name);
 
-/// <summary>Identifies a subscription of this node. The topic of a peer's handler is empty.</summary>
+/// <summary>Identifies a subscription of this node. An empty topic stands for the application's broadcasts.</summary>
 internal readonly record struct SubscriptionKey(string Topic, string Name)
 {
     /// <summary>Whether the subscription belongs to a group, and so can move between nodes.</summary>

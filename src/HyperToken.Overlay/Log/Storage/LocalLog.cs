@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Log;
 
-/// <summary>The entries that this peer has: the latest in memory, and all in the file if there is one.</summary>
+/// <summary>The log entries that this peer has: the latest in memory, and all in the log file if there is one.</summary>
 internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMemory memory, LogFile? file)
 {
     public bool HasFile => file is not null;

@@ -7,7 +7,7 @@ using ChunkList = HyperToken.Overlay.Wire.Messages.ChunkList;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>A pack, a single message or a chunked message, in the bytes that its publisher has signed.</summary>
-/// <param name="Stream">The stream of one incarnation of the publisher.</param>
+/// <param name="Stream">The stream that the messages belong to.</param>
 /// <param name="First">The sequence number of the first message.</param>
 /// <param name="Last">The sequence number of the last message.</param>
 /// <param name="At">The time at which it arrived here, or at the peer from whose log it was read.</param>
@@ -15,7 +15,7 @@ namespace HyperToken.Overlay.Log;
 /// <param name="IsChunked">Whether the bytes are a <see cref="ChunkList"/>.</param>
 internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instant At, ReadOnlyMemory<byte> Bytes, bool IsChunked)
 {
-    /// <summary>Whether the entry has a signature, valid or not, or a member vouches for it.</summary>
+    /// <summary>Whether the entry has a signature, valid or not, or needs none because it <see cref="IsVouchedFor"/>.</summary>
     public bool IsSigned => IsVouchedFor || HasSignature;
 
     /// <summary>Whether other peers receive the entry with a signature, valid or not.</summary>
@@ -23,7 +23,8 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
         || (EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null);
 
     /// <summary>
-    /// Whether the entry comes from a member of this peer's closed cluster, on behalf of a publisher that signs for outside peers.
+    /// Whether the entry comes from a member of this peer's <see cref="Broadcast.Signatures.ClosedCluster"/>, on behalf of a publisher that
+    /// signs for outside peers.
     /// </summary>
     public bool IsVouchedFor { get; set; }
 

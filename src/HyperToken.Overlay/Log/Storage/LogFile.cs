@@ -3,7 +3,8 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Batches changes for the store, and commits them together. Failures of the store do not propagate: the peer continues from memory.
+/// Batches changes for the <see cref="ILogStore"/>, and commits them together. Failures of the store do not propagate: the peer continues
+/// from memory.
 /// </summary>
 internal sealed class LogFile
 {
@@ -56,7 +57,7 @@ internal sealed class LogFile
 
     public TimestampedSequence LastBefore(LogStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time));
 
-    /// <summary>Returns false if the store cannot be read.</summary>
+    /// <summary>Reads a cursor. Returns false if the store cannot be read.</summary>
     public bool TryReadCursor(SubscriptionKey key, out byte[]? cursor)
     {
         (var isRead, cursor) = Try(() => (true, _store.ReadCursor(key)));
@@ -148,8 +149,8 @@ internal sealed class LogFile
     }
 
     /// <summary>
-    /// Corrects a head's times, because the clock may have changed since an earlier process wrote them. No message time may lie in the
-    /// future, and a stream must not expire while the store retains its messages.
+    /// Corrects a stored stream's times, because the clock may have changed since an earlier process wrote them. No message time may lie in
+    /// the future, and a stream must not expire while the store retains its messages.
     /// </summary>
     private StreamHead CorrectTimes(StreamHead head)
     {

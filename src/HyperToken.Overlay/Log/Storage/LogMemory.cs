@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Decides how long entries stay in memory. It uses the limits of repair, with which it shares the bytes of broadcasts. Without a file, the
-/// backlog of a running or recently stopped subscription outlasts the retention time, as far as capacity allows.
+/// Decides how long entries stay in memory. It uses the limits of repair, with which it shares the bytes of broadcasts. Without a log file,
+/// the backlog of a running or recently stopped subscription outlasts the retention time, as far as capacity allows.
 /// </summary>
 internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPartners partners, LogFile? file)
 {
@@ -45,7 +45,8 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
     }
 
     /// <summary>
-    /// Evicts the overdue entries that have been read, and warns of a backlog that will soon be too large. Call it periodically.
+    /// Evicts the entries that were kept only for a backlog and have now been read, and warns of a backlog that will soon be too large.
+    /// Call it periodically.
     /// </summary>
     public void CheckBacklogs()
     {

@@ -27,7 +27,9 @@ internal sealed class StreamCatalog(LogContext context)
 
     public LogStream? Find(StreamId id) => _streams.GetValueOrDefault(id);
 
-    /// <summary>Gets or adds a stream. Adding may evict the oldest stream, and unproven streams are evicted first.</summary>
+    /// <summary>
+    /// Gets or adds a stream. Adding may evict the oldest stream, preferably one of which this log has never held a message.
+    /// </summary>
     public LogStream Get(StreamId id)
     {
         if (Find(id) is { } known)
@@ -129,14 +131,14 @@ internal sealed class StreamCatalog(LogContext context)
     }
 }
 
-/// <summary>The broadcasts of one incarnation of one publisher, as a log knows them.</summary>
+/// <summary>The broadcasts of one publisher from its start to its stop, as a log knows them.</summary>
 internal sealed class LogStream(StreamId id)
 {
     public StreamId Id => id;
 
     public PeerId? Publisher { get; set; }
 
-    /// <summary>Whether this node has published it, perhaps under an earlier key.</summary>
+    /// <summary>Whether this node has published it, perhaps under an earlier peer id.</summary>
     public bool IsOwn { get; set; }
 
     /// <summary>Whether the stream's messages are signed. Null until a message, a member or the file has shown that.</summary>
@@ -145,14 +147,14 @@ internal sealed class LogStream(StreamId id)
     public bool IsReportedSigned { get; set; }
 
     /// <summary>
-    /// Whether pages without signatures are rejected. Until a message has arrived, one partner's report is enough for that.
+    /// Whether unsigned entries from other logs are rejected. Until a message has arrived, one other log's report is enough for that.
     /// </summary>
     public bool NeedsSignatures => IsSigned ?? IsReportedSigned;
 
     /// <summary>The highest sequence number that this log has seen, or that another log has reported.</summary>
     public ulong Last { get; set; }
 
-    /// <summary>Valid only for the current value of <see cref="Last"/>.</summary>
+    /// <summary>How the stream ended. Valid only for the current value of <see cref="Last"/>.</summary>
     public StreamEnd End { get; set; }
 
     /// <summary>The time of the earliest known message.</summary>
@@ -167,7 +169,7 @@ internal sealed class LogStream(StreamId id)
     /// <summary>The time after which no log retains any message of the stream.</summary>
     public Instant ForgetAt { get; set; }
 
-    /// <summary>Orders the changes of all heads, so that other logs can request only the latest changes.</summary>
+    /// <summary>Orders the changes of all streams, so that other logs can request only the latest changes.</summary>
     public ulong Version { get; set; }
 
     /// <summary>The sequence number up to which the file has received every message that any peer had.</summary>
@@ -184,7 +186,7 @@ internal sealed class LogStream(StreamId id)
     /// <summary>The last message that was evicted from memory.</summary>
     public TimestampedSequence Evicted { get; set; }
 
-    /// <summary>The number of entries added. A reader at a hole looks again when it changes.</summary>
+    /// <summary>The number of entries added. A reader that lacks a message looks again when it changes.</summary>
     public long Additions { get; set; }
 
     /// <summary>Counts the messages that arrive as broadcasts.</summary>

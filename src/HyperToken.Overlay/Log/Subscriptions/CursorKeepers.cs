@@ -6,8 +6,8 @@ namespace HyperToken.Overlay.Log;
 /// Replicates this node's cursors to other cluster members and looks them up there. In return it keeps the cursors of those members.
 /// </summary>
 /// <remarks>
-/// A cursor goes to three members and to all peers with a file. Any node may run a group next, so a group's cursor goes to all partners.
-/// The partners include the directory and the peers with a file, which every log queries.
+/// A cursor goes to three members and to all peers with a log file. Any node may run a group next, so a group's cursor goes to all
+/// <see cref="LogPartners"/>. They include the peers that every log queries: those with a file, and a few others called the directory.
 /// </remarks>
 internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCursors kept, LogPartners partners, LogRequests requests)
 {
@@ -89,7 +89,10 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         }
     }
 
-    /// <summary>Stores an operator's cursor here and on other peers, and reports whether all of them accepted it.</summary>
+    /// <summary>
+    /// Stores the cursor that results from an operator's rewind or deletion here and on other peers, and reports whether all of them
+    /// accepted it.
+    /// </summary>
     public void Replace(Cursor cursor, LogPeer[] peers, Action<bool> report)
     {
         OnOtherCopy(cursor);

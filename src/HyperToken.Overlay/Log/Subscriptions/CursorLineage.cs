@@ -4,9 +4,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Positions a reader at its cursor, and merges copies of the cursor that are found later. A copy of an earlier lineage (see
-/// <see cref="CursorSearch"/>) shows that the subscription started afresh by mistake. The reader then replays only the messages that it
-/// skipped at its start.
+/// Positions a reader at its cursor, and merges copies of the cursor that are found later. A lineage is the series of versions saved since
+/// a subscription started without a cursor. A copy of an earlier lineage shows that the subscription started afresh by mistake. The reader
+/// then replays only the messages that it skipped at its start.
 /// </summary>
 internal sealed class CursorLineage
 {
@@ -55,8 +55,8 @@ internal sealed class CursorLineage
     }
 
     /// <summary>
-    /// Messages up to this time are marked as possible duplicates, because an earlier run may have delivered beyond the leases that were
-    /// found.
+    /// Messages up to this time are marked as possible duplicates, because an earlier run may have delivered beyond the limits in the
+    /// cursor that was found (see <see cref="Lease"/>).
     /// </summary>
     public Instant MarkDuplicatesUntil { get; private set; }
 

@@ -19,7 +19,7 @@ internal sealed class CursorSearch(CursorName name)
 
     public bool HasFound => _newest.Count > 0;
 
-    /// <summary>Whether the file has a copy that cannot be read.</summary>
+    /// <summary>Whether the log file has a copy that cannot be read.</summary>
     public bool IsDamaged { get; set; }
 
     /// <summary>Whether a node that would know of the cursor has responded.</summary>
@@ -33,7 +33,8 @@ internal sealed class CursorSearch(CursorName name)
     public Instant Since { get; set; } = Instant.Never;
 
     /// <summary>
-    /// Keeps the newest copy of each lineage. Of two copies of one version, the original marks fewer messages as possible duplicates.
+    /// Keeps the newest copy of each lineage. Of two copies of one version, it keeps the one that marks fewer messages as possible
+    /// duplicates.
     /// </summary>
     public void Offer(Cursor? cursor)
     {
@@ -47,7 +48,9 @@ internal sealed class CursorSearch(CursorName name)
             _newest[cursor.Created] = cursor;
     }
 
-    /// <summary>Removes and returns the copy with the highest generation and version, or null.</summary>
+    /// <summary>
+    /// Removes and returns the copy with the highest generation (which counts rewinds and deletions) and version, or null.
+    /// </summary>
     public Cursor? Take()
     {
         var best = _newest.Values.MaxBy(cursor => (cursor.Generation, cursor.Version));

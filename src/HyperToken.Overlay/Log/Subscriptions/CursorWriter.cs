@@ -9,7 +9,9 @@ namespace HyperToken.Overlay.Log;
 internal sealed class CursorWriter(
     LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps)
 {
-    /// <summary>Further failures are saved without their cause, because a cursor goes to several nodes twice a second.</summary>
+    /// <summary>
+    /// The maximum number of failures that are saved with their cause, because a cursor goes to several nodes twice a second.
+    /// </summary>
     private const int MaxCauses = 128;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -33,7 +35,9 @@ internal sealed class CursorWriter(
 
     public Instant NextDeadline => IsSaving ? Instant.Never : _saveAt;
 
-    /// <summary>The log may have forgotten the stream of a message that is still parked.</summary>
+    /// <summary>
+    /// The reader's progress in each stream, including streams that the log has forgotten while a message is still parked.
+    /// </summary>
     private IEnumerable<Track> Tracks =>
         reader.Tracks.Concat(window.All.Select(delivery => delivery.Track).Distinct()).DistinctBy(track => track.Stream.Id);
 
@@ -105,7 +109,9 @@ internal sealed class CursorWriter(
         one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps)
             && (one.MarkUntil, one.IsRunning) == (other.MarkUntil, other.IsRunning);
 
-    /// <summary>Keepers retain a backlog only for a cursor that they have received recently.</summary>
+    /// <summary>
+    /// Whether to save an unchanged cursor again. Keepers retain a backlog only for a cursor that they have received recently.
+    /// </summary>
     private bool IsRefreshDue(Instant savedAt, bool isDelivering) =>
         isDelivering && context.Now - savedAt > context.Peer.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.All.Any());
 

@@ -24,14 +24,17 @@ internal sealed class DeliveryWindow(LogContext context)
     /// </summary>
     public int Size { get; set; }
 
-    /// <summary>A limit that the user has set counts from the oldest open message on, so 1 gives a strict order.</summary>
+    /// <summary>
+    /// Whether another message may be added. A limit that the user has set counts from the oldest open message on, so 1 gives a strict
+    /// order.
+    /// </summary>
     public bool HasCapacity => _bytes.Open < _maxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
         ? Added - Removed < limit
         : _open.Count - FailingCount < Size && _open.Count < MaxOpen);
 
     public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= _maxParkedBytes;
 
-    /// <summary>In the order in which they were opened.</summary>
+    /// <summary>The open messages, in the order in which they were opened.</summary>
     public IReadOnlyCollection<Delivery> Open => _open;
 
     public IReadOnlyCollection<Delivery> Parked => _parked;
@@ -103,7 +106,7 @@ internal sealed class DeliveryWindow(LogContext context)
 /// <param name="number">Identifies the delivery within this log.</param>
 /// <param name="message">The message.</param>
 /// <param name="at">The time of its arrival.</param>
-/// <param name="track">The reader's track, positioned just before the message.</param>
+/// <param name="track">The reader's progress in the stream, positioned just before the message.</param>
 internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Track track)
 {
     public long Number => number;
@@ -132,7 +135,7 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
     /// <summary>The time from which its subscriber could begin the latest attempt.</summary>
     public Instant DueAt { get; set; }
 
-    /// <summary>Only <see cref="DeliveryWindow"/> changes this once the delivery has been added.</summary>
+    /// <summary>The failed attempts, or null. Only <see cref="DeliveryWindow"/> changes this once the delivery has been added.</summary>
     public Failure? Failure { get; set; }
 
     public bool IsParked => Failure?.IsParked == true;

@@ -59,8 +59,9 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     }
 
     /// <summary>
-    /// Stores another node's cursor. If the existing copy is newer or has another lineage, keeps and returns that copy instead. Only the
-    /// subscription can merge two lineages, so a keeper retains the first lineage until it receives a merged cursor.
+    /// Stores another node's cursor. If the existing copy is newer or has another lineage (see <see cref="CursorSearch"/>), keeps and
+    /// returns that copy instead. Only the subscription can merge two lineages, so a keeper retains the first lineage until it receives a
+    /// merged cursor.
     /// </summary>
     public Cursor? Keep(Cursor cursor, PeerId from)
     {
@@ -75,8 +76,8 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     }
 
     /// <summary>
-    /// A file belongs to one node, so its own cursors stay valid even if the node's name has changed. A line break before a group's name
-    /// keeps it apart from a subscription of the same name.
+    /// Returns a cursor's key in the file. It omits the node's name, so that the cursor stays valid if that name changes. A line break
+    /// before a group's name keeps it apart from a subscription of the same name.
     /// </summary>
     private static SubscriptionKey FileKeyOf(CursorName name) => new(name.Topic, name.IsGroup ? $"\n{name.Name}" : name.Name);
 
@@ -111,8 +112,8 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
         if (Parse(bytes) is not { } cursor)
             return true;
 
-        // The subscription may have advanced while this node was offline, so the stored leases prove nothing. An earlier version records
-        // whether a subscription is running only for groups.
+        // The subscription may have advanced while this node was offline, so the stored delivery limits (see Lease) prove nothing. An
+        // earlier version records whether a subscription is running only for groups.
         var mayHaveRun = cursor.IsRunning || !(cursor.HasStarts || name.IsGroup);
         (cursor.Name, cursor.MarkUntil) = (name, mayHaveRun ? long.MaxValue : cursor.MarkUntil);
         KeepInMemory(cursor, from: null);

@@ -15,7 +15,7 @@ internal sealed class MessageFilter(string topic)
     private readonly byte[] _topic = Encoding.UTF8.GetBytes(topic);
     private readonly string? _pattern = LoggedTopic.PatternOf(topic);
 
-    /// <summary>Relays, topics, status and claims have messages of their own, which would mean nothing to the application.</summary>
+    /// <summary>Whether a message is for the application, and not an internal message of relays, topics, status or claims.</summary>
     public static bool IsForApplication(string type, string? clientId) =>
         type is not (TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
         && (type != RelayComponent.MessageType || clientId is not null);

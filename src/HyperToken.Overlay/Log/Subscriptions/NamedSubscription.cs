@@ -153,7 +153,8 @@ internal sealed class NamedSubscription
     }
 
     /// <summary>
-    /// Only a new or a rewound subscription has a start time. Otherwise positions alone decide, so a wrong clock cannot skip a message.
+    /// Starts reading at the cursor that was found, if any. Only a new or a rewound subscription has a start time. Otherwise positions
+    /// alone decide, so a wrong clock cannot skip a message.
     /// </summary>
     private Running Begin(Cursor? found)
     {
@@ -179,7 +180,8 @@ internal sealed class NamedSubscription
     }
 
     /// <summary>
-    /// A deletion is ignored while there is a subscriber: the deletion came too late, or refers to an earlier subscription with this name.
+    /// Merges a copy of the cursor that was found late, or applies an operator's rewind or deletion. A deletion is ignored while there is a
+    /// subscriber: the deletion came too late, or refers to an earlier subscription with this name.
     /// </summary>
     private void OnOtherCopy(Running running, Cursor other)
     {
@@ -243,7 +245,7 @@ internal sealed class NamedSubscription
         reader.ReportLostEnds();
         writer.Advance(isDelivering: IsDelivering);
 
-        // A node with no file and no other members has saved its cursor already, and may have a longer lease now.
+        // A node with no file and no other members has saved its cursor already, and may be allowed to deliver more now.
         _hasMore |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries);
     }
 
@@ -279,7 +281,9 @@ internal sealed class NamedSubscription
         }
     }
 
-    /// <summary>Returns false if the window or the lease ends before the messages do.</summary>
+    /// <summary>
+    /// Delivers the matching messages. Returns false if the window is full or the <see cref="Lease"/> ends before the messages do.
+    /// </summary>
     private bool TryDeliver(ReadOnlySpan<EnvelopeBody> messages, Instant at, Track track, Running running)
     {
         var lease = track.Lease;
@@ -308,8 +312,8 @@ internal sealed class NamedSubscription
     }
 
     /// <summary>
-    /// A selective topic is broadcast late if its publisher did not know of a log. Such an object may be older than the subscription, or
-    /// may only stand for objects that the publisher has dropped meanwhile.
+    /// Whether to deliver a message. A <see cref="LateBroadcast"/> is skipped if its object is older than the subscription. If it only
+    /// stands for objects that the publisher has dropped since the subscription began, it is reported as a gap.
     /// </summary>
     private bool IsForSubscriber(EnvelopeBody message, Instant at, Track track, ReaderStart start)
     {

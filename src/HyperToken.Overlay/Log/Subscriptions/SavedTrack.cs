@@ -2,15 +2,15 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Writes a track into a cursor, and reads it back.</summary>
+/// <summary>Writes a <see cref="Track"/>, a reader's progress in one stream, into a cursor, and reads it back.</summary>
 /// <remarks>
-/// The position lies before the oldest message that is open or parked, and ranges say which later ones are done. An earlier version knows
-/// no ranges, so it redelivers those messages, and skips none.
+/// The position lies before the oldest message that is unconfirmed or parked, and ranges say which later ones are done. An earlier version
+/// knows no ranges, so it redelivers those messages, and skips none.
 /// </remarks>
 internal static class SavedTrack
 {
     /// <param name="track">The track.</param>
-    /// <param name="unconfirmed">Its messages that are open or parked.</param>
+    /// <param name="unconfirmed">Its messages that are unconfirmed or parked.</param>
     public static CursorStream Of(Track track, IReadOnlyList<Delivery> unconfirmed)
     {
         var done = RangeSet.Of(track.Done.Bounds.Concat(track.Unreadable.Bounds));

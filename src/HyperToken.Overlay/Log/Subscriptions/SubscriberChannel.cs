@@ -27,14 +27,16 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     public bool IsAttached => _subscriber is not null;
 
-    /// <summary>Whether returned messages are waiting for a longer lease.</summary>
+    /// <summary>Whether returned messages wait until a save of the cursor extends their <see cref="Lease"/>.</summary>
     public bool HasPendingRedeliveries => _redeliveries.Count > 0;
 
     public bool IsStalled => window.IsFullOfParked
         || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasCapacity)
             && context.Now - _lastProgressAt >= StalledAfter);
 
-    /// <summary>Returns the oldest open message if its subscriber has had it for two time-outs without reporting an outcome.</summary>
+    /// <summary>
+    /// Returns the oldest unconfirmed message if its subscriber has had it for two time-outs without reporting an outcome.
+    /// </summary>
     public StuckMessage? FindStuck()
     {
         if (_subscriber is null || window.Open.FirstOrDefault() is not { IsInFlight: true } oldest)

@@ -5,8 +5,8 @@ namespace HyperToken.Overlay.Topics;
 
 /// <summary>
 /// This node's part in running one group. A group is a named subscription whose cursor belongs to no node. The oldest node with a member
-/// runs it, and hands its messages to all members. That node claims the role first, and begins when no other claim is left, so two
-/// nodes never dispatch at once. A silent node keeps its claim until its session ends.
+/// runs it, and hands its messages to all members. That node claims the role first, and begins when no other claim is left, so two nodes
+/// never dispatch at once. A silent node keeps its claim until its <see cref="Session"/> ends.
 /// </summary>
 internal sealed class GroupDispatcher(
     TopicContext context, IRouterOutput output, Registry registry, RegistryExchange exchange, GroupTasks tasks, SubscriptionKey key)
@@ -16,7 +16,7 @@ internal sealed class GroupDispatcher(
 
     /// <summary>
     /// How long after a dispatcher's last packet another node may take over without a hand-over. It covers two probes of an idle session,
-    /// and the leases that the dispatcher has granted since.
+    /// and the leases that the dispatcher has granted since (see <see cref="GroupTasks"/>).
     /// </summary>
     private static readonly TimeSpan TakeOverAfter = 2 * GroupTasks.LeaseTime;
 
@@ -70,7 +70,10 @@ internal sealed class GroupDispatcher(
 
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
-    /// <summary>Members of a cluster come first, because they keep each other's cursors.</summary>
+    /// <summary>
+    /// Whether this node is the oldest with a group member, and so has to dispatch. Members of a cluster come first, because they keep each
+    /// other's cursors.
+    /// </summary>
     private bool IsOldest =>
         Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Incarnation, node.Id.Prefix)) == context.Self;
 
@@ -144,8 +147,8 @@ internal sealed class GroupDispatcher(
     }
 
     /// <summary>
-    /// Every node with a group member must respond, even a silent node, because its claim may still be in flight. So must a cluster node
-    /// that has never responded, because it may have a group member.
+    /// Whether no other node can still claim the dispatcher's role. Every node with a group member must respond, even a silent node,
+    /// because its claim may still be in flight. So must a cluster node that has never responded, because it may have a group member.
     /// </summary>
     private bool IsUncontested() =>
         exchange.IsSynced(_claimSync)

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// The messages of a group that this node dispatches. Each waits here until its retry delay is over, the earlier messages with its key are
-/// done, and a member that can read it has capacity.
+/// The messages of a group that this node dispatches. Each waits here until its retry delay is over, the earlier messages with its ordering
+/// key are done, and a member that can read it has capacity.
 /// </summary>
 internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDispatcher group)
 {
@@ -22,7 +22,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
 
     public GroupDispatcher Group => group;
 
-    /// <summary>Whether the messages have keys.</summary>
+    /// <summary>Whether the messages have ordering keys.</summary>
     public bool IsOrdered { get; init; }
 
     /// <summary>Whether a member may still hold one of the messages without the duplicate mark.</summary>
@@ -134,7 +134,10 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         return true;
     }
 
-    /// <summary>A member that has just failed at a job may have trouble of its own, so other members are preferred.</summary>
+    /// <summary>
+    /// Chooses the least loaded member that can take a job, or null. A member that has just failed at a job may have trouble of its own, so
+    /// other members are preferred.
+    /// </summary>
     private Listener? Choose(GroupJob job, Listener[] members)
     {
         (Listener? Member, (bool, int, long) Rank) best = default;
@@ -149,7 +152,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         return best.Member;
     }
 
-    /// <summary>A parked job stays, because a late confirmation counts.</summary>
+    /// <summary>Reports a job's outcome to the subscription. A parked job stays, because a late confirmation counts.</summary>
     private void Settle(GroupJob job, Outcome outcome)
     {
         context.Signal(new DeliverySettled(group.Key, job.Delivered.Delivery, outcome));
@@ -198,7 +201,7 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
 /// <summary>A dispatcher's view of one member.</summary>
 internal sealed class MemberLoad
 {
-    /// <summary>The number of its tasks without a result.</summary>
+    /// <summary>The number of its tasks (the messages assigned to it) without a result.</summary>
     public int Open { get; set; }
 
     /// <summary>The number of tasks that the member can hold, or null until it has reported one.</summary>

@@ -5,7 +5,10 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Delivers dispatchers' messages to the local group members, tracks the leases, and reports each outcome.</summary>
+/// <summary>
+/// Delivers tasks, the messages that dispatchers assign, to the local group members, and reports each outcome. It also tracks each task's
+/// lease: the time for which no other member gets the message.
+/// </summary>
 internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
     private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _open = [];
@@ -136,7 +139,10 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         output.Withdraw(task);
     }
 
-    /// <summary>A dispatcher of an earlier version silently revokes a message after the confirmation time-out.</summary>
+    /// <summary>
+    /// Whether a task without a lease has timed out. A dispatcher of an earlier version silently revokes a message after the confirmation
+    /// time-out.
+    /// </summary>
     private bool IsExpired(OpenTask task) => !task.HasLease && context.Now - task.At >= context.Log.ConfirmTimeout;
 
     private void ForgetExpired()

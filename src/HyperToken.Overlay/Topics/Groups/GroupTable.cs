@@ -42,7 +42,7 @@ internal sealed class GroupTable(
             group.Jobs?.Dispatch();
         }
 
-        // A step that has changed a claim may allow the next one.
+        // A step that has claimed or released a dispatcher's role may allow the next step.
         context.WakeAt(registry.GroupsVersion != _version ? context.Now : _tasks.NextDeadline);
     }
 }

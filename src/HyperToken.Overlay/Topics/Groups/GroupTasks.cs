@@ -9,8 +9,9 @@ namespace HyperToken.Overlay.Topics;
 /// silent. The next member receives the message marked as a possible duplicate, unless the first member never saw it.
 /// </summary>
 /// <remarks>
-/// An unmarked message comes with a lease, after which the member's node marks it by itself. The dispatcher renews the lease while that
-/// node responds. It gives the message to another member only when the first member has confirmed the revocation, or the lease has expired.
+/// An unmarked message comes with a lease, a time limit after which the member's node marks it by itself. The dispatcher renews the lease
+/// while that node responds. It gives the message to another member only when the first member has confirmed the revocation, or the lease
+/// has expired.
 /// </remarks>
 internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
 {
@@ -106,8 +107,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
     }
 
     /// <summary>
-    /// A member with a worker reports its own time-outs. A member of an earlier version only has a mailbox, so the dispatcher applies the
-    /// time-out.
+    /// Returns the time at which an assignment times out. A member with a <see cref="Handlers.Worker"/> reports its own time-outs. A member
+    /// of an earlier version only has a mailbox, so the dispatcher applies the time-out.
     /// </summary>
     private Instant DueAt(Assignment assignment)
     {
@@ -145,7 +146,10 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
             ScheduleCheck(assignment.State == AssignmentState.Open ? dueAt : assignment.LeaseUntil);
     }
 
-    /// <summary>The leases of an unresponsive node are not renewed, so that other members can soon take over its messages.</summary>
+    /// <summary>
+    /// Renews a node's leases in one group. The leases of an unresponsive node are not renewed, so that other members can soon take over
+    /// its messages.
+    /// </summary>
     private void Renew(TopicNode node, GroupDispatcher group, IEnumerable<Assignment> assignments)
     {
         var until = LeaseEndOf(group);
@@ -192,7 +196,7 @@ internal sealed class Assignment(ulong number, GroupJob job, Listener member)
 
     public Instant Since { get; set; }
 
-    /// <summary>Zero if the member already sees the message as a possible duplicate.</summary>
+    /// <summary>The end of the lease, or zero if the member already sees the message as a possible duplicate.</summary>
     public Instant LeaseUntil { get; set; }
 }
 

@@ -8,10 +8,10 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class BroadcastReceiver
 {
-    /// <summary>Longer than a peer needs to fetch what it has missed while it was partitioned.</summary>
+    /// <summary>How long an object waits for an earlier one: longer than a peer needs to fetch what it has missed in a partition.</summary>
     private static readonly TimeSpan OrderTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>Longer than a node needs to join, and to fetch what it has missed meanwhile.</summary>
+    /// <summary>How long a node counts as new: longer than it needs to join, and to fetch what it has missed meanwhile.</summary>
     private static readonly TimeSpan StartupPeriod = TimeSpan.FromSeconds(30);
 
     private readonly TopicContext _context;

@@ -5,7 +5,8 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// The subscribers of this node. It finds the receivers of an object, and reports the subscriber count of each registration to the router.
+/// The subscribers of this node. It finds the receivers of an object, and reports the subscriber count of each <see cref="Registration"/>
+/// to the router.
 /// </summary>
 internal sealed class LocalSubscribers(TopicRouter router)
 {
@@ -132,7 +133,10 @@ internal sealed class LocalSubscribers(TopicRouter router)
         return CollectionsMarshal.AsSpan(_found);
     }
 
-    /// <summary>A named subscription counts once, even while its old and new subscribers overlap.</summary>
+    /// <summary>
+    /// Reports a registration's subscriber count to the router. A named subscription counts once, even while its old and new subscribers
+    /// overlap.
+    /// </summary>
     private void Register(Registration registration, SubscriberSet subscriberSet)
     {
         _lastSearch = null;
@@ -140,7 +144,9 @@ internal sealed class LocalSubscribers(TopicRouter router)
             registration, Math.Min(subscriberSet.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
     }
 
-    /// <summary>Callers do not know a group member's number, so the search ignores it.</summary>
+    /// <summary>
+    /// Returns a subscriber's matching registration, or null. Callers do not know a group member's number, so the search ignores it.
+    /// </summary>
     private Registration? Find(Registration wanted, HostRef subscriber) => _bySubscriber.GetValueOrDefault(subscriber) switch
     {
         { } own when own.Contains(wanted) => wanted,

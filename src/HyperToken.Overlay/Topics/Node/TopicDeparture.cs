@@ -5,7 +5,8 @@ namespace HyperToken.Overlay.Topics;
 
 /// <summary>
 /// Runs the graceful shutdown of a node's topics. First the node's groups move to other nodes. Then the node sends its pending objects,
-/// syncs, waits for acknowledgements, and closes its sessions. At the deadline it skips any remaining wait.
+/// syncs its subscriptions with the other nodes (see <see cref="RegistryExchange"/>), waits for acknowledgements, and closes its sessions.
+/// At the deadline it skips any remaining wait.
 /// </summary>
 internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 {
@@ -28,7 +29,7 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 
     public bool HasLeft => _phase == Phase.Left;
 
-    /// <summary>Call it after the members of this node have been removed.</summary>
+    /// <summary>Starts waiting for this node's groups to move. Call it after the node's group members have been removed.</summary>
     public void Begin(LeaveGroups request) => _leavingGroups.Add((request.Caller, context.Now + NamedSubscription.StopTimeout));
 
     public void Begin(LeaveTopics request)

@@ -18,7 +18,7 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
     private Instant _greetAt;
     private Instant _dialAgainAt;
 
-    /// <summary>Returns false if the signal is about something else.</summary>
+    /// <summary>Handles a signal about links or the cluster. Returns false for any other signal.</summary>
     public bool TryHandle(NodeSignal signal)
     {
         switch (signal)
@@ -48,7 +48,9 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
     public void Send(PeerId to, SessionPacket packet) =>
         context.Signal(new SendPacket(to, packet, _links.GetValueOrDefault(to)?.Link ?? HostRef.None));
 
-    /// <summary>Beyond the peer's limit, each new link would close another one.</summary>
+    /// <summary>
+    /// Opens a link unless there is one, or the peer is at its limit. Beyond the limit, each new link would close another one.
+    /// </summary>
     public void Connect(Contact to)
     {
         if (_links.ContainsKey(to.Id) || !to.IsDialable || _links.Count >= context.MaxLinks)

@@ -9,14 +9,16 @@ namespace HyperToken.Overlay.Topics;
 /// <param name="Member">Distinguishes the members of a group on one node. Otherwise 0.</param>
 internal readonly record struct Registration(RegistrationKind Kind, string Name, string Label = "", ulong Member = 0)
 {
-    /// <summary>Whether the listener reads from a log or runs a version without sessions. Both get only broadcasts.</summary>
+    /// <summary>
+    /// Whether the subscriber gets only broadcasts, because it reads from a log or runs a version without <see cref="Session"/> support.
+    /// </summary>
     public bool NeedsBroadcast =>
         Kind is RegistrationKind.Named or RegistrationKind.Member or RegistrationKind.File or RegistrationKind.OlderPeer;
 
     public static Registration Of(RegistrationName? name) =>
         name is null ? new(default, "") : new((RegistrationKind)name.Kind, name.Name, name.Label, name.Member);
 
-    /// <summary>Whether a message that is published to a topic is for this listener.</summary>
+    /// <summary>Whether a message that is published to a topic is for this registration.</summary>
     public bool Covers(string topic) => Kind switch
     {
         RegistrationKind.Topic or RegistrationKind.Named or RegistrationKind.Member => Name == topic,
@@ -27,7 +29,7 @@ internal readonly record struct Registration(RegistrationKind Kind, string Name,
     public RegistrationName ToMessage() => new() { Kind = (uint)Kind, Name = Name, Label = Label, Member = Member };
 }
 
-/// <summary>The values are on the wire.</summary>
+/// <summary>The kind of a <see cref="Registration"/>. The values are on the wire.</summary>
 internal enum RegistrationKind
 {
     Topic = 1,

@@ -3,7 +3,8 @@ using System.Runtime.InteropServices;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Holds the registrations of all nodes. It also remembers absent logs, because they fetch the missed messages when they return.
+/// Holds each <see cref="Registration"/> of all nodes. It also remembers the topics that offline logs want, because those logs fetch the
+/// missed messages when they return.
 /// </summary>
 internal sealed class Registry(TopicContext context)
 {
@@ -42,7 +43,7 @@ internal sealed class Registry(TopicContext context)
     public IEnumerable<Listener> FindAll(RegistrationKind kind, string name, string label) =>
         Named(name).Where(each => each.Registration.Kind == kind && each.Registration.Label == label);
 
-    /// <summary>Returns the subscribers and the queues of a topic.</summary>
+    /// <summary>Returns the subscribers and the queues (DistributedPubSub's groups) of a topic.</summary>
     public IEnumerable<Listener> SubscribersOf(string topic) =>
         Named(topic).Concat(_patterns.Matching(topic).ToArray())
             .Where(each => each.Registration.Kind == RegistrationKind.Queue || each.Registration.Covers(topic));

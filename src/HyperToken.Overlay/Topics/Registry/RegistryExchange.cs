@@ -6,8 +6,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Replicates the registry between all nodes. A new session starts with all registrations of its two nodes, and changes follow. A completed
-/// sync proves that the other nodes have this node's changes, and that this node has theirs.
+/// Replicates the <see cref="Registry"/> between all nodes. A new session starts with all registrations of its two nodes, and changes
+/// follow. A sync is a round trip to all nodes. Its completion proves that the other nodes have this node's changes, and that this node has
+/// theirs.
 /// </summary>
 internal sealed class RegistryExchange(TopicContext context, SessionTable sessions, Registry registry)
 {
@@ -35,7 +36,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
             _changed.Add(registration);
     }
 
-    /// <summary>Begins a sync, and returns its number. Syncs requested in the same turn are coalesced.</summary>
+    /// <summary>Begins a sync, and returns its number. Syncs requested before the next <see cref="Flush"/> are coalesced.</summary>
     public ulong Sync()
     {
         _lastSync += _wantsSync ? 0UL : 1;

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Decides when a session may send its next short segment. A packet costs several times as much as an item, so while packets are queuing,
-/// the items of a few round trips travel together. As with Nagle's algorithm, the first item after a pause never waits.
+/// Decides when a <see cref="Session"/> may send its next short segment. A packet costs several times as much as an item, so while packets
+/// are queuing, the items of a few round trips travel together. As with Nagle's algorithm, the first item after a pause never waits.
 /// </summary>
 internal sealed class Pacer
 {

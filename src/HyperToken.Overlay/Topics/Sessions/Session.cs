@@ -7,22 +7,24 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Carries items to and from one other node, each once and in order, over any available links. Like TCP, it numbers segments and
-/// acknowledges them cumulatively. Links lose segments only when they break, so the sender never retransmits on a time-out: it probes, and
-/// the receiver reports the gap. All topics share the session, so their messages share packets.
+/// Carries items (encoded <see cref="SessionItem"/> messages) to and from one other node, each once and in order, over any available links.
+/// Like TCP, it numbers segments and acknowledges them cumulatively. Links lose segments only when they break, so the sender never
+/// retransmits on a time-out: it probes, and the receiver reports the gap. All topics share the session, so their messages share packets.
 /// </summary>
 internal sealed class Session(TopicContext context, IRouterOutput output, PeerId peer, ulong number)
 {
     /// <summary>A node that leaves a probe unanswered for this long counts as silent, and stops blocking publishers and syncs.</summary>
     public static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(3);
 
-    /// <summary>Both limits are far below a link's queue capacity for frames that it must not drop.</summary>
+    /// <summary>The limits on unacknowledged data. Both are far below a link's queue capacity for frames that it must not drop.</summary>
     private const int WindowSegments = 256, WindowBytes = 256 << 10;
 
     private const int MaxSegmentBytes = 30 << 10;
     private const int HeaderBytes = 128;
 
-    /// <summary>With this many items, the packet is only a small part of a segment's cost.</summary>
+    /// <summary>
+    /// This many items are sent without waiting for more, because the packet is then only a small part of a segment's cost.
+    /// </summary>
     private const int BatchThreshold = 16;
 
     /// <summary>The highest <c>max-payload</c> of any peer, plus an allowance for headers.</summary>
@@ -197,7 +199,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
             Send(++next, segment);
     }
 
-    /// <summary>An item is one protobuf field, so its length says where the next begins.</summary>
+    /// <summary>
+    /// Passes on the complete items, and buffers the rest. Each item is one protobuf field, which states its length. Returns false if the
+    /// rest is too long.
+    /// </summary>
     private bool ReadItems(ReadOnlyMemory<byte> bytes, Action<ReadOnlyMemory<byte>> onItem)
     {
         if (_partial is not null)
@@ -218,7 +223,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         return bytes.Length <= MaxItemBytes;
     }
 
-    /// <summary>A segment that travels through other peers is a message, and must not be longer than they allow.</summary>
+    /// <summary>
+    /// Takes the next segment from the unsent items. A segment that travels through other peers is a message, and must not be longer than
+    /// they allow.
+    /// </summary>
     private byte[] TakeSegment(ulong segmentNumber)
     {
         var segment = new byte[Math.Min(UnsentBytes, Math.Clamp(context.Peer.Broadcast.MaxPayloadBytes - HeaderBytes, 1, MaxSegmentBytes))];

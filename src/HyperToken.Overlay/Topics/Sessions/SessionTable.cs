@@ -5,8 +5,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Keeps a session with every other node. It greets the peer's neighbours, and each node introduces the nodes that it knows. A session ends
-/// when its node leaves, restarts, is removed from the cluster, or has been silent for as long as messages are retained.
+/// Keeps a <see cref="Session"/> with every other node. It greets (opens a session with) the peer's neighbours, and each node introduces
+/// the nodes that it knows. A session ends when its node leaves, restarts, is removed from the cluster, or has been silent for as long as
+/// messages are retained.
 /// </summary>
 internal sealed class SessionTable(TopicContext context, IRouterOutput output, ISessionHandler handler)
 {
@@ -20,7 +21,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
     private readonly Dictionary<PeerId, TopicNode> _nodes = [];
 
-    /// <summary>The incarnations that have ended. Their late packets, and late introductions, must not open a session.</summary>
+    /// <summary>
+    /// The incarnations (runs of a node) that have ended. Their late packets, and late introductions, must not open a session.
+    /// </summary>
     private readonly Dictionary<PeerId, (ulong Life, Instant Until)> _ended = [];
 
     /// <summary>For each address that has left the cluster, the node whose session has ended for that reason.</summary>
@@ -159,7 +162,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         return hadAny;
     }
 
-    /// <summary>Sends the items of this turn, and the items whose batching delay is over.</summary>
+    /// <summary>Sends the items added since the last call, and the items whose batching delay is over.</summary>
     public void Flush()
     {
         while (_paused.TryPeek(out var node, out var until) && until <= context.Now)
@@ -228,7 +231,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             _full.Add(to);
     }
 
-    /// <summary>Returns null if the packet belongs to an earlier session of either side.</summary>
+    /// <summary>Gets or adds the sender's node. Returns null if the packet belongs to an earlier session of either side.</summary>
     private TopicNode? NodeOf(PeerId sender, SessionPacket packet)
     {
         var node = _nodes.GetValueOrDefault(sender);

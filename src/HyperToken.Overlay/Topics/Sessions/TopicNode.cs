@@ -7,7 +7,7 @@ internal sealed class TopicNode(PeerId id, Session? session)
 {
     public PeerId Id => id;
 
-    /// <summary>Null for this node.</summary>
+    /// <summary>The reliable channel to the node, or null for this node.</summary>
     public Session? Session => session;
 
     /// <summary>The node's start time by its own clock, which identifies its incarnation. It is 0 until the node has responded.</summary>
@@ -21,7 +21,7 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// <summary>Whether this node's cluster has listed it. Only then does its absence from that list mean that it is gone.</summary>
     public bool WasMember { get; set; }
 
-    /// <summary>Null until its hello has arrived.</summary>
+    /// <summary>Its contact, or null until its first message in the session has arrived.</summary>
     public Contact? Contact { get; set; }
 
     /// <summary>
@@ -30,10 +30,10 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// </summary>
     public bool HasWorkers { get; set; } = session is null;
 
-    /// <summary>The last sync that it has answered.</summary>
+    /// <summary>The number of the last <see cref="RegistryExchange.Sync"/> that it has answered.</summary>
     public ulong Synced { get; set; }
 
-    /// <summary>Whether the table waits for the end of a pause in its session.</summary>
+    /// <summary>Whether the <see cref="SessionTable"/> waits for the end of this session's batching delay.</summary>
     public bool IsPaused { get; set; }
 
     public bool IsGone { get; set; }
