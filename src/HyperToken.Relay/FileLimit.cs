@@ -16,7 +16,9 @@ internal static class FileLimit
 {
     private const ulong MaxReserve = 256;
 
-    /// <summary>Whether a connection's descriptor is in the reserve. Clients are then refused; peers and health checks are not.</summary>
+    /// <summary>
+    /// Whether a connection's descriptor is in the reserve just below the limit. Clients are then refused; peers and health checks are not.
+    /// </summary>
     public static bool IsNear(IFeatureCollection connection) =>
         OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - ReserveOf(limit);
 

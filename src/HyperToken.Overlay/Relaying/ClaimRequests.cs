@@ -5,7 +5,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Makes and finds claims for clients, and reports contradictions to the clients that have subscribed. Clients sign their claims
+/// Makes and finds claims for clients, and reports contradicting claims to the clients that have subscribed. Clients sign their claims
 /// themselves, so the relay can neither change them nor claim in a client's name.
 /// </summary>
 /// <param name="clients">The relay's clients.</param>

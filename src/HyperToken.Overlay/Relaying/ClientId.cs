@@ -7,8 +7,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Ids of relay clients: <c>peer-</c> followed by 25 digits in base 36, which encode 128 bits. The first 64 bits are the prefix
-/// of the relay's id, and the other 64 cannot be guessed. So the id alone leads to the client's relay.
+/// Ids of relay clients: <c>peer-</c> followed by 25 digits in base 36, which encode 128 bits. The first 64 bits, the <i>home</i>, are the
+/// prefix of the relay's id, and the other 64 cannot be guessed. So the id alone leads to the client's relay.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ClientId
@@ -31,14 +31,14 @@ public static class ClientId
             }
         });
 
-    /// <summary>Derives an id from a key. With the key, the client can prove to any relay that it owns the id.</summary>
+    /// <summary>Derives an id from a secret key. With the key, the client can prove to any relay that it owns the id.</summary>
     internal static string Create(ulong home, string key)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{home:x16}{key}")));
         return Create(PeerId.FromPrefix(home), BinaryPrimitives.ReadUInt64BigEndian(hash));
     }
 
-    /// <summary>Whether an id was created from a key.</summary>
+    /// <summary>Whether the id was derived from this key.</summary>
     internal static bool IsProvenBy(string id, string key) => TryReadHome(id, out var home) && Create(home, key) == id;
 
     /// <summary>Reads from a client's id which relay the client belongs to.</summary>

@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Routes the messages of this relay's clients.</summary>
+/// <summary>
+/// Routes each message of this relay's clients: to a request handler, to one receiver (a <i>letter</i>), or as a broadcast.
+/// </summary>
 internal sealed class ClientRouter(
     RelaySettings settings,
     ClientList clients,

@@ -5,7 +5,10 @@ using Claim = HyperToken.Overlay.Claims.Claim;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The requests of a relay to its peer. They are made during calls to the component, and must be carried out in order.</summary>
+/// <summary>
+/// The requests of a relay to its peer. They are made during calls to the <see cref="RelayComponent"/>. The host, which runs that
+/// component, must carry them out in order.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRelayOutput
 {

@@ -15,10 +15,12 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
 
     public RelaySettings Settings { get; set; } = settings;
 
-    /// <summary>The date at the host's time origin.</summary>
+    /// <summary>The date that corresponds to <see cref="Instant.Zero"/>.</summary>
     public DateTimeOffset TimeOrigin { get; set; } = DateTimeOffset.UnixEpoch;
 
-    /// <summary>Adds the module's fields to a welcome, and decides whether the client takes part in forwarding.</summary>
+    /// <summary>
+    /// Adds the module's fields to a connection's first message, and decides whether the client may join a <see cref="ForwardingTree"/>.
+    /// </summary>
     public ServerMessage ExtendWelcome(ServerMessage welcome, RelayClient client, Instant now)
     {
         if (!client.HasModule && client.Key is null)

@@ -30,7 +30,7 @@ internal sealed class OverlayReceiver(
     /// <summary>The maximum number of broadcasts that wait for earlier ones.</summary>
     private const int MaxHeldBack = 10_000;
 
-    /// <summary>Clients must receive each relay's broadcasts, joins and departures in their original order.</summary>
+    /// <summary>Restores the original order of each relay's broadcasts, joins and departures, on which clients rely.</summary>
     private readonly OriginOrder<EnvelopeBody> _order = new(
         settings.OrderPatience, MaxHeldBack, settings.MaxRelays, () => counters.GapsGivenUp++);
 

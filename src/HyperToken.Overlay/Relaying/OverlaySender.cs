@@ -16,11 +16,11 @@ internal sealed class OverlaySender(
     /// <summary>The maximum overhead in bytes of wrapping a client's message for another relay: ids, a room and their lengths.</summary>
     private const int MaxEnvelopeBytes = 200;
 
-    /// <summary>Broadcasts a client's message to its room, or to everybody if it is in none.</summary>
+    /// <summary>Broadcasts a client's message to its room, or to all peers and all clients outside rooms if it is in none.</summary>
     /// <param name="client">The sender.</param>
     /// <param name="message">The message.</param>
-    /// <param name="place">The message's position in this relay's stream, if it is a post.</param>
-    /// <param name="turn">The current turn.</param>
+    /// <param name="place">The message's position in this relay's stream, if it is a <see cref="RoomPost"/>.</param>
+    /// <param name="turn">The current time and the output.</param>
     public void Publish(RelayClient client, ClientMessage message, Place? place, RelayTurn turn)
     {
         if (!Fits(client, message))
@@ -41,7 +41,7 @@ internal sealed class OverlaySender(
         }
     }
 
-    /// <summary>Broadcasts a member's writes.</summary>
+    /// <summary>Broadcasts a member's writes to its room's state.</summary>
     public void Publish(RelayClient client, ClientMessage message, RoomWrites writes, RelayTurn turn)
     {
         presence.PublishChanges(turn);

@@ -46,14 +46,15 @@ public sealed class RelayClient
     internal MemberState? Member { get; set; }
 
     /// <summary>
-    /// Whether the client receives its room's news. False after a lost connection, until the client has sent its stream positions.
+    /// Whether the client receives its <see cref="RoomNews"/>. False after a lost connection, until the client has sent its stream
+    /// positions.
     /// </summary>
     internal bool IsListening { get; set; }
 
-    /// <summary>The role in forwarding that the relay has accepted for this connection.</summary>
+    /// <summary>The role in a <see cref="ForwardingTree"/> that the relay has accepted for this connection.</summary>
     internal ForwardingOffer Forwarding { get; set; }
 
-    /// <summary>The client's permissions in its current room or the lobby, or null if there is no authorization.</summary>
+    /// <summary>The client's permissions in its current room or the lobby (outside rooms), or null if there is no authorization.</summary>
     internal RoomPermit? Permit { get; set; }
 
     /// <summary>How the client has left, or how a disconnection would be classified now.</summary>

@@ -10,8 +10,8 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// The logic of a relay: its clients, who receives which message, and the exchange with other relays. It speaks the protocol of
-/// HyperToken's clients (docs/reference/protocol.md) and belongs to one overlay peer. Relays whose peers share an overlay form one
-/// network. Instances are not thread-safe.
+/// HyperToken's clients (docs/reference/protocol.md) and belongs to one overlay peer. Relays whose peers share an overlay form one network.
+/// The <i>host</i> is the code that runs the component and does its I/O. Instances are not thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RelayComponent
@@ -85,8 +85,8 @@ public sealed class RelayComponent
     public PathReport Paths => PathReport.Of(_clients.All);
 
     /// <summary>
-    /// The date at the host's time origin, for credentials that expire. The host sets it again from time to time, because the clock of its
-    /// machine may have been wrong.
+    /// The date that corresponds to <see cref="Instant.Zero"/>, for credentials that expire. The host sets it again from time to time,
+    /// because the clock of its machine may have been wrong.
     /// </summary>
     public DateTimeOffset TimeOrigin
     {

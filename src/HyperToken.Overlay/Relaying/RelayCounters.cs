@@ -61,13 +61,15 @@ public sealed class RelayCounters
     /// <summary>Requests to enter, publish or write that the application does not allow.</summary>
     internal long Forbidden { get; set; }
 
-    /// <summary>Requests for rooms, changes of <c>me</c>, writes and signals of forwarding pages that exceeded a limit.</summary>
+    /// <summary>Requests for rooms, profile changes, state writes, and signals of forwarding pages that exceeded a limit.</summary>
     internal long OverLimit { get; set; }
 
-    /// <summary>Duplicate posts, resent because their authors had changed relays. They were dropped.</summary>
+    /// <summary>Duplicate room broadcasts, resent because their authors had changed relays. They were dropped.</summary>
     internal long PostsRepeated { get; set; }
 
-    /// <summary>Copies of news that pages received from other pages, so that the relay did not have to send them.</summary>
+    /// <summary>
+    /// Copies of <see cref="RoomNews"/> that pages received from other pages, so that the relay did not have to send them.
+    /// </summary>
     internal long Forwarded { get; set; }
 
     /// <summary>Copies of news that the relay sent as repairs, because no page had delivered them in time.</summary>

@@ -17,8 +17,8 @@ public sealed record RelaySettings
     public RoomSettings Rooms { get; init; } = new();
 
     /// <summary>
-    /// The number of clients in the network up to which a relay announces clients of other relays to its own, at least 0. It
-    /// decides when a client joins, and the decision holds until that client leaves, even for clients that join later.
+    /// The number of clients in the network up to which a relay announces clients of other relays to its own, at least 0. The relay decides
+    /// once for each remote client, when that client connects. The decision also holds for local clients that connect later.
     /// </summary>
     public int MaxPresence { get; init; } = 1000;
 
@@ -53,8 +53,9 @@ public sealed record RelaySettings
     public IceSettings Ice { get; init; } = new();
 
     /// <summary>
-    /// The number of messages that the host accepts from a client within any window, or null if there is no limit. The host enforces the
-    /// limit; this value only informs clients with <c>hypertoken.js</c>. HyperToken.Relay sets it from <c>hypertoken.relay.rate-limit</c>.
+    /// The number of messages that the relay's server accepts from a client within any window, or null if there is no limit. The server
+    /// enforces the limit; this value only informs clients with <c>hypertoken.js</c>. HyperToken.Relay sets it from
+    /// <c>hypertoken.relay.rate-limit</c>.
     /// </summary>
     public (int MaxMessages, TimeSpan Window)? RateLimit { get; init; }
 

@@ -53,7 +53,7 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     /// <param name="port">Sends messages to the client.</param>
     /// <param name="client">The client.</param>
     /// <param name="previous">
-    /// The client's previous port: an <see cref="BufferingPort"/>, unless the disconnection has not been reported yet.
+    /// The client's previous port: a <see cref="BufferingPort"/>, unless the disconnection has not been reported yet.
     /// </param>
     /// <returns>False if no client has this session.</returns>
     public bool TryResume(

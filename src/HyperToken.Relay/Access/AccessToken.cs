@@ -14,7 +14,7 @@ internal sealed class AccessToken
 
     private AccessToken(IEnumerable<string> tokens) => _hashes = [.. tokens.Select(Hash)];
 
-    /// <summary>Returns null if no token is required.</summary>
+    /// <summary>Creates the check for a token. Returns null if no token is required.</summary>
     /// <param name="token">The token.</param>
     /// <param name="others">Further tokens that are accepted during a rotation.</param>
     public static AccessToken? Of(string? token, IReadOnlyList<string> others) =>

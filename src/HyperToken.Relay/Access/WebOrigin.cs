@@ -5,7 +5,7 @@ namespace HyperToken.Relay.Access;
 /// <summary>Normalises web origins, which people often copy from the address bar.</summary>
 internal static class WebOrigin
 {
-    /// <summary>Every page.</summary>
+    /// <summary>The wildcard that allows every origin.</summary>
     private const string Any = "*";
 
     /// <summary>The origin of pages that have no site, such as local files.</summary>

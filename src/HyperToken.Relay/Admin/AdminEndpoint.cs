@@ -79,7 +79,9 @@ public sealed class AdminEndpoint : IDisposable
         routes.Map("/admin/{query}/{argument?}", http => AnswerAsync(http, QueryAsync));
     }
 
-    /// <summary>Sends the network page. It needs no token, because it holds no data: it prompts for the token for its queries.</summary>
+    /// <summary>
+    /// Sends the web page that shows the network. It needs no token, because it holds no data: it prompts for the token for its queries.
+    /// </summary>
     private async Task ShowAsync(HttpContext http)
     {
         if (_gate.CheckOrigin(http) is { } refusal)

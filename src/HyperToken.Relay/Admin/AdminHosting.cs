@@ -8,7 +8,7 @@ namespace HyperToken.Relay.Admin;
 /// <summary>Adds the admin endpoint to a host that runs a peer.</summary>
 public static class AdminHosting
 {
-    /// <summary>Where <c>hypertoken status</c> asks by default.</summary>
+    /// <summary>The port that <c>hypertoken status</c> queries by default.</summary>
     private const int DefaultPort = 9100;
 
     /// <summary>Opens the admin endpoint at 127.0.0.1:9100, apart from the host's web server. Only this machine reaches it.</summary>

@@ -36,6 +36,9 @@ internal sealed class HostedAdmin(IServiceProvider services, AdminSettings setti
 
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _server, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>A service container that is disposed synchronously throws if a service is only <see cref="IAsyncDisposable"/>.</summary>
+    /// <summary>
+    /// Stops the server. Needed because a service container that is disposed synchronously throws if a service is only
+    /// <see cref="IAsyncDisposable"/>.
+    /// </summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

@@ -54,7 +54,8 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
     }
 
     /// <summary>
-    /// NUglify does not shorten private members. They are the only words after a '#', and each class can reuse the same short names.
+    /// Shortens private members, which NUglify does not. They are the only words after a '#', and each class can reuse the same short
+    /// names.
     /// </summary>
     private static string ShortenPrivateMembers(string text)
     {
@@ -77,7 +78,10 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
         return Regex.Replace(text, @"\bconst\b", "let");
     }
 
-    /// <summary>Variables have their short names by now, so a listed word can only be a member.</summary>
+    /// <summary>
+    /// Shortens the members listed in the file <see cref="InternalNames"/>. Variables have their short names by now, so a listed word can
+    /// only be a member.
+    /// </summary>
     private string ShortenInternalMembers(string text)
     {
         var names = Find(Regex.Replace(File.ReadAllText(InternalNames), "#.*", ""), Word).Select(name => name.Value);
@@ -88,7 +92,9 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
     private static string Rename(string text, string pattern, List<string> names) =>
         Regex.Replace(text, pattern, word => names.Contains(word.Value) ? ShortName(names.IndexOf(word.Value)) : word.Value);
 
-    /// <summary>Appends a number, because a second letter could collide with another member, such as "id".</summary>
+    /// <summary>
+    /// Returns a letter. When letters run out it appends a number, because a second letter could collide with another member, such as "id".
+    /// </summary>
     private static string ShortName(int index) =>
         Letters[index % Letters.Length] + (index < Letters.Length ? "" : $"{index / Letters.Length}");
 

@@ -1,4 +1,4 @@
-// As much of ISO/IEC 18004 as the demo's link needs: bytes, the lowest error correction, mask 0, and the versions with one block.
+// A minimal QR encoder (ISO/IEC 18004) for the demo's link: bytes, the lowest error correction, mask 0, and the versions with one block.
 
 /** The bytes of data and of error correction in versions 1 to 5. */
 const VERSIONS = [[19, 7], [34, 10], [55, 15], [80, 20], [108, 26]];
@@ -47,7 +47,7 @@ function patterns(size) {
   return rows;
 }
 
-/** The bits run up and down in strips of two columns, from the right. */
+/** Writes the code words into the free cells. The bits run up and down in strips of two columns, from the right. */
 function fill(rows, words) {
   let bit = 0;
   for (let right = rows.length - 1, isUp = true; right > 0; right -= right === 8 ? 3 : 2, isUp = !isUp) {

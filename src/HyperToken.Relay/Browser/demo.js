@@ -60,7 +60,7 @@ const animalOf = ({ look }) => ANIMALS[look % ANIMALS.length] ?? "…";
 /** The golden angle keeps any number of colours far apart. */
 const colorOf = ({ look = 0 }) => `hsl(${20 + look * 137.5} 75% ${[46, 36, 56][Math.floor(look / 8) % 3]}%)`;
 
-/** If two visitors have chosen the same look concurrently, the one with the higher id chooses again. */
+/** Records a visitor's look (animal and colour). If two have chosen the same, the one with the higher id chooses again. */
 function updateLook({ id, me: look }) {
   others.get(id).look = Number.isInteger(look) && look >= 0 ? look : undefined;
   if (look === client.me && look !== null && id < client.id)
@@ -184,7 +184,7 @@ function scaleFor(points) {
   return Math.min(canvas.clientWidth / 2 / reach(0), canvas.clientHeight / 2 / reach(1));
 }
 
-/** Screens have different shapes, so each zooms out until it shows every line. The zoom is frozen while the local pen is down. */
+/** Redraws the board, zoomed out until this screen shows every line. The zoom is frozen while the local pen is down. */
 function redraw() {
   const artists = [me, ...others.values()];
   scale = isDrawing ? scale : scaleFor(artists.flatMap(({ lines }) => lines.flat()));

@@ -64,7 +64,7 @@ export class HyperToken extends EventTarget {
 
   leaveRoom() { return this.#client.rooms.change("room:leave"); }
 
-  /** A connection can be in only one room, so each further room needs its own client. */
+  /** Opens another client for a further room, because a connection can be in only one room. */
   openRoom(options) {
     const { signal } = this.#client.closing;
     signal.throwIfAborted();

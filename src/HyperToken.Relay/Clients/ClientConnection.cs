@@ -21,7 +21,8 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Shorter, because a phase of CoordinatedShutdown lasts 5 seconds, and the relay checks its connections once a second.
+    /// The close time-out during shutdown. It is shorter, because a phase of CoordinatedShutdown lasts 5 seconds, and the relay checks its
+    /// connections once a second.
     /// </summary>
     private static readonly TimeSpan ShutdownCloseTimeout = TimeSpan.FromSeconds(2);
 

@@ -21,7 +21,9 @@ namespace HyperToken.Relay.Clients;
 /// <summary>Accepts the WebSockets of clients and connects them to the relay's actor.</summary>
 internal sealed class ClientEndpoint
 {
-    /// <summary>Sessions must be unguessable, because knowing one is enough to impersonate its client.</summary>
+    /// <summary>
+    /// A session is the secret with which a client resumes. It must be unguessable, because knowing it is enough to impersonate its client.
+    /// </summary>
     private const int MinSessionLength = 16;
 
     private const int MaxSessionLength = 128;

@@ -82,7 +82,8 @@ public sealed class ClientRelay : IAsyncDisposable
     }
 
     /// <summary>
-    /// A relay is identified by its peer, so server code and clients must share one relay. Starts are therefore serialized per peer.
+    /// Starts a relay, or reuses the running one. A relay is identified by its peer, so server code and clients must share one relay.
+    /// Starts are therefore serialized per peer.
     /// </summary>
     private static async Task<ClientRelay> StartUnderLockAsync(HyperTokenPeer peer, ClientSettings? settings)
     {

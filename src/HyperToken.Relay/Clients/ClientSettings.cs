@@ -37,8 +37,8 @@ public sealed record ClientSettings
     internal IReadOnlyList<string> OtherTokens { get; init; } = [];
 
     /// <summary>
-    /// Authorizes each client: for the lobby when it connects, and for each room that it requests. Members then see each other's user ids.
-    /// If the callback throws or takes over 8 seconds, the client is refused. Null allows everything.
+    /// Authorizes each client: for the lobby (outside rooms) when it connects, and for each room that it requests. Members then see each
+    /// other's user ids. If the callback throws or takes over 8 seconds, the client is refused. Null allows everything.
     /// </summary>
     public Func<RoomAccessRequest, ValueTask<RoomAccess>>? Authorize { get; init; }
 

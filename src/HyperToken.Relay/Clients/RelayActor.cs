@@ -112,7 +112,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         message = CompanionEvent.Unwrap(message);
         switch (message)
         {
-            // Back-pressure must not delay confirmations, or the links between healthy pages would time out.
+            // Forwarding reports bypass back-pressure, or the WebRTC links between healthy pages would time out.
             case Received { Message.Type: ForwardingReport.Type, From.Client.Forwarding: not ForwardingOffer.None } report:
                 OnClientMessage(report);
                 break;

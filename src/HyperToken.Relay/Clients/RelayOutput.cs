@@ -142,7 +142,7 @@ internal sealed class RelayOutput : IRelayOutput
         }
     }
 
-    /// <summary>The keepers of a key have answered.</summary>
+    /// <summary>The peers that store the claims for a key (its keepers) have responded.</summary>
     internal sealed record KeepersAnswered(ulong Number, ClaimResult Result) : IInternalMessage;
 
     /// <summary>The keepers of a key were not asked, or the peer crashed before they had answered.</summary>

@@ -105,7 +105,7 @@ public sealed class RelayServer : IAsyncDisposable
 
     /// <summary>
     /// Completes when the peer has joined and discovered the other relays, or after three heartbeats. Some clients learn of other relays
-    /// only from their welcome. If they were admitted earlier, they could not fail over when this relay stops.
+    /// only from the first message on their connection. If they were admitted earlier, they could not fail over when this relay stops.
     /// </summary>
     private static async Task DiscoverRelaysAsync(HyperTokenPeer peer, ClientRelay relay, TimeSpan heartbeat)
     {

@@ -27,7 +27,7 @@ internal sealed class PeerTlsFilter(ConnectionDelegate peers, ConnectionDelegate
             await (isPeer ? peers : web)(connection).ConfigureAwait(false);
     }
 
-    /// <summary>Returns null while more bytes are needed.</summary>
+    /// <summary>Whether the bytes are a ClientHello that offers the peers' protocol. Null while more bytes are needed.</summary>
     private static bool? IsPeer(in ReadOnlySequence<byte> received)
     {
         if (received.FirstSpan is [not HandshakeRecord, ..])
@@ -41,7 +41,7 @@ internal sealed class PeerTlsFilter(ConnectionDelegate peers, ConnectionDelegate
             : received.Slice(RecordHeaderBytes, length).ToArray().AsSpan().IndexOf(Protocol) >= 0;
     }
 
-    /// <summary>Returns null if the connection ends first, or stays silent.</summary>
+    /// <summary>Peeks at the first bytes to see whether a peer is connecting. Null if the connection ends first, or stays silent.</summary>
     private async Task<bool?> IsPeerAsync(ConnectionContext connection)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(

@@ -4,7 +4,7 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Rooms;
 
-/// <summary>The connections of server code to a relay. The relay's actor owns them.</summary>
+/// <summary>The in-process connections to a relay, one for each <see cref="ServerRoom"/>. The relay's actor owns them.</summary>
 internal sealed class LocalClients(RelayComponent relay, RelayOutput output)
 {
     private readonly Dictionary<LocalConnection, RelayClient> _clients = [];

@@ -33,7 +33,7 @@ public sealed record RoomAccess
 
 /// <summary>Asks the application what a client may do in one room, or outside rooms.</summary>
 /// <param name="http">The request with which the client has connected.</param>
-/// <param name="code">The code of the room, or null for the lobby.</param>
+/// <param name="code">The code of the room, or null for the lobby (outside rooms).</param>
 public sealed class RoomAccessRequest(HttpContext http, string? code)
 {
     /// <summary>The request with which the client has connected.</summary>
@@ -49,7 +49,8 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
     public string? Code => code;
 
     /// <summary>
-    /// The page's <c>exactRoom</c>, if it has sent one. A client can omit the name, so use <see cref="Is"/> to deny a room.
+    /// The room's case-sensitive name (the page's option <c>exactRoom</c>), if the page has sent one. A client can omit the name, so use
+    /// <see cref="Is"/> to deny a room.
     /// </summary>
     public string? ExactName { get; init; }
 

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 
-/// <summary>Lets actors and services take part in the rooms of pages.</summary>
+/// <summary>Lets actors and services take part in the rooms of web pages.</summary>
 public static class RoomExtensions
 {
     /// <inheritdoc cref="JoinRoomAsync(HyperTokenPeer, string, RoomOptions)"/>

@@ -9,8 +9,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Relay.Rooms;
 
 /// <summary>
-/// Stores retained room state, in one file per room. Files are replaced atomically, so a crash leaves either the old or the new version. A
-/// file holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
+/// Stores the room state that outlives its last member, in one file per room. Files are replaced atomically, so a crash leaves either the
+/// old or the new version. A file holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
 /// </summary>
 internal sealed class RoomFolder(string path, RoomList rooms, RoomSnapshots snapshots, ILoggingAdapter log)
 {

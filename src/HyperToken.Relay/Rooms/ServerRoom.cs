@@ -4,8 +4,8 @@ using HyperToken.Overlay.Relaying;
 namespace HyperToken.Relay.Rooms;
 
 /// <summary>
-/// Server code's membership in a room. Like a page, it receives messages, broadcasts, and reads and writes the state. It has all
-/// permissions, and is never the host. Instances are thread-safe. Get one from
+/// Server code's membership in a room. Like a web page, it sends and receives messages, and reads and writes the state. It has all
+/// permissions, and is never the room's host (its oldest page). Instances are thread-safe. Get one from
 /// <see cref="RoomExtensions.JoinRoomAsync(HyperTokenPeer, string)"/>.
 /// </summary>
 public sealed class ServerRoom : IAsyncDisposable

@@ -55,7 +55,7 @@ internal static class JavaScriptDate
         return written + rest;
     }
 
-    /// <summary>The lower 34 bits are seconds, the upper 30 bits nanoseconds.</summary>
+    /// <summary>Splits a timestamp: the lower 34 bits are seconds, the upper 30 bits nanoseconds.</summary>
     private static (double Seconds, double Nanoseconds) Split(ulong timestamp) =>
         (timestamp & 0x3_ffff_ffff, timestamp >> 34);
 }

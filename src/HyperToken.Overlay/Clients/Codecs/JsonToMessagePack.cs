@@ -14,9 +14,9 @@ internal static class JsonToMessagePack
 
     private static readonly JsonReaderOptions Options = new() { MaxDepth = ClientMessage.MaxDepth };
 
-    /// <summary>Converts a JSON value. The result starts with some free bytes. Returns null if the JSON is invalid.</summary>
+    /// <summary>Converts a JSON value. The result starts with zeroed bytes for a header. Returns null if the JSON is invalid.</summary>
     /// <param name="json">The JSON value.</param>
-    /// <param name="headBytes">The number of free bytes.</param>
+    /// <param name="headBytes">The length of the header.</param>
     public static byte[]? TryConvert(ReadOnlySpan<byte> json, int headBytes)
     {
         try

@@ -11,7 +11,7 @@ internal struct SenderScan
     /// <summary>The parts to remove, in order, or null. The offsets in <see cref="Slot"/> apply after their removal.</summary>
     public List<(int Start, int End)>? PartsToRemove { get; private set; }
 
-    /// <summary>Records a key for the sender's id that the client has sent.</summary>
+    /// <summary>Records a <c>fromPeerId</c> key in the message. The first gets the real id, and further ones are removed.</summary>
     /// <param name="start">The start of its value.</param>
     /// <param name="end">The end of its value.</param>
     /// <param name="last">The end of whatever precedes the key.</param>

@@ -63,7 +63,9 @@ public sealed class ClientMessage
     /// </summary>
     internal IReadOnlySet<string>? DirectPeerIds { get; init; }
 
-    /// <summary>The numbers by which relays order a member's broadcasts, or null if the message is not a post.</summary>
+    /// <summary>
+    /// The numbers by which relays order a member's broadcasts, or null if this is not a <see cref="Relaying.RoomPost"/>.
+    /// </summary>
     internal PostNumbers? Post { get; init; }
 
     /// <summary>The application's decision on a room request, or null if the application was not asked.</summary>
@@ -131,7 +133,8 @@ internal struct EnvelopeFields
     public const int MaxRoomCodeLength = 64;
 
     /// <summary>
-    /// Browsers connect to far fewer peers. Clients listed beyond the limit get the message twice, and drop the duplicate.
+    /// The limit for <see cref="DirectPeerIds"/>; browsers connect to far fewer peers. Clients listed beyond the limit get the message
+    /// twice, and drop the duplicate.
     /// </summary>
     public const int MaxDirectPeers = 1000;
 

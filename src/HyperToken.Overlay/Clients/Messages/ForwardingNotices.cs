@@ -1,6 +1,9 @@
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>Writes the relay's notices for pages that forward broadcasts to each other (docs/reference/browser-protocol.md).</summary>
+/// <summary>
+/// Writes the relay's notices for web pages that forward broadcasts to each other (docs/reference/browser-protocol.md). The pages form a
+/// tree of WebRTC links, and a <i>payload</i> is one large message that travels down the tree.
+/// </summary>
 internal static class ForwardingNotices
 {
     /// <summary>Tells a page to connect to another.</summary>

@@ -2,7 +2,10 @@ using System.Text.Json;
 
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>A page's report on its links to other pages (docs/reference/browser-protocol.md). All fields are untrusted.</summary>
+/// <summary>
+/// A web page's report on the WebRTC links over which pages forward broadcasts (docs/reference/browser-protocol.md). All fields are
+/// untrusted.
+/// </summary>
 /// <param name="LastConfirmed">The number of the last payload that the page received from its parent with the right hash, or 0.</param>
 /// <param name="Events">The events on its links.</param>
 /// <param name="Statistics">Its measurements, if it has new ones.</param>

@@ -8,10 +8,10 @@ namespace HyperToken.Overlay.Clients;
 /// <summary>Parses the requests of room members (docs/reference/browser-protocol.md). A malformed request yields null.</summary>
 internal static class MemberMessage
 {
-    /// <summary>In characters of JSON.</summary>
+    /// <summary>The limit for a member's profile (<c>me</c>), in characters of JSON.</summary>
     public const int MaxProfileLength = 16 << 10;
 
-    /// <summary>Enough for the longest <c>me</c>, and a position in each stream.</summary>
+    /// <summary>The limit for a request to enter a room. It fits the longest profile, and a position in each relay's stream.</summary>
     public const int MaxEntryBytes = 256 << 10;
 
     /// <summary>Limited because pages parse values recursively.</summary>
@@ -30,7 +30,7 @@ internal static class MemberMessage
         return read is not null;
     }
 
-    /// <summary>Reads the exact name in a room request. The client claims that the room code is the hash of this name.</summary>
+    /// <summary>Reads the case-sensitive room name in a request. The client claims that the room code is the hash of this name.</summary>
     public static string? ReadExactName(ClientMessage message) =>
         Read(message, MaxEntryBytes, root => root.TryGetProperty("name", out var name) ? name.GetString() : null);
 
@@ -41,7 +41,7 @@ internal static class MemberMessage
     public static StateEntry[]? ReadWrites(ClientMessage message) =>
         Read(message, MaxWritesBytes, root => EntriesOf(root.GetProperty("entries")));
 
-    /// <summary>Reads a list of keys, stamps and values.</summary>
+    /// <summary>Reads a list of keys, timestamps and values.</summary>
     public static StateEntry[] EntriesOf(JsonElement list) =>
     [
         .. list.EnumerateArray().Select(entry =>
@@ -112,7 +112,7 @@ internal static class MemberMessage
 /// <param name="Id">The id that its first relay gave it.</param>
 /// <param name="Key">Proves that the id is its own.</param>
 /// <param name="Number">Increases with each request to enter.</param>
-/// <param name="Stay">Numbers the client's visits to rooms. It survives reconnections, and the client's posts carry it.</param>
+/// <param name="Stay">Numbers the client's visits to rooms. It survives reconnections, and the client's broadcasts carry it.</param>
 /// <param name="Profile">The client's profile.</param>
 internal sealed record RoomEntry(string Id, string Key, ulong Number, ulong Stay, Profile Profile)
 {
@@ -128,5 +128,5 @@ internal sealed record RoomEntry(string Id, string Key, ulong Number, ulong Stay
 
 /// <summary>The data that a member supplies about itself.</summary>
 /// <param name="Me">JSON, or empty.</param>
-/// <param name="Rank">The member's current rank, or 0 if the relay should assign one.</param>
+/// <param name="Rank">The member's seniority (lowest is oldest), or 0 if the relay should assign it.</param>
 internal sealed record Profile(string Me, double Rank);

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Clients;
 
 /// <summary>
 /// Writes the relay's notices for room members (docs/reference/browser-protocol.md). No client can forge these messages, because a relay
-/// adds <c>fromPeerId</c> to everything that it forwards.
+/// adds <c>fromPeerId</c> to everything that it forwards. <i>News</i> is a batch of items: broadcasts, state writes and member changes.
 /// </summary>
 internal static class RoomNotices
 {
@@ -44,7 +44,7 @@ internal static class RoomNotices
         return writer.End();
     }
 
-    /// <summary>Writes the item for a broadcast. Without a message, it says that the author's posts up to this one are lost.</summary>
+    /// <summary>Writes the item for a broadcast. Without a message, it says that the author's broadcasts up to this one are lost.</summary>
     public static ReadOnlyMemory<byte> Broadcast(string author, string user, PostNumbers? post, ReadOnlySpan<byte> message)
     {
         var writer = new JsonWriter(message.Length + user.Length + (OverheadBytes / 2));
@@ -125,7 +125,7 @@ internal static class RoomNotices
         writer.Raw("}"u8);
     }
 
-    /// <summary>Adds the number of members, and the id and rank of the host.</summary>
+    /// <summary>Adds the number of members, and the id and rank of the host, which is the room's oldest page.</summary>
     public static void SizeAndHost(this JsonWriter writer, int size, MemberState? host)
     {
         writer.Field(",\"size\":"u8, size);

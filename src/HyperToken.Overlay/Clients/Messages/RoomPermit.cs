@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>The application's decision on what a client may do in one room, or outside rooms.</summary>
+/// <summary>The application's decision on what a client may do in one room, or in the lobby (outside rooms).</summary>
 /// <param name="Room">The code of the room that the application was asked about, or null for the lobby.</param>
 /// <param name="MayEnter">Whether the client may enter, and so receive all broadcasts and read the state.</param>
 /// <param name="MayPublish">Whether it may broadcast.</param>

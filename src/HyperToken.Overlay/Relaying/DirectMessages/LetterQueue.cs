@@ -5,9 +5,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The queue of messages from this relay's clients to the clients of one other relay. Only one batch is in flight at a time, so messages
-/// arrive in order. Queued messages form the next batch. A batch is retried until it is delivered or times out. The receiver detects
-/// duplicates by their sequence number.
+/// The queue of direct messages (<i>letters</i>) from this relay's clients to the clients of one other relay. Only one batch is in flight
+/// at a time, so messages arrive in order. Queued messages form the next batch. A batch is retried until it is delivered or times out. The
+/// receiver detects duplicates by their sequence number.
 /// </summary>
 internal sealed class LetterQueue
 {
@@ -46,7 +46,7 @@ internal sealed class LetterQueue
         return true;
     }
 
-    /// <summary>Asks the other relay to publish its roster.</summary>
+    /// <summary>Asks the other relay to publish its roster, the full list of its clients.</summary>
     public void RequestRoster() => _wantsRoster = true;
 
     /// <summary>Returns the next batch. Null if there is none, a batch is in flight, or the relay is unknown.</summary>

@@ -23,7 +23,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
     /// <summary>Sends a message as soon as earlier ones for the same relay have arrived.</summary>
     /// <param name="home">The first 64 bits of the receiving relay's id.</param>
     /// <param name="letter">The message.</param>
-    /// <param name="turn">The current turn.</param>
+    /// <param name="turn">The current time and the output.</param>
     public void Send(ulong home, Letter letter, RelayTurn turn)
     {
         if (QueueFor(home, turn) is not { } letters)
@@ -34,7 +34,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
             counters.LettersLost++;
     }
 
-    /// <summary>Asks a relay to publish its roster, because changes among its clients were missed.</summary>
+    /// <summary>Asks a relay to publish its roster, the full list of its clients, because changes were missed.</summary>
     public void RequestRoster(RemoteRelay relay, RelayTurn turn)
     {
         if (relay.NextRosterRequestAt > turn.Now)

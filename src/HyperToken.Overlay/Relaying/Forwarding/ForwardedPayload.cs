@@ -3,8 +3,8 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// One <c>room:news</c> message that pages forward to each other. The relay retains it until each page has confirmed it or has been sent a
-/// copy, so no forwarder can lose it.
+/// One <c>room:news</c> message that web pages forward to each other in a <see cref="ForwardingTree"/>. The relay retains it until each
+/// page has confirmed it or has been sent a copy, so no forwarder can lose it.
 /// </summary>
 internal sealed class ForwardedPayload(ServerMessage news, long offset, ForwardingContext context)
 {

@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The numbers, limits and counters that all forwarding trees of a relay share.</summary>
+/// <summary>The numbers, limits and counters that every <see cref="ForwardingTree"/> of a relay shares.</summary>
 internal sealed class ForwardingContext(RoomSettings settings, RelayCounters counters)
 {
     private const int MaxWindow = 4 << 20;
@@ -12,8 +12,9 @@ internal sealed class ForwardingContext(RoomSettings settings, RelayCounters cou
     public RelayCounters Counters => counters;
 
     /// <summary>
-    /// How many bytes of news a page may fall behind while it waits for its parent. If the relay dies meanwhile, the page needs these bytes
-    /// from another relay's history. The other half of the history covers broadcasts during the reconnection.
+    /// How many bytes of <see cref="RoomNews"/> a page may fall behind while it waits for its parent. If the relay dies meanwhile, the page
+    /// needs these bytes from another relay's history. So the window is at most half of the history; the rest covers broadcasts during the
+    /// reconnection.
     /// </summary>
     public int Window { get; } = Math.Min(settings.HistoryBytes / 2, MaxWindow);
 

@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The role in forwarding that a page has agreed to.</summary>
+/// <summary>The role in a <see cref="ForwardingTree"/> that a web page has agreed to.</summary>
 internal enum ForwardingOffer
 {
     /// <summary>The page receives everything from its relay, and is never linked to another page for forwarding.</summary>

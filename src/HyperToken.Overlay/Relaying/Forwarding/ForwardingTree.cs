@@ -3,9 +3,9 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The pages of one <see cref="Audience"/> that forward large news messages to each other. The relay is the fallback: it monitors each
-/// link, and sends the messages itself if a link fails. All time-outs run in the relay, because browsers throttle the timers of hidden
-/// pages.
+/// The web pages of one <see cref="Audience"/> that forward large <see cref="RoomNews"/> messages to each other over WebRTC links. The
+/// relay is the fallback: it monitors each link, and sends the messages itself if a link fails. All time-outs run in the relay, because
+/// browsers throttle the timers of hidden pages.
 /// </summary>
 internal sealed class ForwardingTree
 {

@@ -2,10 +2,13 @@ using HyperToken.Overlay.Clients;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The relay's record of a data channel between two pages, and of the payloads that the child has yet to confirm.</summary>
+/// <summary>
+/// The relay's record of a data channel between a parent and a child in a <see cref="ForwardingTree"/>, and of the payloads that the child
+/// has yet to confirm. If the parent does not deliver a payload in time, the relay sends it itself (a <i>repair</i>).
+/// </summary>
 internal sealed class PageLink
 {
-    /// <summary>For both ends together. Two descriptions and their candidates take a fraction of it.</summary>
+    /// <summary>The signalling limit for both ends together. Two SDP descriptions and their ICE candidates take far less.</summary>
     private const int MaxSignalBytes = 64 << 10;
 
     /// <summary>The window grows by one payload for every this many payloads that are confirmed before a repair.</summary>

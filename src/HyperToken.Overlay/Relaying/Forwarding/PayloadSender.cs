@@ -4,7 +4,8 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Sends large news messages down one tree. Pages that a parent can serve get the hash, and the other pages get the message.
+/// Sends large <see cref="RoomNews"/> messages down one <see cref="ForwardingTree"/>. Pages that a parent can serve get the hash, and the
+/// other pages get the message.
 /// </summary>
 internal sealed class PayloadSender(ForwardingContext context)
 {
@@ -72,7 +73,8 @@ internal sealed class PayloadSender(ForwardingContext context)
     }
 
     /// <summary>
-    /// A forwarder gets a message for its children even if it already has it, for example as its author. Pages skip duplicates.
+    /// Finds the pages and links on the way to the receivers. A forwarder gets a message for its children even if it already has it, for
+    /// example as its author. Pages skip duplicates.
     /// </summary>
     private static (HashSet<TreePage> Pages, HashSet<PageLink> Links) FindRoutes(IReadOnlyList<TreePage> receivers, int length)
     {

@@ -6,11 +6,14 @@ namespace HyperToken.Overlay.Relaying;
 /// <summary>A page in a <see cref="ForwardingTree"/>: its position, and how reliable it has been.</summary>
 internal sealed class TreePage(RelayClient client, Instant joinedAt)
 {
-    /// <summary>Lower than for peers, because page visits are short and a leaf has only one link.</summary>
+    /// <summary>
+    /// The thresholds for scoring a forwarder. They are lower than for peers, because page visits are short and a leaf has only one link.
+    /// </summary>
     public static readonly SupernodeMinima Minima = new() { MinUptime = TimeSpan.FromMinutes(5), MinConnections = 1 };
 
     /// <summary>
-    /// One failure stays below this threshold, so a single lying child cannot demote a forwarder that serves other children.
+    /// The penalty at which a page may not forward. One failure stays below it, so a single lying child cannot demote a forwarder that
+    /// serves other children.
     /// </summary>
     private const double MaxPenalty = 1.4;
 
@@ -42,7 +45,9 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
 
     public bool MayForward(Instant now) => client.Forwarding == ForwardingOffer.Forward && _penalty.At(now) < MaxPenalty;
 
-    /// <summary>The relay observes uptime, links and failures itself. It trusts the page only for bandwidth and loss.</summary>
+    /// <summary>
+    /// Rates the page as a forwarder. The relay observes uptime, links and failures itself. It trusts the page only for bandwidth and loss.
+    /// </summary>
     public double Score(Instant now)
     {
         var failureRate = _loss + _penalty.At(now) + (_lostParents.At(now) / 4);

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Chooses the forwarders of one tree by their score, and gives each page a parent. A forwarder stays while it does its job, because
-/// each change costs new connections, and the relay's bandwidth until they are open.
+/// Chooses the forwarders of one <see cref="ForwardingTree"/> by their score, and gives each page a parent. A forwarder stays while it does
+/// its job, because each change costs new connections, and the relay's bandwidth until they are open.
 /// </summary>
 internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, ForwardingContext context)
 {
@@ -68,7 +68,9 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
         }
     }
 
-    /// <summary>Gives each orphan the parent with the fewest children, and if possible not the one that has just failed it.</summary>
+    /// <summary>
+    /// Gives each page without a parent the forwarder with the fewest children, and if possible not the one that has just failed it.
+    /// </summary>
     private void Connect(PageTier upper, PageTier lower, Instant now)
     {
         var parents = new PriorityQueue<TreePage, int>(

@@ -2,7 +2,7 @@ using HyperToken.Overlay.Clients;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Sends each new client its id, the list of other clients, and the addresses of other relays.</summary>
+/// <summary>Sends each new client a welcome with its id and the addresses of other relays, and then the list of other clients.</summary>
 internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRelayList relays, ModuleRequests module, Func<ulong> secrets)
 {
     /// <summary>How many other relays a welcome names. A client needs one that works, and welcomes should stay short.</summary>
@@ -35,7 +35,7 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
             client.Send(notice, Urgency.Certain);
     }
 
-    /// <summary>Welcomes clients that are not on the list yet.</summary>
+    /// <summary>Welcomes clients that are not in the <see cref="ClientList"/> yet.</summary>
     public void Welcome(IReadOnlyList<RelayClient> newcomers, Instant now)
     {
         var count = own.Count + remote.Announced.Count;
@@ -56,7 +56,7 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
             client.Send(ServerNotices.RoomJoined(room), Urgency.Certain);
     }
 
-    /// <summary>Sends the list of all other clients to the new clients that start in the lobby.</summary>
+    /// <summary>Sends the list of all other clients to the new clients that start in the lobby (outside rooms).</summary>
     public void Introduce(IReadOnlyList<RelayClient> newcomers)
     {
         MessageBatch? remotes = null;

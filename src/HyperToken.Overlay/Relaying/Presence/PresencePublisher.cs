@@ -44,7 +44,8 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     }
 
     /// <summary>
-    /// Records that a member has re-entered its room on another connection. Other relays may receive this before the new entry.
+    /// Records that a member has re-entered its room on another connection. The old connection is reported as lost rather than closed,
+    /// because other relays may receive this before they learn of the new one.
     /// </summary>
     public void NoteMoved(RelayClient client, Instant now)
     {

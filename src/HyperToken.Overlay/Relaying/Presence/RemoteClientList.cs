@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The clients of all other relays. The lobby is notified when one of them connects or disconnects, but only while the network is small.
-/// Rooms are always notified.
+/// The clients of all other relays. The lobby (local clients outside rooms) is notified when a remote client connects or disconnects, but
+/// only while the network is small. Rooms are always notified.
 /// </summary>
 internal sealed class RemoteClientList(
     RelaySettings settings, ClientList own, RoomList rooms, RoomMoves moves, SyncQueue sync, RelayCounters counters)

@@ -4,7 +4,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The local record of another relay: its clients, and the version of that list.</summary>
+/// <summary>
+/// The local record of another relay: its clients, and the version of that list. A <i>roster</i> is a full copy of the list.
+/// </summary>
 internal sealed class RemoteRelay
 {
     public RemoteRelay(PeerId id, ulong incarnation)
@@ -35,10 +37,10 @@ internal sealed class RemoteRelay
     /// <summary>The pages received so far of an incomplete roster, or null.</summary>
     public RosterDraft? Draft { get; set; }
 
-    /// <summary>Letters that wait for a presence update about their senders.</summary>
+    /// <summary>Direct messages that wait for a presence update about their senders.</summary>
     public EarlyLetters Early { get; } = new();
 
-    /// <summary>The sequence number of the last batch from the remote relay, to detect duplicates.</summary>
+    /// <summary>The sequence number of the last batch of direct messages from the remote relay, to detect duplicates.</summary>
     public ulong LastBatchSequence { get; set; }
 
     /// <summary>The highest version of its client list that the remote relay has announced, or null before the first.</summary>

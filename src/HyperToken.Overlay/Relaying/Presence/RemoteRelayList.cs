@@ -5,7 +5,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Tracks the other relays of the network, and applies their presence updates.</summary>
+/// <summary>
+/// Tracks the other relays of the network, and applies their client lists: changes (<i>presence</i>) and full copies (<i>rosters</i>).
+/// </summary>
 internal sealed class RemoteRelayList(
     RelaySettings settings, PresencePublisher publisher, RemoteClientList clients, LetterReceiver letters, SyncQueue sync,
     RelayCounters counters)

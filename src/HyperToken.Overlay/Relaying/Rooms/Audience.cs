@@ -2,7 +2,10 @@ using HyperToken.Overlay.Clients;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>A group of this relay's clients that receive the same messages: the lobby, or the clients of one kind in a room.</summary>
+/// <summary>
+/// A group of this relay's clients that receive the same messages: the lobby (clients outside rooms), or those clients of a room that get
+/// the same kind of updates.
+/// </summary>
 internal sealed class Audience
 {
     private readonly List<RelayClient> _members = [];
@@ -11,7 +14,7 @@ internal sealed class Audience
 
     public IReadOnlyList<RelayClient> Members => _members;
 
-    /// <summary>The members that forward news to each other. Null until a member offers to take part.</summary>
+    /// <summary>The members that forward <see cref="RoomNews"/> to each other. Null until a member offers to take part.</summary>
     public ForwardingTree? Tree { get; set; }
 
     public void Add(RelayClient client)

@@ -57,7 +57,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     private readonly SortedSet<MemberState> _pages = new(ByRank);
     private readonly PriorityQueue<RoomMember, Instant> _lost = new();
 
-    /// <summary>The last entry number of each departed member.</summary>
+    /// <summary>The number of each departed member's last request to enter.</summary>
     private readonly Dictionary<string, ulong> _departed = [];
     private readonly Queue<string> _departures = [];
 
@@ -81,7 +81,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     /// <summary>Whether a member's departure was announced, and the member has not returned.</summary>
     public bool HasLeft(string id) => !_members.ContainsKey(id) && _departed.ContainsKey(id);
 
-    /// <summary>Whether a member has entered again since this entry.</summary>
+    /// <summary>Whether a member has entered again since the request with this number.</summary>
     public bool IsOutdated(string id, ulong entry) => entry < (Find(id)?.State.Entry ?? _departed.GetValueOrDefault(id));
 
     /// <summary>Adds a member, or replaces the one with its id.</summary>

@@ -4,7 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Handles the requests of this relay's members: enter or re-enter a room, change the profile, write state, and broadcast.
+/// Handles the requests of each <see cref="RoomMember"/> at this relay: enter or re-enter a room, change the profile, write state, and
+/// broadcast.
 /// </summary>
 internal sealed class MemberRequests(
     RelaySettings settings,
@@ -16,7 +17,7 @@ internal sealed class MemberRequests(
     OverlaySender overlay,
     RelayCounters counters)
 {
-    /// <summary>Admits a client to a room, and sends it the state, the members, and the posts that it has missed.</summary>
+    /// <summary>Admits a client to a room, and sends it the state, the members, and the broadcasts that it has missed.</summary>
     /// <returns>The reason for a rejection, or null.</returns>
     public string? TryEnter(RelayClient client, RoomRequest request, Instant now)
     {
@@ -146,7 +147,10 @@ internal sealed class MemberRequests(
             Replay(client, room, places);
     }
 
-    /// <summary>Sends the new positions last, so that a member loses nothing if its connection breaks during the replay.</summary>
+    /// <summary>
+    /// Sends a member the broadcasts that it has missed. The new stream positions go last, so that a member loses nothing if its connection
+    /// breaks during the replay.
+    /// </summary>
     private static void Replay(RelayClient client, Room room, IReadOnlyDictionary<ulong, ulong> places)
     {
         foreach (var post in room.History.Posts.Where(post => post.IsAfter(places) && post.Author != client.Member!.Id))
@@ -174,7 +178,10 @@ internal sealed class MemberRequests(
                 : "The relay has no memory left to keep this room's state");
     }
 
-    /// <summary>A member keeps its rank unless it was seen to leave. A relay that has just started has to trust the claimed rank.</summary>
+    /// <summary>
+    /// Returns a member's rank: its seniority, where lowest is oldest. A member keeps its rank unless it was seen to leave. A relay that
+    /// has just started has to trust the claimed rank.
+    /// </summary>
     private double RankOf(RoomEntry entry, Room? room, bool hasLeft, Instant now)
     {
         var (claimed, last) = (entry.Profile.Rank, room?.Members.LastRank ?? 0);
@@ -183,7 +190,10 @@ internal sealed class MemberRequests(
             : Math.Max(claimed, room?.Members.Find(entry.Id)?.State.Rank ?? 0);
     }
 
-    /// <summary>A report from outside a room is not an error: the page may have left while the report was in flight.</summary>
+    /// <summary>
+    /// Passes a page's report to its forwarding tree. A report from outside a room is not an error: the page may have left while the report
+    /// was in flight.
+    /// </summary>
     private bool TryHandleReport(RelayClient client, ClientMessage message, Instant now)
     {
         if (ForwardingReport.Read(message) is not { } report)

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Assigns sequence numbers to the posts and writes of this relay's members. Other relays detect gaps by them, and members resume from
-/// them.
+/// Assigns sequence numbers to the broadcasts and state writes of this relay's room members. Other relays detect gaps by them, and members
+/// resume from them.
 /// </summary>
 internal sealed class OwnStream(Func<ulong> secrets)
 {

@@ -11,10 +11,10 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// <summary>A relay whose peer finds no network serves its own clients after this time.</summary>
     private static readonly TimeSpan AloneTimeout = TimeSpan.FromSeconds(4);
 
-    /// <summary>Pages wait 10 seconds for a room.</summary>
+    /// <summary>The longest start-up phase. It is shorter than the 10 seconds that web pages wait for a room.</summary>
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(8);
 
-    /// <summary>Relays that have lost their bootstrap peer dial it at least every 16 seconds.</summary>
+    /// <summary>How long other relays may take to reconnect. They dial a lost bootstrap peer at least every 16 seconds.</summary>
     private static readonly TimeSpan RediscoveryTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -68,7 +68,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     }
 
     /// <summary>
-    /// Returns how long a relay that knows no other relay waits for an unknown room. A bootstrap relay cannot distinguish a restart from
+    /// Returns until when a relay that knows no other relay waits for an unknown room. A bootstrap relay cannot distinguish a restart from
     /// its first start until the other relays reconnect. The only hint is a request for a generated code that this relay has not issued.
     /// </summary>
     public Instant DeadlineFor(string code, Instant now) =>

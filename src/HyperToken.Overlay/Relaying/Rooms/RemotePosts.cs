@@ -1,6 +1,9 @@
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Adds the posts of other relays to rooms. During start-up, it buffers them until the earlier history has been copied.</summary>
+/// <summary>
+/// Adds each <see cref="RoomPost"/> from another relay to its room. During start-up, it buffers the posts until the earlier history has
+/// been copied.
+/// </summary>
 internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
 {
     private const int MaxDeferred = 100_000;

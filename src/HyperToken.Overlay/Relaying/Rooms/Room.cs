@@ -5,14 +5,14 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// One relay's replica of a room. Every relay keeps the member list, the state and the recent broadcasts for the room's <i>members</i>.
-/// <i>Plain</i> clients, such as the original clients and pages with an earlier module, receive only joins, departures and live messages.
+/// <i>Plain</i> clients, such as those without a current <c>hypertoken.js</c>, receive only joins, departures and live messages.
 /// </summary>
 internal sealed class Room
 {
     /// <summary>The approximate memory of an empty room, apart from its state.</summary>
     private const int Overhead = 2048;
 
-    /// <summary>No application asks for more, and times must not overflow.</summary>
+    /// <summary>Caps the retention of state at ten years, so that times cannot overflow.</summary>
     private const ulong MaxKeepMilliseconds = 3650UL * 24 * 60 * 60 * 1000;
 
     private readonly RoomBudget _budget;
@@ -66,7 +66,7 @@ internal sealed class Room
     /// <summary>The deadline at which the <see cref="RoomList"/> has scheduled the room.</summary>
     public Instant ScheduledAt { get; set; } = Instant.Never;
 
-    /// <summary>Equal at relays that have the same state for the room.</summary>
+    /// <summary>A hash of the room's code, state and retention, by which relays compare their replicas.</summary>
     public ulong Fingerprint => RoomState.HashOf(Code, State.Digest + (ulong)KeepState.Ticks);
 
     public Instant NextDeadline => Instant.EarliestOf(
@@ -164,7 +164,8 @@ internal sealed class Room
         + News.CountAudience.Send(message, urgency, except, direct);
 
     /// <summary>
-    /// Sends join or leave notices. Notices about members go to plain clients only, because members get these changes in their news.
+    /// Sends join or leave notices. Notices about members go to plain clients only, because members get these changes as
+    /// <see cref="RoomNews"/>.
     /// </summary>
     public void Announce(MessageBatch notices, bool areMembers)
     {

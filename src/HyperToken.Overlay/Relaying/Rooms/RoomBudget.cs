@@ -8,13 +8,13 @@ internal sealed class RoomBudget(RoomSettings settings)
 {
     private const int MaxHeldBytes = 32 << 20;
 
-    /// <summary>The bytes of all profiles and all state.</summary>
+    /// <summary>The bytes of all member profiles and all room state.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The bytes of state that is retained after the last member has left.</summary>
     public long RetainedBytes { get; private set; }
 
-    /// <summary>The posts of all histories, oldest first.</summary>
+    /// <summary>The posts (members' broadcasts) that all rooms retain, oldest first.</summary>
     public LinkedList<RoomPost> Posts { get; } = [];
 
     public long HistoryBytes { get; set; }

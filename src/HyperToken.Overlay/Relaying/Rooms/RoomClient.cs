@@ -31,7 +31,7 @@ internal sealed class RoomClient
         _view = new RoomView(output);
     }
 
-    /// <summary>The member's id. Empty until the first welcome.</summary>
+    /// <summary>The member's id. Empty until a relay's first message, the welcome, has arrived.</summary>
     public string Id => _view.OwnId;
 
     /// <summary>Whether the client is connected, and the relay has admitted it to the room.</summary>
@@ -154,7 +154,7 @@ internal sealed class RoomClient
     {
         (IsInRoom, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), TextOf(member, "user"));
 
-        // A relay that does not know this member cannot report what is missing. Then resend only the posts from around the disconnection.
+        // A relay that does not know this member cannot report what is missing. Then resend only broadcasts from around the disconnection.
         var lastReceived = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
         foreach (var post in _posts.Where(post =>
             lastReceived is null ? post.At + Departure.ConnectionLost.Grace >= _lastReceivedAt : post.Number > lastReceived))
@@ -187,7 +187,7 @@ internal sealed record RoomJoinOptions(string Code)
     public TimeSpan KeepState { get; init; }
 }
 
-/// <summary>Another client in a room. Its <c>me</c> is JSON.</summary>
+/// <summary>Another client in a room. <c>Me</c> is its profile in JSON.</summary>
 internal sealed record KnownPeer(string Id, string? User, string Me);
 
 /// <summary>

@@ -34,7 +34,7 @@ internal static class RoomCode
     public static bool LooksGenerated(string code) => code.Length == Length && code[Dash] == '-'
         && code.Remove(Dash, 1) is var characters && characters.All(Alphabet.Contains) && characters.Distinct().Count() > 2;
 
-    /// <summary>Returns the code for a page's option <c>room</c>, or null if the text cannot be one.</summary>
+    /// <summary>Returns the code for the browser client's option <c>room</c>, or null if the text cannot be one.</summary>
     public static string? Of(string room)
     {
         // People may type a code without its hyphen, or with a space.
@@ -43,7 +43,7 @@ internal static class RoomCode
         return EnvelopeFields.NormalizeRoomCode(lacksDash ? bare.Insert(Dash, "-") : room);
     }
 
-    /// <summary>Returns the code for a page's option <c>exactRoom</c>.</summary>
+    /// <summary>Returns the code for the browser client's option <c>exactRoom</c>, a case-sensitive name.</summary>
     public static string OfExact(string name) => HashOf(name.Normalize());
 
     /// <summary>Whether a code has the form of <see cref="HashOf"/>, which leaves out leading zeros.</summary>

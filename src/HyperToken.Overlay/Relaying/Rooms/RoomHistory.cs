@@ -1,8 +1,9 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Delivers the posts of one room once and in each author's order, and retains recent posts for members that reconnect. An author whose
-/// relay has died resends its last posts through another relay, so posts can arrive twice or out of order.
+/// Delivers the <i>posts</i> (members' numbered broadcasts) of one room once and in each author's order, and retains recent posts for
+/// members that reconnect. An author whose relay has died resends its last posts through another relay, so posts can arrive twice or out of
+/// order.
 /// </summary>
 internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget budget, RelayCounters counters)
 {
@@ -23,7 +24,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _held.Count > 0 ? _held[0].Until : Instant.Never;
 
-    /// <summary>The position in each stream up to which posts have been delivered.</summary>
+    /// <summary>The position in each relay's stream up to which posts have been delivered.</summary>
     public IEnumerable<KeyValuePair<ulong, ulong>> Positions => _positions.Keys.Select(each => KeyValuePair.Create(each, PositionIn(each)));
 
     /// <summary>The retained posts, preceded by an empty marker post for each author whose earlier posts were evicted.</summary>
@@ -39,7 +40,9 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         return position;
     }
 
-    /// <summary>Returns the number of an author's last broadcast in a stay, or null if the author is unknown.</summary>
+    /// <summary>
+    /// Returns the number of an author's last broadcast in a stay (one visit to the room), or null for an unknown author.
+    /// </summary>
     public ulong? LastOf(string author, ulong stay) =>
         _authors.TryGetValue(author, out var known) ? known.Stay == stay ? known.Last : 0 : null;
 

@@ -19,7 +19,7 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
     public IReadOnlyCollection<Room> All => _rooms.Values;
 
     /// <summary>
-    /// The codes of retained rooms that have changed or expired since the host last cleared this set. Null if the host stores no rooms.
+    /// The codes of rooms whose retained state has changed or expired since it was last saved. Null if the relay saves no rooms.
     /// </summary>
     public HashSet<string>? Unsaved { get; set; }
 

@@ -3,7 +3,10 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Moves the clients of all relays between rooms and the lobby, and notifies the affected clients and relays.</summary>
+/// <summary>
+/// Moves the clients of all relays between rooms and the lobby (outside rooms), and notifies the affected clients and relays. A client in a
+/// room is either a <see cref="RoomMember"/> or <i>plain</i>: without member list, state and history.
+/// </summary>
 internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePublisher presence, OwnStream stream, RelayCounters counters)
 {
     /// <summary>
@@ -24,7 +27,8 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
     }
 
     /// <summary>
-    /// Moves a client of this relay to a room, or replaces its member record. A member gets no news until it is listening.
+    /// Moves a client of this relay to a room, or replaces its member record. A member gets no <see cref="RoomNews"/> until the caller sets
+    /// <see cref="RelayClient.IsListening"/>.
     /// </summary>
     /// <param name="client">The client.</param>
     /// <param name="code">The room.</param>
@@ -61,7 +65,7 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         rooms.AdvanceRoom(room, now);
     }
 
-    /// <summary>A page's links to other pages end with its connection, even if it stays a member.</summary>
+    /// <summary>Removes a page from its forwarding tree. Its links end with its connection, even if it stays a member.</summary>
     public void EndForwarding(RelayClient client, Instant now)
     {
         if (client.Audience?.Tree is not { } tree)
@@ -144,7 +148,8 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
     }
 
     /// <summary>
-    /// Also removes the stale local client of a member that has moved. Plain clients would otherwise see the member twice.
+    /// Adds or replaces a member. If it has moved to another connection, its old local client leaves the room. Plain clients would
+    /// otherwise see the member twice.
     /// </summary>
     private void Put(Room room, RoomMember member, Instant now)
     {

@@ -73,7 +73,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// <param name="item">A broadcast, or changes of the state.</param>
     /// <param name="author">The item's author, who does not need it.</param>
     /// <param name="urgency">How to treat the item if a member is slow.</param>
-    /// <param name="stream">The stream of a post.</param>
+    /// <param name="stream">The id of the relay's stream, if the item is a <see cref="RoomPost"/>.</param>
     /// <param name="direct">The addresses of members that received the item directly from its author.</param>
     public void Add(ReadOnlyMemory<byte> item, string? author, Urgency urgency, ulong? stream = null, IReadOnlySet<string>? direct = null)
     {
@@ -91,7 +91,8 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     }
 
     /// <summary>
-    /// A new member knows the current size and host. If the other members were sent different values, this forces the next update.
+    /// Records that a new member knows the room's current size and host (its oldest page). If the other members were sent different values,
+    /// this forces the next update.
     /// </summary>
     public void NoteNewcomer(Audience audience)
     {

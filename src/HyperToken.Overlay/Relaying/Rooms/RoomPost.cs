@@ -4,7 +4,10 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>One message with numbered broadcasts of a member, and its position in the stream of the relay that accepted it.</summary>
+/// <summary>
+/// A <i>post</i>: one message with numbered broadcasts of a member, which relays order and retain for replay. It has a position in the
+/// stream of the relay that accepted it.
+/// </summary>
 internal sealed class RoomPost
 {
     /// <summary>The approximate memory of a post, apart from its message.</summary>
@@ -39,7 +42,7 @@ internal sealed class RoomPost
     /// <summary>The history that retains the post.</summary>
     public RoomHistory? History { get; set; }
 
-    /// <summary>The post as an item of the news.</summary>
+    /// <summary>The post as an item of <see cref="RoomNews"/>.</summary>
     public ReadOnlyMemory<byte> Item => _item.IsEmpty ? _item = RoomNotices.Broadcast(Author, User, Numbers, message: default) : _item;
 
     /// <summary>The message, which is the last field of the item.</summary>

@@ -140,7 +140,8 @@ internal sealed class RoomRequests(
     }
 
     /// <summary>
-    /// A client that fails to enter its first room, or to re-enter its last, assumes that it is in the lobby. So move it there.
+    /// Sends the error. A client that fails to enter its first room, or to re-enter its last, is moved to the lobby (outside rooms),
+    /// because it assumes that it is there.
     /// </summary>
     private void Refuse(RelayClient client, ServerMessage error, Instant now)
     {
@@ -155,7 +156,7 @@ internal sealed class RoomRequests(
 /// <param name="Code">The room.</param>
 /// <param name="IsNew">Whether the relay has chosen the code.</param>
 /// <param name="MayCreate">Whether to create the room if it does not exist.</param>
-/// <param name="Entry">The client's identity as a member, or null for a plain client.</param>
+/// <param name="Entry">The client's identity as a member, or null if it does not enter as a <see cref="RoomMember"/>.</param>
 /// <param name="Permit">The client's permissions in the room, or null if there is no authorization.</param>
 internal sealed record RoomRequest(string Code, bool IsNew, bool MayCreate, RoomEntry? Entry, RoomPermit? Permit)
 {

@@ -6,15 +6,15 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 public sealed record RoomSettings
 {
-    /// <summary>The maximum number of members of a room, at least 1. Further pages are refused.</summary>
+    /// <summary>The maximum number of members of a room, at least 1. Further web pages are refused.</summary>
     public int MaxMembers { get; init; } = 50_000;
 
     /// <summary>The maximum total length of the profiles (<c>me</c>) in a room, in bytes. A page that would exceed it is refused.</summary>
     public int MaxProfileBytes { get; init; } = 2 << 20;
 
     /// <summary>
-    /// The maximum memory for the profiles and state of all rooms, in bytes. Retained state may use half of it. Beyond the limit, pages and
-    /// writes are refused.
+    /// The maximum memory for the profiles and state of all rooms, in bytes. State that outlives its room's last member may use half of it.
+    /// Beyond the limit, pages and writes are refused.
     /// </summary>
     public int MaxBytes { get; init; } = 256 << 20;
 
@@ -27,6 +27,6 @@ public sealed record RoomSettings
     /// <summary>The longest retention that a page may request for the state after the last member has left.</summary>
     public TimeSpan MaxKeepState { get; init; } = TimeSpan.FromDays(1);
 
-    /// <summary>Lowers the large budgets that have no setting.</summary>
+    /// <summary>Scales down the fixed memory limits, which have no setting, in a process with little memory.</summary>
     internal MemoryShare Memory { get; init; }
 }

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// One replica of a room's shared state, a last-writer-wins map. For each key the entry with the highest stamp wins, so replicas converge
-/// regardless of order and duplicates. Entries are shared, and must not be changed.
+/// One replica of a room's shared state, a last-writer-wins map. For each key the entry with the highest stamp (a timestamp) wins, so
+/// replicas converge regardless of order and duplicates. Entries are shared, and must not be changed.
 /// </summary>
 internal sealed class RoomState
 {
@@ -18,7 +18,7 @@ internal sealed class RoomState
     /// <summary>The approximate memory of an entry, apart from its strings.</summary>
     private const int EntryCost = 160;
 
-    /// <summary>A time in the year 2248. Later writes could not exceed a much higher stamp.</summary>
+    /// <summary>The highest plausible stamp, in the year 2248. Without a limit, one huge stamp could block all later writes.</summary>
     private const double MaxTime = 1L << 43;
 
     private static readonly Comparer<StateEntry> ByAge = Comparer<StateEntry>.Create((one, other) =>
@@ -51,7 +51,7 @@ internal sealed class RoomState
     public static double StampAfter(double stamp, DateTimeOffset date, ulong random) =>
         Math.Max(date.ToUnixTimeMilliseconds(), Math.Floor(stamp) + 1) + (random % 1024 / 1024.0);
 
-    /// <summary>Whether a stamp or rank is a time, or not far above the highest that is known.</summary>
+    /// <summary>Whether a stamp or a member's rank (its time of joining) is a plausible time, or not far above the highest known.</summary>
     public static bool IsPlausible(double stamp, double highest) => stamp > 0 && stamp <= Math.Max(MaxTime, highest + (1 << 20));
 
     /// <summary>Whether pages can read an entry.</summary>

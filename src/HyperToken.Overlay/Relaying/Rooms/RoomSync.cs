@@ -5,8 +5,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Copies the state of rooms from other relays, when this one is new or may have missed writes. It asks one relay at a time, for one
-/// page at a time, and only for states that differ. A relay that has just started also copies the members and the last posts.
+/// Copies the state of rooms from other relays, when this one is new or may have missed writes. It asks one relay at a time, for one page
+/// at a time, and only for states that differ. A relay that has just started also copies the members and the recent broadcasts.
 /// </summary>
 internal sealed class RoomSync(
     RelaySettings settings,

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Relaying;
 /// <summary>A <see cref="RoomClient"/>'s view of its room: the other clients, the state, and each author's last sequence number.</summary>
 internal sealed class RoomView(IRoomClientOutput output)
 {
-    /// <summary>More authors than a relay's history holds, so that no replayed post is delivered twice.</summary>
+    /// <summary>More authors than a relay's history holds, so that no replayed broadcast is delivered twice.</summary>
     private const int MaxAuthors = 20_000;
 
     private readonly Dictionary<string, KnownPeer> _peers = [];
@@ -31,7 +31,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     /// <summary>The id of the page that has been in the room the longest, or null.</summary>
     public string? Host { get; private set; }
 
-    /// <summary>The position in each stream, or null before the first entry.</summary>
+    /// <summary>The position in each relay's stream, or null until the client has first entered the room.</summary>
     public Dictionary<ulong, ulong>? Positions { get; private set; }
 
     public void BeginEntry()

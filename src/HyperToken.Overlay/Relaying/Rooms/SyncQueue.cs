@@ -9,7 +9,7 @@ internal sealed class SyncQueue
     /// <summary>The relays to copy from. The value is true if that relay may also lack some of the local state.</summary>
     private readonly OrderedDictionary<RemoteRelay, bool> _pending = [];
 
-    /// <summary>Synchronization messages, which are handled at the end of the current turn.</summary>
+    /// <summary>Synchronization messages, which are handled by the next <see cref="RoomSync.Advance"/>.</summary>
     public Queue<(RemoteRelay From, ByteString Message)> Inbox { get; } = [];
 
     /// <summary>The relay from which a snapshot is being fetched.</summary>
@@ -46,6 +46,8 @@ internal sealed class SyncQueue
             ? (relay, offers)
             : null;
 
-    /// <summary>A relay's clients have to be known first, because the state of a room without members is dropped.</summary>
+    /// <summary>
+    /// Whether a relay can be copied from. Its clients have to be known first, because the state of a room without members is dropped.
+    /// </summary>
     private static bool IsReady(RemoteRelay relay) => relay is { IsUpToDate: true, Place: not null };
 }

@@ -28,7 +28,8 @@ internal static class PrometheusText
     }
 
     /// <summary>
-    /// Writes attributes as labels: <c>{name="value"}</c>, or nothing if there are none. If two names are written alike, the first counts.
+    /// Writes attributes as labels: <c>{name="value"}</c>, or nothing if there are none. If two attributes map to the same label, the first
+    /// wins.
     /// </summary>
     public static string Labels(ReadOnlySpan<KeyValuePair<string, object?>> attributes)
     {

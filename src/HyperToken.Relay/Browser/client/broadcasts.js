@@ -12,7 +12,7 @@ export class SendLog {
   #retained = [];
   #size = 0;
 
-  /** The retained broadcasts that were sent to a relay, and the last number posted. Excludes those sent only over direct connections. */
+  /** The posts: retained broadcasts that went to a relay, not only over direct connections. And the number of the last post. */
   #posts = [];
   #lastPosted = 0;
 
@@ -79,7 +79,10 @@ export class Author {
   /** Whether the author can be asked to resend missing broadcasts. Otherwise the relay is the only source. */
   get canResend() { return this.peer?.isPresent && this.peer.link && !this.#owner.requiresAuth; }
 
-  /** Direct and relayed broadcasts must share one ReorderBuffer, so that they are ordered and deduplicated together. */
+  /**
+   * Attaches the author's Peer. Direct and relayed broadcasts must share one ReorderBuffer, so that they are ordered and deduplicated
+   * together.
+   */
   attach(peer) {
     if (this.peer !== peer && peer.reorderBuffer.hasBegun)
       this.reorderBuffer = peer.reorderBuffer;
@@ -157,7 +160,7 @@ export class ReorderBuffer {
       this.#skipTo(Math.min(...this.#buffered.keys()));
   }
 
-  /** The relay no longer has the broadcasts up to this one. */
+  /** Handles the relay's notice that it has evicted the broadcasts up to this one: requests them from the publisher, or skips them. */
   handleLoss([stream, last]) {
     this.#switchStream(stream, last);
     this.#lastBeforeStart = Infinity;

@@ -52,7 +52,10 @@ export class Channel {
       this.#data.send(bytes);
   }
 
-  /** Returns false if the relay has to carry the message. On a full channel it is dropped, because a newer one will follow. */
+  /**
+   * Sends a `newestOnly` message unreliably. Returns false if the relay has to carry the message. On a full channel it is dropped, because
+   * a newer one will follow.
+   */
   sendNewest(text) {
     if (!this.isOpen || this.#lossy?.readyState !== "open" || text.length > MAX_PIECE)
       return false;
@@ -101,7 +104,7 @@ export class Channel {
     this.#peer.post({ type: `webrtc-${kind}`, [kind]: this.#connection.localDescription });
   }
 
-  /** Polls, because at first the browser may not know that the path leads through a TURN server. */
+  /** Finds out whether the path is direct. Polls, because at first the browser may not know that the path leads through a TURN server. */
   async #findPath() {
     const stats = await this.#connection.getStats();
     const all = [...stats.values()];

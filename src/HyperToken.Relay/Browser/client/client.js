@@ -74,7 +74,7 @@ export class Client {
 
   get canBeDirect() { return this.#wantsDirect && !this.requiresAuth; }
 
-  /** Sends the pending messages, then the goodbyes. */
+  /** Sends the pending messages, notifies the peers that this client is leaving, and disconnects. */
   close() {
     if (this.closing.signal.aborted)
       return;
@@ -149,7 +149,10 @@ export class Client {
       await this.post(item ?? text, { direct: JSON.stringify(direct), ...order });
   }
 
-  /** Holds a peer's other events behind its held messages, so that `left` does not overtake them. */
+  /**
+   * Raises an event, unless `holdMessagesUntil` defers it. A peer's other events wait behind its deferred messages, so that `left` does not
+   * overtake them.
+   */
   emit(type, detail) {
     if (this.#heldEvents && (MESSAGE_EVENTS.includes(type) || detail?.id && this.#heldEvents.some(([, held]) => held.from === detail.id)))
       this.#heldEvents.push([type, detail]);
@@ -197,7 +200,7 @@ export class Client {
     });
   }
 
-  /** Returns the next texts for the relay. Links and everything else take turns, so that a busy link does not hold up the rest. */
+  /** Returns the next texts for the relay. The peers' Links and the Outbox take turns, so that a busy link does not hold up the rest. */
   next() {
     this.#isLinksTurn = !this.#isLinksTurn;
     return this.#isLinksTurn && this.#nextFrame() || this.#nextEntry() || this.#nextFrame();
@@ -209,7 +212,7 @@ export class Client {
     this.welcome = welcome;
     this.address = welcome.peerId;
 
-    // Friends will recognize this client at its new address, and so will a relay that keeps its room.
+    // Keep the id if others will recognize it at the new address: friends (peers with exchanged keys), or a relay that keeps the room.
     if (this.peers.friends.length === 0 && !(this.kept.isActive && welcome.key))
       [this.id, this.kept.key] = [this.address, welcome.key];
     if (hasMoved && downtime > ABSENCE_THRESHOLD)
@@ -249,7 +252,7 @@ export class Client {
     }
   }
 
-  /** Returns undefined for an unknown client. */
+  /** Returns the Peer for an id, or undefined for an unknown client. */
   #receiver(id) {
     this.closing.signal.throwIfAborted();
     if (!id || typeof id !== "string")
@@ -258,7 +261,7 @@ export class Client {
     return this.kept.peerOf(id) ?? this.peers.find(id);
   }
 
-  /** Each receiver confirms its parts of a file, so all receivers must be known. */
+  /** Returns the peers to which a file is broadcast. Each receiver confirms its parts, so all receivers must be known. */
   #receiversOfFiles() {
     const { isActive, list } = this.kept;
     if (isActive && !list.isWanted)
@@ -308,12 +311,15 @@ export class Client {
     if (this.rooms.hasPendingRequest)
       return undefined;
 
-    // Clients without this module cannot read batched broadcasts. In the lobby, such clients may be at any relay.
+    // Clients without this module cannot read batched broadcasts. Outside rooms, such clients may be at any relay.
     const entry = this.outbox.next(this.room && this.peers.recipients.every(peer => peer.version), this.kept.isActive);
     return entry?.request ? this.rooms.ask(entry.request) : entry && [entry.write?.() ?? entry.text];
   }
 
-  /** Browsers throttle this timer to once a minute in a hidden page, so components compare times instead of counting ticks. */
+  /**
+   * Runs the periodic work. Browsers throttle this timer to once a minute in a hidden page, so components compare times instead of counting
+   * ticks.
+   */
   #tick() {
     const now = Date.now();
     this.peers.tick(now);

@@ -64,7 +64,9 @@ export class Dialer {
     this.#relays.forEach(relay => this.#endAttempt(relay)?.close(1000));
   }
 
-  /** Each relay gets a different session, because knowing a session is enough to impersonate the client. */
+  /**
+   * Adds a relay. Each gets a different session (the secret for resuming), because knowing a session is enough to impersonate the client.
+   */
   #add(address, isGiven) {
     if (!/^(ws|http)s?:/i.test(address))
       throw new TypeError(`${address} is not the address of a relay.`);
@@ -83,7 +85,7 @@ export class Dialer {
     this.#relays.splice(given + MAX_RELAYS).forEach(relay => this.#endAttempt(relay)?.close(1000));
   }
 
-  /** Tokens expire, so a page may give a function that returns a new one. */
+  /** Starts to try all relays in turn. Tokens expire, so a page may give a function that returns a new one. */
   async #beginRound() {
     const round = ++this.#round;
     if (this.#tokenProvider) {
@@ -148,7 +150,7 @@ export class Dialer {
       this.#reportFailure(this.#lastRelay ?? this.#relays[0], relay);
   }
 
-  /** Browsers do not say why a WebSocket has failed, but they do for a plain request. */
+  /** Reports why no relay accepts the client. Browsers do not say why a WebSocket has failed, but they do for a plain request. */
   async #reportFailure(preferred, last) {
     const response = await fetch(preferred.url.href.replace("ws", "http"), { signal: AbortSignal.timeout(DEFAULT_TIMEOUT / 5) })
       .catch(ignore);

@@ -51,7 +51,9 @@ export class FileReceiver {
       this.#transfers.forEach(file => this.#respond(file, Infinity));
   }
 
-  /** Older clients send their parts in order, and do not say where each begins. */
+  /**
+   * Stores a part, and delivers the file once it is complete. Older clients send their parts in order, and do not say where each begins.
+   */
   #add(id, start, part) {
     const file = this.#transfers.get(id);
     if (!file || start > file.received && file.ends.size === MAX_PENDING_PARTS)

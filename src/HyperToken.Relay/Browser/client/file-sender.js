@@ -13,7 +13,7 @@ let lastFile = 0;
 
 /**
  * Sends binary content chunk by chunk. Where possible it uses a fast path that may lose parts: one relayed broadcast for several receivers,
- * or raw bytes on a data channel for one. Each receiver then reports its progress, and gets the rest over its link.
+ * or raw bytes on a data channel for one. Each receiver then reports its progress, and gets the rest over its reliable Link.
  */
 export async function sendFile(client, peers, type, content, { isBroadcast, onProgress }) {
   const blob = content instanceof Blob ? content : new Blob([content]);
@@ -28,7 +28,7 @@ export async function sendFile(client, peers, type, content, { isBroadcast, onPr
   const sharing = client.room && current.length > 1 ? current : [];
   const read = at => markHandled(blob.slice(at, at + CHUNK).arrayBuffer());
 
-  // Push to the link itself, which keeps the item even for a dormant peer.
+  // Push to the link itself, which keeps the item even for a peer that has left and may return.
   const abort = peer => sent.delete(peer) && peer.link?.push(JSON.stringify({ file, isOver: true })) && client.scheduleSend(peer);
 
   // A receiver that leaves does not fail a broadcast.
@@ -73,7 +73,7 @@ function* partsOf({ at, bytes }, length, from = at) {
     yield { at: start, part: bytes.subarray(start - at, start - at + length) };
 }
 
-/** Lists all other clients as reached directly, so that relays skip them. */
+/** Broadcasts a chunk to `sharers` through the relay. It lists all other clients as reached directly, so that relays skip them. */
 async function shareChunk(client, sharers, chunk) {
   for (const { at, part } of partsOf(chunk, RELAY_PART)) {
     const others = client.peers.recipients.filter(peer => !sharers.includes(peer)).map(peer => peer.address);

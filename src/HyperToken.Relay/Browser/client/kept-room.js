@@ -76,7 +76,10 @@ export class KeptRoom {
     this.publish();
   }
 
-  /** Members that have a Peer stay until the Peer leaves, so the client can continue in the room at a relay that keeps no rooms. */
+  /**
+   * Forgets the relay's view of the room. Members that have a Peer stay until the Peer leaves, so the client can continue in the room at a
+   * relay that keeps no rooms.
+   */
   leave() {
     this.isActive = false;
     this.access = FULL_ACCESS;
@@ -108,7 +111,7 @@ export class KeptRoom {
     return true;
   }
 
-  /** Sends the client's `me` and rank to the relay, if they still differ when the outbox reaches this entry. */
+  /** Sends the client's profile (`me`) and rank (seniority) to the relay, if they still differ when the outbox reaches this entry. */
   publish() {
     const { presence } = this.#client;
     const profile = () => JSON.stringify({ me: presence.me, rank: presence.rank ?? this.rank });
@@ -183,7 +186,7 @@ export class KeptRoom {
     if (!message)
       return author.reorderBuffer.handleLoss(post);
 
-    // Server code numbers only its posts.
+    // Broadcasts of server code have no number of their own, so they take that of the enclosing message (`post`).
     const broadcasts = message.type === "hypertoken:broadcasts" ? message.payload : [message];
     author.address = message.fromPeerId;
     author.client = post && !broadcasts[0].broadcast ? 0 : VERSION;

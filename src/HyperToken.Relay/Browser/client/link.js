@@ -39,7 +39,7 @@ export class Link {
   /** Whether the backlog is small enough to keep for a peer that may never return. */
   get hasSmallBacklog() { return this.#size < MAX_IN_FLIGHT; }
 
-  /** Returns undefined if the queue is full. */
+  /** Queues an item. Returns a promise of its acknowledgement, or undefined if the queue is full. */
   push(text) {
     if (this.#size + text.length > MAX_BACKLOG)
       return undefined;
@@ -81,7 +81,7 @@ export class Link {
       this.#received = 0;
       this.#pieces = [];
 
-      // The peer has forgotten this link, and needs a greeting.
+      // The peer has forgotten this link, so restart it with a `hello`.
       if (acknowledged < this.#first - 1)
         this.#begin();
     }
@@ -106,7 +106,10 @@ export class Link {
     this.#requestsResend ||= requestsResend;
   }
 
-  /** The time-out starts at the first call that finds items in flight, because a busy page sees acknowledgements late. */
+  /**
+   * Whether an acknowledgement is overdue. The time-out starts at the first call that finds items in flight, because a busy page sees
+   * acknowledgements late.
+   */
   hasTimedOut(now) {
     this.#waitingSince = this.#sent === 0 ? 0 : this.#waitingSince || now;
     if (this.#sent === 0 || Math.abs(now - this.#waitingSince) < this.#ackTimeout)

@@ -6,7 +6,7 @@ import { DEFAULT_TIMEOUT, SMALL_GROUP } from "./shared.js";
  * after a direct message. The page sees a client while it is on this list, or while its Peer is in the room.
  */
 export class MemberList {
-  /** The id and rank of the oldest page, as the relay has them. */
+  /** The id and rank (seniority) of the room's oldest page, as the relay has them. */
   host;
 
   #client;
@@ -24,7 +24,7 @@ export class MemberList {
 
   get count() { return this.#members.size; }
 
-  /** The id and rank of the oldest page. */
+  /** The id and rank of the oldest page, counting members that may be reconnecting. */
   get oldest() {
     return [...this.#missing.keys()].reduce((one, other) => other.rank && !(one?.rank < other.rank) ? other : one, this.host);
   }
@@ -92,7 +92,7 @@ export class MemberList {
 
   tick(now) { this.#missing.forEach((since, { id }) => Math.abs(now - since) > DEFAULT_TIMEOUT && this.remove(id, true)); }
 
-  /** The member has seen this client leave and rejoin. Pages introduce themselves on `joined`, so raise the same events here. */
+  /** Raises `left` and `joined` for a member that has seen this client rejoin, because pages introduce themselves on `joined`. */
   #announceAgain({ id, me, user }) {
     this.#client.emit("left", { id });
     this.#client.emit("joined", withUser({ id, me }, user));

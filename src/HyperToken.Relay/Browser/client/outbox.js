@@ -33,7 +33,7 @@ export class Outbox {
     this.#entries = [...entries, ...this.#entries];
   }
 
-  /** A numbered broadcast becomes a post if the relay keeps the room. */
+  /** Dequeues the next message, batching broadcasts if allowed. If the relay keeps the room, it adds the numbers that order them. */
   next(canBatch, isKept) {
     const direct = this.#entries[0]?.direct;
     const fits = entry => entry?.sendLog && entry.direct === direct;

@@ -11,7 +11,11 @@ const GOODBYE_TIMEOUT = 1000;
 const IDLE_TIMEOUT = 60_000;
 const DORMANT_RETENTION = 86_400_000;
 
-/** Tracks the other clients: which are in the room, which may return, and which have moved to a new address. */
+/**
+ * Tracks the other clients: which are in the room, which may return, and which have moved to a new address. A friend is a peer that has
+ * exchanged keys with this client, and so can prove its identity at a new address. A newcomer's messages are `held` until it is clear
+ * whether it is a friend. A friend that has left but may return is dormant.
+ */
 export class PeerList {
   #client;
   #byAddress = new Map();
@@ -267,7 +271,9 @@ export class PeerList {
 
   get #hasJustMoved() { return Date.now() - this.#movedAt < IDLE_TIMEOUT; }
 
-  /** Clients without this module may put further fields beside the payload of a direct message. */
+  /**
+   * Delivers a message that came without a Link. Clients without this module may put further fields beside the payload of a direct message.
+   */
   #receivePlain(peer, from, item, isBroadcast) {
     if (item.newest && peer?.isUpToDate)
       return peer.receiveNewest({ ...item, isBroadcast });

@@ -14,7 +14,10 @@ const ACK_DELAY = 50;
 const PING_INTERVAL = 2000;
 const CHANNEL_TIMEOUT = 15_000;
 
-/** Another client, with the link and the data channel to it. */
+/**
+ * Another client, with the link and the data channel to it. To greet a peer is to open the link and say which broadcasts are for it. A peer
+ * that has left but may return is dormant.
+ */
 export class Peer {
   version = 0;
 
@@ -115,7 +118,7 @@ export class Peer {
     return this.link.push(item) ?? rejected(new Error("Too much data is queued for this peer."));
   }
 
-  /** Returns a falsy value if the relay has to carry this broadcast, or still carries earlier ones. */
+  /** Sends a broadcast on the data channel. Returns a falsy value if the relay has to carry it, or still carries earlier ones. */
   sendDirectly(item) {
     if (!this.channel?.isOpen || this.#acknowledgedLog !== this.#client.sendLog)
       return null;
@@ -124,7 +127,7 @@ export class Peer {
     return this.link.push(item);
   }
 
-  /** Returns false if the relay has to carry the queued items. */
+  /** Sends the queued items on the data channel. Returns false if the relay has to carry them. */
   flush() {
     if (!this.channel?.isOpen)
       return false;
@@ -336,7 +339,10 @@ export class Peer {
     }
   }
 
-  /** After an absence this runs without a request, so that old broadcasts precede any newer snapshot that a page sends on `joined`. */
+  /**
+   * Resends the broadcasts from a number on. After an absence this runs without a request, so that old broadcasts precede any newer
+   * snapshot that a page sends on `joined`.
+   */
   #resendBroadcasts(first) { this.#client.sendLog.repeat(first).forEach(text => this.push(text)); }
 
   #handleRequest(item) {
@@ -364,7 +370,7 @@ export class Peer {
   }
 }
 
-/** Pages without HTTPS have no `crypto.subtle`, and send the proof unhashed. */
+/** Hashes keys and addresses into a proof of identity. Pages without HTTPS have no `crypto.subtle`, and send the proof unhashed. */
 async function proofOf(...texts) {
   const text = texts.join();
   const digest = await crypto.subtle?.digest("SHA-256", new TextEncoder().encode(text));

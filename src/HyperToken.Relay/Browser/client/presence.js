@@ -7,7 +7,10 @@ const MAX_ME = 16 << 10;
 const ALL_RESPONSES_TIMEOUT = 2000;
 const FIRST_RESPONSE_TIMEOUT = 5000;
 
-/** Publishes this client's profile to the room, and determines whether it is the oldest member, the host. Greetings carry the profile. */
+/**
+ * Publishes this client's profile to the room, and determines whether it is the oldest member, the host. A greeting, the first message to a
+ * peer in a room, carries the profile.
+ */
 export class Presence {
   isHost = false;
 
@@ -17,7 +20,7 @@ export class Presence {
   #client;
   #me = null;
 
-  /** The lowest rank in a room is the host's. A newcomer has none until it knows those of the others. */
+  /** The client's seniority; the lowest rank is the host's. A newcomer has none until it knows those of the others. */
   #rank = null;
   #sync = null;
   #isUpdateScheduled = false;
@@ -87,7 +90,7 @@ export class Presence {
     this.update();
   }
 
-  /** Republishes the digest, because a departed member's last writes may have reached only some members. */
+  /** Republishes the state's digest (a checksum), because a departed member's last writes may have reached only some members. */
   peerLeft() {
     if (!this.#client.state.isEmpty)
       queueMicrotask(() => this.#publish());
@@ -182,7 +185,7 @@ export class Member {
     this.#peer = peer;
   }
 
-  /** Without a rank to compare, the relay's list says who was there first. */
+  /** Whether the peer is senior to a rank. If it has no rank yet, the relay's list says who was there first. */
   isOlderThan(rank, winsTie) { return this.rank === null ? this.joinedEarlier : this.rank < rank || this.rank === rank && winsTie; }
 
   /** Applies a profile, which may arrive before this client has entered the room. */
@@ -204,7 +207,7 @@ export class Member {
     this.#client.presence.updateSoon();
   }
 
-  /** A member's profile comes from the relay, so its greeting says only that it knows this client. */
+  /** Records that a member on the relay's list knows this client. Its profile comes from the relay, not from the greeting. */
   receiveGreeting() {
     this.lastSeenAt = Date.now();
     this.#client.presence.updateSoon();
@@ -220,7 +223,7 @@ export class Member {
       this.#announce();
   }
 
-  /** A peer that may return keeps its `me`. It will have another rank. */
+  /** Handles the peer's departure. A peer that may return keeps its `me`. It will have another rank. */
   leave(mayReturn) {
     if (this.#heldEvents)
       this.#announce();
@@ -232,7 +235,7 @@ export class Member {
       this.emit("left", { id: this.#peer.id });
   }
 
-  /** The peer has seen this client leave and rejoin. Pages introduce themselves on `joined`, so raise the same events here. */
+  /** Raises `left` and `joined` for a peer that has seen this client rejoin, because pages introduce themselves on `joined`. */
   rejoin() {
     if (!this.isAnnounced || !this.#raisesEvents)
       return;

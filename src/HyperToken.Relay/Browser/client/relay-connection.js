@@ -1,7 +1,7 @@
 import { Dialer } from "./dialer.js";
 import { ECHO, MAX_IN_FLIGHT, DEFAULT_TIMEOUT, toPeer } from "./shared.js";
 
-/** The echo time-out in milliseconds after the network or the page's visibility has changed. */
+/** The time-out for an echo (a message to this client itself) in milliseconds after the network or the page's visibility has changed. */
 const QUICK_ECHO_TIMEOUT = 2000;
 
 /** The WebSocket to a relay. It observes the relay's rate limit, and reconnects after a failure. */
@@ -18,7 +18,7 @@ export class RelayConnection {
   #flushTimer = null;
   #echoTimer = null;
 
-  /** The messages to send before closing. Null unless the client has said goodbye. */
+  /** The messages to send before closing. Null until `close` is called. */
   #finalMessages = null;
 
   constructor(addresses, options, client) {
@@ -62,7 +62,7 @@ export class RelayConnection {
     this.flush();
   }
 
-  /** Connects again after a goodbye. */
+  /** Connects again after `close`. */
   reopen() {
     this.#drop(1000);
     this.#finalMessages = null;
@@ -110,7 +110,7 @@ export class RelayConnection {
     this.#peerId = peerId;
     this.#openedAt = this.#lastReceivedAt = Date.now();
 
-    // A third is a reserve, as the network may bunch messages.
+    // Use only two thirds of the rate limit, as the network may bunch messages.
     this.#interval = rateLimit ? rateLimit.windowMs / rateLimit.maxMessages * 1.5 : 0;
     this.#burst = rateLimit ? Math.min(16, Math.max(0, rateLimit.maxMessages / 3 - 2)) : 0;
     this.#nextSendAt = -Infinity;
@@ -132,7 +132,7 @@ export class RelayConnection {
     this.#lastReceivedAt = Date.now();
   }
 
-  /** A closing relay loses all its clients at once, so they back off with jitter. After a time-out, redial at once. */
+  /** Redials: at once after a time-out, otherwise with back-off and jitter, because a closing relay loses all its clients together. */
   #disconnected(reason, hasTimedOut) {
     this.#drop(4000);
     if (this.#finalMessages)
@@ -149,7 +149,7 @@ export class RelayConnection {
     this.#client.emit("away");
   }
 
-  /** The code 1000 ends the session. After any other code, the client may resume. */
+  /** Closes the socket. The code 1000 ends the session. After any other code, the client may resume. */
   #drop(code) {
     const socket = this.#socket;
     clearTimeout(this.#flushTimer);

@@ -18,7 +18,7 @@ export class Rooms {
   #members = null;
   #ownAddresses = new Set();
 
-  /** Whether a new connection has yet to enter the room. Until then it receives the lobby's broadcasts. */
+  /** Whether a new connection has yet to enter the room. Until then it receives the broadcasts of the lobby (outside rooms). */
   isOutside = false;
 
   constructor(client, { room = null, exactRoom = null }) {
@@ -64,7 +64,7 @@ export class Rooms {
     outbox.addFirst({ type: room && "room:join", room, name: this.#exactName, create: true, resolve, reject });
   }
 
-  // The relay lists the members before its response. The echo marks where that list begins.
+  // Returns the texts for a request. The relay lists the members before its response; an echo to this client marks where that list begins.
 
   ask(request) {
     request.sentAt = Date.now();
@@ -120,7 +120,7 @@ export class Rooms {
     return new Promise((resolve, reject) => this.#client.post("", { request: { ...request, resolve, reject } }));
   }
 
-  /** Broadcasts wait until the client is in the room. The page also waits until it knows the members and the state. */
+  /** Tracks a room change, so that broadcasts wait for it. The returned promise also waits for the members and the state. */
   #trackChange(change) {
     const done = () => {
       this.#waitingCount = 0;

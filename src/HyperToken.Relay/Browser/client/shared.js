@@ -3,7 +3,7 @@
 /** The version of the protocol between pages. A client with a `me` declares VERSION + 1, so that peers wait for its profile. */
 export const VERSION = 2;
 
-/** In larger groups, links are opened on demand. */
+/** Up to this many peers, a client opens a Link to each at once. In larger groups, it opens them on demand. */
 export const SMALL_GROUP = 16;
 export const MAX_PENDING = 10_000;
 
@@ -39,7 +39,7 @@ export function fromBase64(base64) {
 
 export const randomText = () => toBase64(crypto.getRandomValues(new Uint8Array(18)));
 
-/** Returns a stamp above the given one, and near the current time. A random fraction breaks ties between clients. */
+/** Returns a timestamp above the given one, and near the current time. A random fraction breaks ties between clients. */
 export const stampAfter = stamp => Math.max(Date.now(), Math.floor(stamp) + 1) + Math.random();
 
 export const ignore = () => { };

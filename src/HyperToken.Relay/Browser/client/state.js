@@ -6,14 +6,14 @@ const MAX_DELETED = 1000;
 
 /**
  * A room's shared state, a last-writer-wins map of which every member has a replica. A writer sends each change to its relay, and directly
- * to the peers for which no relay keeps the room. The profiles of those peers carry a digest. If a peer's digest differs from the local
- * one, the client fetches that peer's replica.
+ * to the peers for which no relay keeps the room. The profiles of those peers carry a digest (a checksum of the state). If a peer's digest
+ * differs from the local one, the client fetches that peer's replica.
  */
 export class SharedState {
   #client;
   #values = Object.create(null);
 
-  /** For each key a stamp, and its value as JSON. A deleted key has null, so that an older write cannot bring it back. */
+  /** For each key a timestamp, and its value as JSON. A deleted key has null, so that an older write cannot bring it back. */
   #entries = new Map();
   #size = 0;
   #lastStamp = 0;
@@ -70,7 +70,7 @@ export class SharedState {
     }
   }
 
-  /** Server code has no links, so pages forward its writes to the peers that get no writes from a relay. */
+  /** Merges writes from the relay. Server code has no links, so pages forward its writes to the peers that get no writes from a relay. */
   mergeFromRelay(entries, from = null, user, isServer = false) {
     for (const [key, stamp, text] of entries) {
       if (isNewer(stamp, text, this.#entries.get(key)))
@@ -108,7 +108,10 @@ export class SharedState {
     }
   }
 
-  /** Fetches from one member at a time, because the other digests usually match after the first response. */
+  /**
+   * Fetches the state of members whose digest differs. It asks one at a time, because the other digests usually match after the first
+   * response.
+   */
   fetch() {
     const { peers, presence, room } = this.#client;
     const members = this.#fetching || this.#client.requiresAuth ? [] : peers.recipients.filter(({ member }) => member.digest);

@@ -3,7 +3,7 @@ import { MAX_BUFFERED, PageLink } from "./page-link.js";
 /** Browsers limit the length of a message. */
 const CHUNK = 64 << 10;
 
-/** The parent's end of a link. It sends payloads, and times the child's receipts. */
+/** The parent's end of a link in the tree of pages that forward large broadcasts. It sends payloads, and times the child's receipts. */
 export class Downlink extends PageLink {
   send(bytes) {
     this.attempt(() => {

@@ -1,10 +1,13 @@
-/** In characters. The relay limits the news behind a missing payload, but not other messages. */
+/** In characters. The relay limits the news (room updates) behind a missing payload, but not other messages. */
 const MAX_HELD = 16 << 20;
 
 /** A keep-alive. The client ignores its content, but takes it as proof that the relay is alive. */
 const KEEP_ALIVE = "{}";
 
-/** Keeps the relay's messages in order. Messages behind a missing payload wait until the parent or the relay delivers it. */
+/**
+ * Keeps the relay's messages in order. A payload is a large message that another page, the parent, forwards. Messages behind a missing
+ * payload wait until the parent or the relay delivers it.
+ */
 export class Inbox {
   #entries = [];
   #missing = new Map();

@@ -22,7 +22,7 @@ export class Meter {
   #sampledAt = -Infinity;
   #firstPair;
 
-  /** Only an idle link has delivered all the bytes that the statistics count as sent. */
+  /** Whether a sample is due and the link is idle. Only an idle link has delivered all the bytes that the statistics count as sent. */
   get wantsSample() { return this.#inFlight === 0 && performance.now() - this.#sampledAt > SAMPLE_INTERVAL; }
 
   noteSent() {

@@ -5,7 +5,7 @@ export const MAX_BUFFERED = 8 << 20;
 
 const MAX_CAUSE = 200;
 
-/** One end of a WebRTC connection between a parent and a child. An error closes this link only. */
+/** One end of a WebRTC connection between a parent page and the child to which it forwards broadcasts. An error closes this link only. */
 export class PageLink {
   meter = new Meter();
   isClosed = false;

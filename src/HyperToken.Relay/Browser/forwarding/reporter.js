@@ -1,7 +1,7 @@
 /** In milliseconds. The relay reserves part of the client's rate limit for ten reports a second. */
 const REPORT_INTERVAL = 100;
 
-/** Gathers confirmations, events and measurements into reports for the relay. */
+/** Gathers the confirmations, events and measurements of this page's forwarding links into reports for the relay. */
 export class Reporter {
   #toRelay;
   #links;
@@ -26,7 +26,7 @@ export class Reporter {
     this.#sendSoon();
   }
 
-  /** A page sends on all links at once, so their rates add up. Those that are not measured yet count as the average. */
+  /** Reports bandwidth and loss. A page sends on all links at once, so their rates add up. Unmeasured links count as the average. */
   addStatistics() {
     const meters = [...this.#links.values()].map(link => link.meter);
     const sending = meters.filter(meter => meter.hasSent);

@@ -5,7 +5,10 @@ import { Uplink } from "./uplink.js";
 
 const NOTICE = '{"type":"relay:forwarding",';
 
-/** Follows the relay's forwarding notices for the lifetime of one connection. */
+/**
+ * Follows the relay's forwarding notices for the lifetime of one connection. They say which pages to link to, and which large messages
+ * (payloads) to expect or forward on those links.
+ */
 export class Session {
   #links = new Map();
   #uplink = null;
@@ -73,7 +76,7 @@ export class Session {
   }
 }
 
-/** Forwarding through a TURN server would cost its operator more than the relay saves. */
+/** Returns only the STUN servers. Forwarding through a TURN server would cost its operator more than the relay saves. */
 function stunServersOf(welcome) {
   const urls = (welcome.iceServers ?? []).flatMap(server => server.urls).filter(url => /^stuns?:/i.test(url));
   return urls.length > 0 ? [{ urls }] : [];

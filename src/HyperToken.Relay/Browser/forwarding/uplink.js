@@ -2,7 +2,10 @@ import { MAX_BUFFERED, PageLink } from "./page-link.js";
 
 const MAX_CHUNKS = 4096;
 
-/** The child's end of a link. The parent is untrusted, so the relay supplies the length and hash of each payload. */
+/**
+ * The child's end of a link in the tree of pages that forward large broadcasts. The parent is untrusted, so the relay supplies the length
+ * and hash of each payload.
+ */
 export class Uplink extends PageLink {
   #reporter;
   #inbox;
@@ -22,7 +25,7 @@ export class Uplink extends PageLink {
     this.attempt(() => this.#verify());
   }
 
-  /** A payload can overtake its hash. */
+  /** Buffers a chunk from the parent. It may arrive before the relay has sent the payload's hash. */
   receive(data) {
     if (!(data instanceof ArrayBuffer) || this.#buffered + data.byteLength > MAX_BUFFERED || this.#chunks.length === MAX_CHUNKS)
       return this.fail("corrupt", "The parent sends what the relay has not announced.");

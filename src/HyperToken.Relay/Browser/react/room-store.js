@@ -48,7 +48,7 @@ export class RoomStore {
     }
   }
 
-  /** Returns the function that disconnects. StrictMode, and an Activity that is shown again, then connect once more. */
+  /** Connects, and returns the function that disconnects. React calls it again in StrictMode, or when an Activity is shown again. */
   connect(address) {
     this.#setView({ ...EMPTY, connection: "connecting" });
     try {
@@ -72,7 +72,7 @@ export class RoomStore {
     return options;
   }
 
-  /** Adding the same listener again has no effect. */
+  /** Listens for the events in the option `on`. Adding the same listener again has no effect. */
   #addPageListeners() { Object.keys(this.#options.on ?? {}).forEach(type => this.#client.addEventListener(type, this.#notifyPage)); }
 
   #notifyPage = ({ target, type, detail }) => {
@@ -91,7 +91,7 @@ export class RoomStore {
     ["joined", "left", "changed", "path", "host", "hypertoken:host"].forEach(type => on(type, () => this.#arePeersStale = true));
     on("memberCount");
     on("error", error => {
-      // If the relay refuses the room after a reconnection, the client is in the lobby, where its broadcasts would reach strangers. So
+      // If the relay refuses the room after a reconnection, the client is outside rooms, where its broadcasts would reach strangers. So
       // close it, after the page's listener has received the error.
       this.#error = error;
       if (this.#wasInRoom && !client.room)
