@@ -247,7 +247,10 @@ public sealed class HyperTokenExtension : IExtension
         };
     }
 
-    /// <summary>A peer that does not sign must not advertise signatures, or other peers would reject its messages.</summary>
+    /// <summary>
+    /// Returns the features that the peer advertises. A peer that does not sign must not advertise signatures, or other peers would reject
+    /// its messages.
+    /// </summary>
     private static PlanSet AbilitiesOf(HyperTokenSettings settings) =>
         settings.Peer.Signatures == SignaturePolicy.Off ? PlanSet.All & ~PlanSet.Signatures : PlanSet.All;
 

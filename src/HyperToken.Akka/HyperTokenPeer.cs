@@ -164,7 +164,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         string type, ReadOnlyMemory<byte> payload, IProgress<BroadcastProgress> progress, CancellationToken stop = default) =>
         Sender.BroadcastAsync(type, payload, progress, stop);
 
-    /// <summary>Publishes a message to every peer and counts the receivers: each reports its subtree to its parent.</summary>
+    /// <summary>
+    /// Publishes a message to every peer and counts the receivers: each reports the count for its subtree to its parent in the broadcast
+    /// tree.
+    /// </summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
     /// <param name="limit">How long to wait for the reports: more than zero, and less than <c>hypertoken.ask-timeout</c>.</param>
@@ -352,7 +355,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         return await ClaimAsync(Claim.Sign(signer, key, value.Span, until)).ConfigureAwait(false);
     }
 
-    /// <summary>A peer that nobody can dial cannot begin a network, so it would wait for ever.</summary>
+    /// <summary>
+    /// Completes the join at once, and warns if there is no link. A peer that nobody can dial cannot begin a network, so a real join would
+    /// wait for ever.
+    /// </summary>
     private async Task<JoinCompleted> JoinWithoutSeedsAsync()
     {
         var links = (await InspectAsync().ConfigureAwait(false)).Links.Count;

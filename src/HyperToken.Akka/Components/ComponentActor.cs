@@ -5,12 +5,13 @@ using HyperToken.Peers;
 namespace HyperToken.Components;
 
 /// <summary>
-/// Runs the log or the topics of a peer, and supplies their timer. A turn is queued behind the messages in the mailbox, so that these share
-/// one commit or one batch of packets. The state is in the host, which outlives a crash. The actor stops with its peer.
+/// Runs a peer's log component or topic component, and supplies its timer. A turn is one call of <see cref="ComponentHost.Advance"/>. It is
+/// queued behind the messages in the mailbox, so that these share one commit or one batch of packets. The state is in the
+/// <see cref="ComponentHost"/>, which outlives a crash. The actor stops with its peer.
 /// </summary>
 internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTimers
 {
-    /// <summary>A component that crashes in every turn must not keep a core busy.</summary>
+    /// <summary>Keeps a component that crashes in every turn from occupying a CPU core.</summary>
     private static readonly TimeSpan PauseAfterCrash = TimeSpan.FromSeconds(1);
 
     private static long _started;

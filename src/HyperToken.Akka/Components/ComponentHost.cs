@@ -22,7 +22,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
 
     public IActorRef Peer => Outbox.ActorOf(NodePart.Peer);
 
-    /// <summary>The time of the next turn. It is in the past if work is pending.</summary>
+    /// <summary>The time of the next turn, that is, the next call of <see cref="Advance"/>. It is in the past if work is pending.</summary>
     public virtual Instant NextDeadline => Instant.Min(Component.NextDeadline, _reportAt);
 
     protected HyperTokenExtension Extension => extension;
@@ -78,6 +78,8 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
         }
     }
 
-    /// <summary>Describes the component for the peer, which answers the application without asking an actor that may be blocked.</summary>
+    /// <summary>
+    /// Creates a status report for the peer. The peer caches it, so that queries need not wait for this actor, which may be blocked.
+    /// </summary>
     protected abstract NodeSignal Report();
 }

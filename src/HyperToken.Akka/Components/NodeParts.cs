@@ -17,8 +17,8 @@ using HyperToken.Topics;
 namespace HyperToken.Components;
 
 /// <summary>
-/// Connects the peer's actor to the log and the topics. Each part starts on first use, so it costs nothing in peers that do not need it.
-/// Only the peer's actor uses this class, which outlives that actor's crashes.
+/// Connects the peer's actor to the node's two other parts, the log and the topics, each of which has its own actor. Each part starts on
+/// first use, so it costs nothing in peers that do not need it. Only the peer's actor uses this class, which outlives that actor's crashes.
 /// </summary>
 internal sealed class NodeParts
 {
@@ -101,7 +101,9 @@ internal sealed class NodeParts
             OnPacket(link.Remote.Id, session.Packet);
     }
 
-    /// <summary>Passes on a message that the peer delivers. Returns true if it was a packet for the topics, and for nobody else.</summary>
+    /// <summary>
+    /// Passes on a message that the peer delivers. Returns true if it was a <see cref="SessionPacket"/>, which only the topics receive.
+    /// </summary>
     public bool OnMessage(EnvelopeBody message)
     {
         if (message.Target is null && Topics is not null)
@@ -153,7 +155,7 @@ internal sealed class NodeParts
         }
     }
 
-    /// <summary>Sends both parts the output of the peer's turn.</summary>
+    /// <summary>Sends both parts the signals that the peer's actor produced while it handled its last message.</summary>
     /// <param name="sentTo">The number of contacts that got the peer's last pack.</param>
     public void Flush(int sentTo)
     {
@@ -173,7 +175,7 @@ internal sealed class NodeParts
         _outbox.Flush();
     }
 
-    /// <summary>Starts the hand-over of the log, including the peer's last broadcasts.</summary>
+    /// <summary>Gives the log the peer's last broadcasts, and notifies it that the peer is leaving.</summary>
     public void HandOverLog()
     {
         Log?.Gateway.Flush();
@@ -218,8 +220,8 @@ internal sealed class NodeParts
     }
 
     /// <summary>
-    /// The first packet starts the topics: even a peer that uses none must report whether it has a log file or neighbours of earlier
-    /// releases.
+    /// Passes a packet to the topics. In a private network the first packet starts them: even a peer that uses no topics must report
+    /// whether it has a log file or neighbours of earlier releases.
     /// </summary>
     private void OnPacket(PeerId from, SessionPacket packet)
     {
@@ -243,7 +245,9 @@ internal sealed class NodeParts
             Link = new HostRef(link.SupportsSessions && MayCarryPackets(link) ? link : null),
         };
 
-    /// <summary>Packets are not signed. They use a link only if nobody can alter it, or if signatures are off.</summary>
+    /// <summary>
+    /// Whether topic packets may use a link. They are not signed, so the link must be tamper-proof unless signatures are off.
+    /// </summary>
     private bool MayCarryPackets(ILink link) =>
         link.Trust != LinkTrust.None || link is InProcessLink or StreamLink { IsWithinSystem: true }
         || _blueprint.Settings.Peer.Signatures == SignaturePolicy.Off;

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Components;
 
-/// <summary>Buffers the signals of one actor for the other parts of its node, and sends each part one batch.</summary>
+/// <summary>Buffers the signals of one actor for the other parts of its node (peer, log, topics), and sends each part one batch.</summary>
 internal sealed class SignalOutbox : INodeOutput
 {
     private readonly List<Addressee> _addressees = [];
@@ -16,7 +16,9 @@ internal sealed class SignalOutbox : INodeOutput
 
     public void Signal(NodeSignal signal) => Signal(signal, NodeWiring.AddresseesOf(signal));
 
-    /// <summary>A part that has not started gets nothing. It learns the state of the peer when it starts.</summary>
+    /// <summary>
+    /// Buffers a signal for the given parts. A part that has not started gets nothing; it learns the state of the peer when it starts.
+    /// </summary>
     public void Signal(NodeSignal signal, NodePart to)
     {
         foreach (var addressee in _addressees)
@@ -46,7 +48,9 @@ internal sealed class SignalOutbox : INodeOutput
 /// <summary>Carries signals from one part of a node to another. It may come after its receiver has stopped.</summary>
 internal sealed record NodeMessages(List<NodeSignal> Signals) : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {
-    /// <summary>Throws only after the last signal, so an exception loses one signal and not the rest of the batch.</summary>
+    /// <summary>
+    /// Handles each signal. Throws only after the last one, so an exception loses one signal and not the rest of the batch.
+    /// </summary>
     public void HandleAll(Action<NodeSignal> handle)
     {
         List<Exception>? failures = null;

@@ -83,7 +83,7 @@ public sealed record HyperTokenSettings
     /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>
     internal IReadOnlyList<string> SelectiveTopics { get; init; } = [];
 
-    /// <summary>The step of the migration from Akka.NET's mediator (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
+    /// <summary>The step of the migration from DistributedPubSub (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
     internal PubSubMigrationStep DistributedPubSub { get; init; }
 
     /// <summary>A copy for auxiliary peers and for groups of peers, because only the application's own peer may use the log file.</summary>
@@ -168,7 +168,9 @@ public sealed record HyperTokenSettings
         return peers.Count == 0 ? Array.Empty<PeerId>() : peers;
     }
 
-    /// <summary>Settings are compared as records, so all empty lists must be the same instance.</summary>
+    /// <summary>
+    /// Reads the patterns of the selective topics. Settings are compared as records, so all empty lists must be the same instance.
+    /// </summary>
     private static IReadOnlyList<string> ReadSelective(SettingsReader reader) =>
         reader.List("selective", TopicPattern.Form, static text => TopicPattern.IsValid(text) ? text : null) is [_, ..] patterns
             ? patterns

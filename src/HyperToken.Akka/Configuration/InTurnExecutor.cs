@@ -21,7 +21,7 @@ internal sealed class InTurnExecutor : ExecutorServiceConfigurator
     {
         public override void Execute(IRunnable run) => ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
 
-        /// <summary>The thread pool belongs to the process.</summary>
+        /// <summary>Does nothing, because the thread pool belongs to the process.</summary>
         public override void Shutdown()
         {
         }

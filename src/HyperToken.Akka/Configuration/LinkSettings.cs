@@ -9,7 +9,9 @@ public sealed record LinkSettings
     /// <summary>How peers in the same process are linked (<c>hypertoken.links</c>).</summary>
     public required LinkKind Kind { get; init; }
 
-    /// <summary>The maximum number of payload frames queued for one link: 2 to 1,000,000. A full queue drops its oldest frame.</summary>
+    /// <summary>
+    /// The maximum number of payload (broadcast) frames queued for one link: 2 to 1,000,000. A full queue drops its oldest frame.
+    /// </summary>
     public required int QueueFrames { get; init; }
 
     /// <summary>The maximum bytes of payload frames queued for one link. An empty queue accepts one larger frame.</summary>

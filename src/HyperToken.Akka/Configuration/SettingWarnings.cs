@@ -13,7 +13,9 @@ internal sealed record SettingWarnings(IReadOnlyList<UnitlessDuration> Durations
             log.WarnOf(time.Path + time.WithUnit, time.Warning(time.Path));
     }
 
-    /// <summary>Warnings must not affect the equality of the settings records that hold them.</summary>
+    /// <summary>
+    /// Treats all instances as equal, because warnings must not affect the equality of the settings records that hold them.
+    /// </summary>
     public bool Equals(SettingWarnings? other) => other is not null;
 
     public override int GetHashCode() => 0;

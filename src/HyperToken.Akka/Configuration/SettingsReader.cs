@@ -7,7 +7,7 @@ namespace HyperToken.Configuration;
 /// <summary>Reads and validates the settings under one path. An error names the invalid setting.</summary>
 internal sealed class SettingsReader
 {
-    /// <summary>Each accepted secret adds work to every handshake.</summary>
+    /// <summary>The maximum number of accepted secrets. Each adds work to every handshake.</summary>
     public const int MaxSecrets = 8;
 
     private readonly Config _config;
@@ -45,7 +45,8 @@ internal sealed class SettingsReader
         IsSet(_config, HyperTokenSettings.DefaultConfig, PathOf(name)) ? IntOrDefault(name, min, max) : null;
 
     /// <summary>
-    /// Merged configurations share value instances, so comparing references detects even a user's value that equals the default.
+    /// Whether the user has set a setting. Merged configurations share value instances, so comparing references detects even a user's value
+    /// that equals the default.
     /// </summary>
     public static bool IsSet(Config config, Config defaults, string path) =>
         config.HasPath(path) && !ReferenceEquals(config.GetValue(path), defaults.GetValue(path));

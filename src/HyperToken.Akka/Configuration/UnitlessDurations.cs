@@ -31,8 +31,8 @@ internal sealed class UnitlessDurations
     }
 
     /// <summary>
-    /// Milliseconds are always implausible if the default exceeds a minute. Otherwise they are implausible far below the default, unless
-    /// they amount to whole seconds.
+    /// Whether a number is unlikely to mean milliseconds: the default exceeds a minute, or the number is far below the default and does not
+    /// amount to whole seconds.
     /// </summary>
     private static bool IsImplausible(double milliseconds, TimeSpan defaultValue) => milliseconds is > 0 and < 1e14 && defaultValue switch
     {

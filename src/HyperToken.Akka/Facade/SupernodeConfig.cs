@@ -24,10 +24,10 @@ public sealed record SupernodeConfig
     /// <summary>The number of supernodes per leaf, one primary and the rest standbys: 1 to 16, default 3.</summary>
     public int TargetSupernodeCount { get; init; } = Defaults.SupernodesPerLeaf;
 
-    /// <summary>The number of subtrees into which a supernode divides the mesh for a broadcast: 1 to 255, default 24.</summary>
+    /// <summary>The number of subtrees into which a supernode divides the other supernodes for a broadcast: 1 to 255, default 24.</summary>
     public int SupernodeGossipFanout { get; init; } = Defaults.MeshFanOut;
 
-    /// <summary>How often a peer computes its own score: 100 ms to 1 h, default 60 s.</summary>
+    /// <summary>How often a peer computes its score, which rates its fitness as a supernode: 100 ms to 1 h, default 60 s.</summary>
     public TimeSpan EvaluationInterval { get; init; } = Defaults.EvaluationInterval;
 
     /// <summary>The score that a peer needs to become and to remain a supernode: 0 to 1, default 0.7.</summary>

@@ -15,7 +15,9 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
 {
     private static readonly Identify ProbeRequest = new(messageId: null);
 
-    /// <summary>Other references may never answer, or may show the probe to the application.</summary>
+    /// <summary>
+    /// Whether the actor can be probed. A reference without a mailbox may never answer, or may show the probe to the application.
+    /// </summary>
     private readonly bool _hasMailbox = actor is ActorRefWithCell;
     private volatile Receipt? _inProgress;
     private int _calls;
@@ -39,7 +41,10 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         }
     }
 
-    /// <summary>The actor has subscribed again, as it does in its constructor after a crash. Its mailbox is unchanged.</summary>
+    /// <summary>
+    /// Fails the messages that the actor has taken but not confirmed, because it has subscribed again, as its constructor does after a
+    /// crash. Its mailbox is unchanged.
+    /// </summary>
     public void OnSubscribedAgain()
     {
         const string Cause = "The actor has restarted, or has subscribed again, before it confirmed the message.";

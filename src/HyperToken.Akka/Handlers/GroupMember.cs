@@ -12,10 +12,10 @@ namespace HyperToken.Handlers;
 internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, SubscriptionKey key, SubscriberSetup setup)
     : Subscriber(peer, key, setup)
 {
-    /// <summary>The member number is unknown until the first task arrives.</summary>
+    /// <summary>Identifies this member to the topics. It lacks the member's number until the first message arrives.</summary>
     private Registration _registration = new(RegistrationKind.Member, key.Topic, key.Name);
 
-    /// <summary>Accepts a task. Runs in the topics' actor.</summary>
+    /// <summary>Accepts a task: a message that the dispatcher has assigned to this member. Runs in the topics' actor.</summary>
     public void Deliver(TopicMessage message, OpenTask task)
     {
         if (_registration != task.Member)
@@ -27,7 +27,7 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
             return;
         }
 
-        // The stamp is missing only if both the publisher and the dispatcher run an earlier version.
+        // The stamp (id and time of publication) is missing only if both the publisher and the dispatcher run an earlier version.
         var (lease, stamp) = (new MemberLease(task.UnmarkedUntil, Peer.Extension.Clock), topics.Writer.StampOf(message));
         task.Copy = lease;
         Add(task.ToJob(new HostRef(Incoming.Of(message, read) with { Lease = lease, Stamp = stamp })));

@@ -46,7 +46,7 @@ internal sealed class HandlerRunner<T>(
         }
         catch (OperationCanceledException cancelled) when (receipt.IsCancelled)
         {
-            // The worker ends this attempt itself, with the cause.
+            // Do not fail the attempt here: the subscription has cancelled it, and records the cause itself.
             _log.Warning(
                 "The handler of {Subscription} abandoned message {Id} in attempt {Attempt}, which timed out or was withdrawn",
                 subscriber.Key, message.Id, message.Attempt);

@@ -4,7 +4,10 @@ using HyperToken.Peers;
 
 namespace HyperToken.Handlers;
 
-/// <summary>The lease of one message of a group. The topics' actor writes it, and the member reads it from any thread.</summary>
+/// <summary>
+/// Holds the time until which no other member of the group can be given a message. The topics' actor writes it, and the member reads it
+/// from any thread.
+/// </summary>
 internal sealed class MemberLease(Instant unmarkedUntil, PeerClock clock) : ILeaseCopy
 {
     private long _untilMicros = unmarkedUntil.Micros;

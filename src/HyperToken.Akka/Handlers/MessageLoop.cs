@@ -11,7 +11,8 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
         new Enumerator(create(), options, CancellationTokenSource.CreateLinkedTokenSource(stop, cancellationToken));
 
     /// <summary>
-    /// Written by hand, because the loop's body has to run in the message's span. An async method cannot change its caller's current span.
+    /// Written by hand, because the loop's body has to run in the message's tracing span. An async method cannot change its caller's
+    /// current span.
     /// </summary>
     private sealed class Enumerator : IAsyncEnumerator<Confirmable<T>>
     {

@@ -26,7 +26,10 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
     /// <inheritdoc cref="SubscriptionBegun.HadCursor"/>
     public bool HadCursor { get; private set; }
 
-    /// <summary>Announces to publishers that a log wants the topic, so that they broadcast it even if it is selective.</summary>
+    /// <summary>
+    /// Announces to publishers that a log wants the topic. They then broadcast it even if it is selective (normally sent only to nodes with
+    /// subscribers).
+    /// </summary>
     private Registration Registration => new(RegistrationKind.Named, Key.Topic, Key.Name);
 
     /// <exception cref="ArgumentException">The text cannot name a subscription or its topic.</exception>
@@ -105,7 +108,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         });
     }
 
-    /// <summary>The subscription continues if it has another subscriber by now.</summary>
+    /// <summary>Stops the subscription, unless it has another subscriber by now.</summary>
     protected override Task UnsubscribeAsync() =>
         Peer.StopSubscriptionsAsync(new StopSubscriptions(Key) { Subscriber = new HostRef(this) });
 

@@ -8,8 +8,8 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Handlers;
 
 /// <summary>
-/// Owns the <see cref="Worker"/> of one subscription. Subclasses supply the messages. This class uses a lock instead of an actor, so that
-/// the application takes its next message without a thread switch. Thread-safe.
+/// Owns the <see cref="Worker"/> that buffers and retries the messages of one subscription. Subclasses supply the messages. This class uses
+/// a lock instead of an actor, so that the application takes its next message without a thread switch. Thread-safe.
 /// </summary>
 internal abstract class Subscriber : IWorkerOutput
 {
@@ -147,7 +147,7 @@ internal abstract class Subscriber : IWorkerOutput
     {
     }
 
-    /// <summary>Cancellation runs application code, which must not run under the lock.</summary>
+    /// <summary>Cancels an attempt on the thread pool, because the application's callbacks must not run under the lock.</summary>
     void IWorkerOutput.Cancel(Attempt attempt) =>
         ThreadPool.UnsafeQueueUserWorkItem(static receipt => receipt.Cancel(), (Receipt)attempt.Delivered.Target!, preferLocal: false);
 
@@ -247,7 +247,7 @@ internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
 
     public static SubscriberSetup OfActor(LogSettings settings) => new(HandlerRules.OfActor(settings), settings.SubscriberWindow);
 
-    /// <summary>The key of a gap, or of an object.</summary>
+    /// <summary>Returns the ordering key of an object or a gap. Items with equal keys are handled in order.</summary>
     public object? KeyOf(object content) => IsStrict ? StrictOrderKey : OrderBy?.Invoke(content);
 
     public TimeSpan GetLookback(TimeProvider calendar) => calendar.GetUtcNow() - Start.Time ?? TimeSpan.Zero;

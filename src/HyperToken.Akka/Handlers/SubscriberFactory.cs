@@ -10,7 +10,7 @@ internal sealed class SubscriberFactory<T>
 {
     private const int MaxConcurrency = 1024;
 
-    /// <summary>Attempts are limited because an operator cannot skip a message of an unnamed subscription.</summary>
+    /// <summary>The default attempt limit without a name or a group, where no operator can skip a failing message.</summary>
     private const int UnnamedAttempts = 3;
 
     private readonly HyperTokenTopics _topics;
@@ -84,7 +84,7 @@ internal sealed class SubscriberFactory<T>
             Timeout = timeout == Timeout.InfiniteTimeSpan ? null : timeout,
         };
 
-        // With keys, read far ahead, so that a burst of messages with one key does not block other keys.
+        // With OrderBy, read far ahead, so that a burst of messages with one key does not block other keys.
         var window = _options.OrderBy is null ? Math.Max(settings.SubscriberWindow, 2 * _options.Concurrency) : DeliveryWindow.MaxOpen;
         return new SubscriberSetup(rules, window)
         {
@@ -94,7 +94,10 @@ internal sealed class SubscriberFactory<T>
         };
     }
 
-    /// <summary>Returns the key's hash, because a handler might mutate the key. A collision only makes two keys share one order.</summary>
+    /// <summary>
+    /// Returns the hash of a message's ordering key, because a handler might mutate the key. A collision only makes two keys share one
+    /// order.
+    /// </summary>
     private object? KeyOf(object content)
     {
         try

@@ -11,7 +11,7 @@ namespace HyperToken;
 /// subscription continues. A gap needs no confirmation, and may be reported again after a crash. A gap without a count means that messages
 /// <i>may</i> be lost, for example the last messages of a publisher that stopped while no node could reach it.
 /// </summary>
-/// <param name="Topic">The subscription's topic, or empty for a peer's handler.</param>
+/// <param name="Topic">The subscription's topic, or empty for a subscription to a peer's broadcasts.</param>
 /// <param name="Name">The name of the subscription or the group, or empty if it has none.</param>
 /// <param name="Publisher">The peer that published the messages, if that is known.</param>
 /// <param name="Count">

@@ -29,7 +29,7 @@ public static class TopicReading
         return Source.From(() => Isolate(messages));
     }
 
-    /// <summary>Keeps each message's span out of the threads of the stream, which other streams share.</summary>
+    /// <summary>Keeps each message's tracing span out of the threads of the stream, which other streams share.</summary>
     private static async IAsyncEnumerable<T> Isolate<T>(
         IAsyncEnumerable<T> items, [EnumeratorCancellation] CancellationToken stop = default)
     {

@@ -66,7 +66,10 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
             yield return sentence;
     }
 
-    /// <summary>A short-lived certificate causes no warning until the last quarter of its validity.</summary>
+    /// <summary>
+    /// Describes an expired or expiring certificate; null otherwise. A short-lived certificate causes no warning until the last quarter of
+    /// its validity.
+    /// </summary>
     internal static string? ProblemOf(CertificateDates certificate, DateTimeOffset now)
     {
         var left = certificate.NotAfter - now;

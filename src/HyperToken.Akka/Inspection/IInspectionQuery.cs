@@ -9,7 +9,7 @@ public interface IInspectionQuery
     /// <summary>Describes the argument in upper case, in brackets if it is optional; null if there is none.</summary>
     string? Argument => null;
 
-    /// <summary>Describes the answer, in one line.</summary>
+    /// <summary>The query's one-line description for help texts: what it shows or does.</summary>
     string Does { get; }
 
     /// <summary>Whether the query causes work on other peers. Such queries are rate-limited.</summary>

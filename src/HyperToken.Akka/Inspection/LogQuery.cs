@@ -31,7 +31,7 @@ internal sealed record LogView(
 
     public IReadOnlyList<string> Troubles { get; init; } = [];
 
-    /// <summary>With <see cref="KeepBytes"/>, the retention of the log file; null without a file.</summary>
+    /// <summary>The log file's retention time; null without a file. <see cref="KeepBytes"/> is its size limit.</summary>
     public double? KeepForMs { get; init; }
 
     public long? KeepBytes { get; init; }
@@ -64,7 +64,10 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
 
     public bool IsStuck { get; init; }
 
-    /// <summary>This and the next two describe the <see cref="SubscriptionReport.OldestFailure"/>, if there is one.</summary>
+    /// <summary>
+    /// The id of the <see cref="SubscriptionReport.OldestFailure"/>, or null. <see cref="Attempts"/> and <see cref="Cause"/> describe the
+    /// same message.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? OldestFailed { get; init; }
 

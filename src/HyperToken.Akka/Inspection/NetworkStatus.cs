@@ -30,7 +30,7 @@ public sealed class NetworkStatus
     private const int MaxRequesters = 8;
     private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
 
-    /// <summary>Expires only if a receiver of the goodbye is itself unreachable.</summary>
+    /// <summary>The time-out for <see cref="SayGoodbyeAsync"/>. It expires only if a receiver is unreachable.</summary>
     private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly HyperTokenPeer _peer;
@@ -72,7 +72,7 @@ public sealed class NetworkStatus
         return peer.Status = status;
     }
 
-    /// <summary>Asks the network. Callers within a second share an answer.</summary>
+    /// <summary>Requests the status of the network's peers. The result is cached for a second.</summary>
     /// <exception cref="PeerUnavailableException">The peer has stopped.</exception>
     public async Task<NetworkView> AskAsync(CancellationToken stop = default)
     {
@@ -90,7 +90,9 @@ public sealed class NetworkStatus
         }
     }
 
-    /// <summary>Notes a peer that now knows this one by its name. Only the actor calls it.</summary>
+    /// <summary>
+    /// Remembers a peer that has requested this peer's status, for <see cref="SayGoodbyeAsync"/>. Only the actor calls it.
+    /// </summary>
     internal void OnAsked(PeerId requester) =>
         _requesters = [requester, .. _requesters.Where(other => other != requester).Take(MaxRequesters - 1)];
 

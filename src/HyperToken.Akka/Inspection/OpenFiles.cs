@@ -23,7 +23,10 @@ internal static class OpenFiles
         }
     }
 
-    /// <summary>Asks every time, because an operator may raise the limit of a running process. Windows has none.</summary>
+    /// <summary>
+    /// Returns the limit on open descriptors; null if unknown, or on Windows. It is not cached, because an operator may raise the limit of
+    /// a running process.
+    /// </summary>
     public static ulong? Limit()
     {
         if (!Environment.Is64BitProcess || !(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()))

@@ -63,7 +63,7 @@ internal sealed class StatusActor : UntypedActor
                 Context.Stop(Self);
                 break;
             case IPeerEvent:
-                // Companions receive all events, including those that do not concern the status.
+                // The peer sends this actor all its events, including those that do not concern the status.
                 break;
             default:
                 Unhandled(message);

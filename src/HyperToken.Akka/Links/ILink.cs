@@ -7,7 +7,7 @@ namespace HyperToken.Links;
 
 /// <summary>
 /// An open channel to one contact. It is thread-safe, bounded, and never blocks. When its queue is full, the link drops and counts payload
-/// frames; an overflow of control frames fails the link.
+/// (broadcast) frames; an overflow of control frames (all others) fails the link.
 /// </summary>
 internal interface ILink : IPeerConnection
 {

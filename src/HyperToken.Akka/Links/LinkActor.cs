@@ -100,7 +100,9 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
             Context.Stop(Self);
     }
 
-    /// <summary>Sends a ping and not a probe, because only some kinds of link answer probes.</summary>
+    /// <summary>
+    /// Sends a ping, and starts its time-out. A <see cref="KeepAlive"/> probe would not do: only some kinds of link answer those.
+    /// </summary>
     private void SendLivenessPing()
     {
         if (_bytesAtPing is not null)
@@ -174,6 +176,6 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
         public static readonly KeepAliveTick Instance = new();
     }
 
-    /// <summary>The time-out for the other side's hello or close frame has expired.</summary>
+    /// <summary>The time-out for the other side's hello (its first frame) or close frame has expired.</summary>
     private sealed record TimedOut(bool IsForHello) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 }

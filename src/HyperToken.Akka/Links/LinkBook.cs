@@ -9,7 +9,7 @@ namespace HyperToken.Links;
 
 /// <summary>
 /// The registry of a peer's links: the one link in use for each neighbour. Only <see cref="PeerLinks"/> changes it, inside the peer's
-/// actor. The core and the peer's children read it, without a lock.
+/// actor. The protocol logic and the peer's child actors read it, without a lock.
 /// </summary>
 internal sealed class LinkBook : ILinkedContacts
 {
@@ -94,7 +94,7 @@ internal sealed class LinkBook : ILinkedContacts
         return true;
     });
 
-    /// <summary>A broadcast goes to many contacts with the same header: it is encoded once.</summary>
+    /// <summary>Encodes a frame. Caches the last broadcast, because the same frame goes to many contacts.</summary>
     private EncodedFrame Encode(Frame frame)
     {
         if (_last is { } last && ReferenceEquals(last.Frame, frame))

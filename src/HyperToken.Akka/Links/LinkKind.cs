@@ -3,7 +3,7 @@ namespace HyperToken.Links;
 /// <summary>How peers in the same process are linked.</summary>
 public enum LinkKind
 {
-    /// <summary>References: a frame goes straight into the other peer's mailbox.</summary>
+    /// <summary>A frame goes straight into the other peer's mailbox, without a byte stream.</summary>
     Direct = 0,
 
     /// <summary>Two bounded byte pipes, used as a socket would be.</summary>

@@ -74,7 +74,8 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     }
 
     /// <summary>
-    /// The cluster is responsible for securing Akka.Remote, so its links ask for TLS only if encryption is required and missing.
+    /// Decides whether to ask for TLS. The cluster is responsible for securing Akka.Remote, so its links ask for TLS only if encryption is
+    /// required and missing.
     /// </summary>
     private TlsPreference TlsPreferenceFor(IByteChannel channel) => settings.Link.Encryption switch
     {

@@ -24,7 +24,7 @@ namespace HyperToken.Links;
 /// <param name="transport">The transport's actor.</param>
 /// <param name="output">Is notified of opened and closed links, and of frames that could not be sent.</param>
 /// <param name="limits">Warns of two peers with one key, and of links without encryption.</param>
-/// <param name="log">The peer's log.</param>
+/// <param name="log">The peer's logger.</param>
 internal sealed class PeerLinks(
     PeerBlueprint blueprint,
     LinkBook book,
@@ -65,7 +65,8 @@ internal sealed class PeerLinks(
     }
 
     /// <summary>
-    /// Adopts a new link, unless the existing link takes precedence. The core is not notified when one link replaces another.
+    /// Adopts a new link, unless the existing link takes precedence. No <see cref="LinkOpened"/> is signalled when one link replaces
+    /// another.
     /// </summary>
     public void OnLinkUp(ILink link, Instant now)
     {
@@ -78,7 +79,7 @@ internal sealed class PeerLinks(
         blueprint.Memory.Parts.OnLinkChanged(link.Remote.Id);
     }
 
-    /// <summary>Removes a closed link. The core is not notified if the link was replaced or never in use.</summary>
+    /// <summary>Removes a closed link and signals <see cref="LinkClosed"/>, unless the link was replaced or never in use.</summary>
     public void OnLinkDown(ILink link, LinkCloseReason reason)
     {
         if (link is StreamLink { IsRemoteKnown: false } || !book.Remove(link))

@@ -1,8 +1,8 @@
 namespace HyperToken.Links;
 
 /// <summary>
-/// The latest challenges that a peer has sent. If the peer receives one of them, it has dialled itself. If it receives its own id with any
-/// other challenge, another peer has its key.
+/// The latest handshake challenges that a peer has sent. If the peer receives one of them, it has dialled itself. If it receives its own id
+/// with any other challenge, another peer has its key.
 /// </summary>
 internal sealed class RecentChallenges
 {

@@ -146,7 +146,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Pings the other side, and closes the link unless a frame arrives in time.</summary>
     public void CheckLiveness() => _actor.Tell(LinkActor.CheckLiveness.Instance, ActorRefs.NoSender);
 
-    /// <summary>Sends this peer's record again if it has changed since it was last sent.</summary>
+    /// <summary>Sends this peer's contact record again if it has changed since it was last sent.</summary>
     public void SelfChanged()
     {
         var contact = _self.Contact;
@@ -323,7 +323,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             ? Pack.Unpack(pack).Select(FrameCodec.Encode)
             : [bytes];
 
-    /// <summary>Returns whether the frame was a keep-alive probe or response.</summary>
+    /// <summary>Responds to a keep-alive probe. Returns whether the frame was a probe or a response to one.</summary>
     private bool HandleKeepAlive(EncodedFrame frame)
     {
         if (_keepAlive is null)

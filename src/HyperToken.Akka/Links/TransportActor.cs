@@ -13,8 +13,8 @@ using HyperToken.Seeds;
 namespace HyperToken.Links;
 
 /// <summary>
-/// Opens, accepts and supervises a peer's byte-stream links, over a network or within the process. After the other side's hello, a link
-/// communicates directly with its peer, and <see cref="PeerLinks"/> decides whether to use it.
+/// Opens, accepts and supervises a peer's byte-stream links, over a network or within the process. After the other side's hello (its first
+/// frame), a link communicates directly with its peer, and <see cref="PeerLinks"/> decides whether to use it.
 /// </summary>
 internal sealed class TransportActor : UntypedActor, IWithTimers
 {
@@ -281,7 +281,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         return true;
     }
 
-    /// <summary>Closes idle byte streams. Direct links cost nothing, so they stay open.</summary>
+    /// <summary>Closes idle byte streams. Direct in-process links cost nothing, so they stay open.</summary>
     private void CloseUnused()
     {
         if (_streams.Count == 0)
@@ -291,7 +291,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             (_book.Find(contact.Id) as StreamLink)?.Close(LinkCloseReason.Excess);
     }
 
-    /// <summary>A stopping server's address becomes unreachable, so neighbours that connected through it must forget this peer.</summary>
+    /// <summary>Sends a goodbye and closes the link. Its server is stopping, so the neighbour must forget this peer's address.</summary>
     private void SendGoodbye(IByteChannel channel)
     {
         if (_streams.FirstOrDefault(stream => stream.Uses(channel)) is not { } link)
@@ -301,7 +301,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         link.Close(LinkCloseReason.Leaving);
     }
 
-    /// <summary>If the other side's hello never arrived, the frames sent so far are resent over another link, or fail.</summary>
+    /// <summary>
+    /// Forgets a link. If the other side's hello never arrived, the frames sent so far are resent over another link, or fail.
+    /// </summary>
     private void OnLinkEnded(StreamLink link)
     {
         _streams.Remove(link);

@@ -14,6 +14,6 @@ internal interface ICluster
     /// <param name="grace">How long an exited member is still reported while it remains a neighbour.</param>
     void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace);
 
-    /// <summary>Returns the node in a peer's address, or null.</summary>
+    /// <summary>Extracts the cluster node's address from a peer's address. Returns null if it contains none.</summary>
     string? NodeIn(string peerAddress);
 }

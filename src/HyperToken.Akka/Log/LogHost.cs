@@ -68,7 +68,7 @@ internal sealed class LogHost : ComponentHost
                 Dial(connect.Node);
                 break;
             case FindDirectory find:
-                // The request fails only if the peer has crashed or stopped. The log repeats the lookup anyway.
+                // Finds the peers that keep the list of log files. Ask fails only if the peer has crashed or stopped, and the log retries.
                 _ = Peer.Ask<LookupCompleted>(new PeerRequests.FindNode(find.Target), _askTimeout).PipeTo(
                     Actor.Self,
                     success: found => new NodeMessage(new DirectoryFound(found.Result.Closest)),

@@ -8,7 +8,10 @@ using HyperToken.Storage;
 
 namespace HyperToken.Log;
 
-/// <summary>The peer actor's view of a running log: its gateway, its last report, and the publishers that wait for a commit.</summary>
+/// <summary>
+/// The peer actor's view of a running log: the <see cref="LogGateway"/> that feeds it, its last report, and the publishers that wait for a
+/// commit.
+/// </summary>
 internal sealed class PeerLog
 {
     private readonly Dictionary<(StreamId Stream, ulong Number), PendingPublication> _waiting = [];
@@ -29,7 +32,8 @@ internal sealed class PeerLog
     public LogReport Report => _report with { Counters = _report.Counters with { Dropped = _report.Counters.Dropped + Gateway.Dropped } };
 
     /// <summary>
-    /// Whether the caller of a publication waits until the message is on disk. Relays and <c>status</c> must work on a full disk, too.
+    /// Whether the caller of a publication waits until the message is on disk. Relays and <c>status</c> do not, because they must work on a
+    /// full disk.
     /// </summary>
     public static bool IsAwaitedBy(Publication publication, bool hasFile) =>
         publication.OnDisk is not null || (hasFile && !publication.WaitsIndefinitely && publication.Type != StatusQuestion.MessageType);

@@ -6,7 +6,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Peers;
 
-/// <summary>Decodes incoming frames for the core, inside the peer's actor. It closes a link that delivers an invalid frame.</summary>
+/// <summary>
+/// Decodes incoming frames for the <see cref="PeerComponent"/>, inside the peer's actor. It closes a link that delivers an invalid frame.
+/// </summary>
 internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer, PeerLinks links, IPeerOutput output)
 {
     private readonly Dictionary<FrameError, long> _errors = [];

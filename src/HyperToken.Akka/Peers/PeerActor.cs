@@ -23,7 +23,8 @@ namespace HyperToken.Peers;
 /// </summary>
 /// <remarks>
 /// A broadcast leaves through <see cref="PublishQueue"/>, <see cref="Publisher"/>, <see cref="PackStream"/> and an <see cref="ILink"/>. At
-/// the next peer it passes <see cref="FrameReceiver"/>, the core and <see cref="Deliver"/>, and reaches the <see cref="Subscribers"/>.
+/// the next peer it passes <see cref="FrameReceiver"/>, <see cref="PeerComponent"/> and <see cref="Deliver"/>, and reaches the
+/// <see cref="Subscribers"/>.
 /// </remarks>
 internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 {
@@ -278,14 +279,15 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             return;
         }
 
-        // The topics are notified of an admitted message at once, so a new subscriber gets it either live or among the recent ones.
+        // Stop accepting publications first. The topics learn of each at once, and a new subscriber must get it either live or among the
+        // recalled broadcasts.
         if (signal is RecallBroadcasts)
             _publisher.TakeLastAdmitted();
 
         Parts.Handle(signal, ActorRefs.Nobody, _now, this);
     }
 
-    /// <summary>Flushes this turn's messages to the subscribers, and lets the publisher make its next pack.</summary>
+    /// <summary>Runs after each actor message: flushes deliveries to the subscribers, and lets the publisher make its next pack.</summary>
     private void EndTurn()
     {
         _signals.Dispatch(_now);
@@ -337,7 +339,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     /// <summary>The frames from one read of a byte stream.</summary>
     internal sealed record FramesArrived(ILink Link, EncodedFrame[] Frames) : IInternalMessage;
 
-    /// <summary>The stream of packs found the link for a frame closed.</summary>
+    /// <summary>Asks the peer to resend a frame, because the <see cref="PackStream"/> found its link closed.</summary>
     internal sealed record SendAgain(Contact To, Frame Frame) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>A byte stream has delivered a malformed frame, or the wrong first frame.</summary>

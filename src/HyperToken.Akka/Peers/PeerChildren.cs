@@ -29,7 +29,9 @@ internal sealed class PeerChildren
 
     public LookupActors Lookups { get; } = new();
 
-    /// <summary>Avoids the overload that takes an expression, which would be interpreted again for every lookup.</summary>
+    /// <summary>
+    /// Creates an actor's props. Avoids the overload that takes an expression, which would be interpreted again for every lookup.
+    /// </summary>
     public static Props PropsOf<TActor>(params object[] arguments)
         where TActor : ActorBase => Props.Create<TActor>(arguments).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
 

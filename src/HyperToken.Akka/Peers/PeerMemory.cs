@@ -16,7 +16,7 @@ namespace HyperToken.Peers;
 
 /// <summary>
 /// The state that outlives a peer's actors. The routing table restarts from its last snapshot, and the role from its leaves or supernodes.
-/// The peer restarts with its bootstrap peers, its subscribers, the messages it has seen, and a new incarnation.
+/// The peer restarts with its bootstrap peers, its subscribers, the messages it has seen, and a new incarnation number.
 /// </summary>
 internal sealed class PeerMemory
 {
@@ -47,7 +47,10 @@ internal sealed class PeerMemory
         Parts = parts;
     }
 
-    /// <summary>A start value for counters that must increase across process restarts. No counter outruns the microseconds.</summary>
+    /// <summary>
+    /// The time in microseconds, as a start value for counters that must increase across process restarts. No counter grows faster than
+    /// this clock.
+    /// </summary>
     public static ulong ClockSequenceNumber => (ulong)(DateTimeOffset.UtcNow.Ticks / TimeSpan.TicksPerMicrosecond);
 
     /// <summary>Proves the peer's id on its connections; null if it has no key.</summary>
@@ -60,7 +63,9 @@ internal sealed class PeerMemory
         set => _self = value;
     }
 
-    /// <summary>Role and attachments as last published; null in a network without roles, and before a role was published.</summary>
+    /// <summary>
+    /// The role, with its supernodes or leaves, as last published; null in a network without roles, and before a role was published.
+    /// </summary>
     public RoleSnapshot? Role
     {
         get => _role;
@@ -83,7 +88,7 @@ internal sealed class PeerMemory
         set => _isAutomatic = value;
     }
 
-    /// <summary>The latest score and estimate of the network's size.</summary>
+    /// <summary>The latest supernode score and estimate of the network's size.</summary>
     public RoleFigures? Figures
     {
         get => _figures;
@@ -115,7 +120,7 @@ internal sealed class PeerMemory
     /// </summary>
     public IReadOnlyCollection<Claim> Claims { get; set; } = [];
 
-    /// <summary>For the peer's actor alone.</summary>
+    /// <summary>The actors that receive the peer's events. For the peer's actor alone.</summary>
     public Subscribers Subscribers { get; } = new();
 
     /// <summary>The messages that wait to be broadcast.</summary>

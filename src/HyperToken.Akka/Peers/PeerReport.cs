@@ -22,7 +22,7 @@ namespace HyperToken.Peers;
 /// </param>
 /// <param name="Traffic">The traffic of its links since it started, including closed links.</param>
 /// <param name="LinkReports">Its open links, one by one.</param>
-/// <param name="WaitingBroadcasts">Own messages that wait for the fan-out.</param>
+/// <param name="WaitingBroadcasts">The peer's own messages that wait to be published.</param>
 /// <param name="Strategy">
 /// The strategy it follows; <see cref="RoutingStrategy.Auto"/> while the size of the network has not been seen.
 /// </param>

@@ -24,7 +24,7 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
         peer.Extension.Network.TryFind(peer.Id, out var endpoint)
         && endpoint.Open.Any(open => open is StreamLink { IsWithinSystem: false });
 
-    /// <summary>Such a leaf may hold messages for the next supernode that it finds.</summary>
+    /// <summary>Whether the peer is a disconnected leaf, which may still hold messages for the next supernode that it finds.</summary>
     private bool IsLeafWithoutLinks => peer.Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !peer.HasLinks;
 
     /// <summary>Leaves, and waits at most this long for the acknowledgements of its last messages.</summary>
@@ -38,15 +38,15 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     }
 
     /// <summary>
-    /// Leaves because the actor system shuts down. A peer that is linked to peers of the same system only has nobody to say goodbye to: all
-    /// of them are about to stop, and thousands of goodbyes would only hold up the shutdown.
+    /// Leaves because the actor system shuts down. Does nothing if all neighbours are in the same system: they are about to stop, and
+    /// thousands of goodbyes would only hold up the shutdown.
     /// </summary>
     public Task LeaveAtShutdownAsync(LeavePhase phase) =>
         IsLinkedToOtherSystems || IsLeafWithoutLinks ? phase.LeaveAsync(peer) : Task.CompletedTask;
 
     public async Task KillAsync()
     {
-        // Callers were promised that their messages are on their way.
+        // Send the buffered messages first, because their publish calls have already succeeded.
         if (_memory.Topics is { } topics && peer.Settings.SelectiveTopics.Count > 0)
             await requester.AskUnlessStoppedAsync(topics.Actor, new TopicHost.SendAdmitted()).ConfigureAwait(false);
 

@@ -18,7 +18,7 @@ internal sealed class SignalRouter(
 
     public void Add(PeerSignal signal)
     {
-        // Do not queue a part: it must precede the message that it completes, which is delivered at once.
+        // Do not queue a part of a large message: it must precede the message that it completes, which is delivered at once.
         if (signal is PartReceived part)
             application.Handle(part);
         else

@@ -5,8 +5,8 @@ using HyperToken.Peers;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// Assigns a broadcast its sequence number on the caller's thread. A caller that needs more, such as a commit or a count of receivers,
-/// waits for the actor.
+/// Assigns a broadcast its sequence number on the caller's thread, so that the publish call completes at once. A caller that needs more,
+/// such as a commit or a count of receivers, waits for the actor.
 /// </summary>
 internal sealed class BroadcastAdmission : IAdmission
 {

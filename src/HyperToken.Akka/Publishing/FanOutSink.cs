@@ -12,8 +12,10 @@ namespace HyperToken.Publishing;
 /// pace of its slowest reader. Here a slow link overflows its own bounded queue, and its peer fetches the rest by repair.
 /// </summary>
 /// <param name="clock">The peer's clock.</param>
-/// <param name="onFull">Called when full links cause back-pressure. Its argument adds a further link that carries the same pack.</param>
-/// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
+/// <param name="onFull">
+/// Called when full links cause back-pressure. It receives a callback that adds a failover link to the links whose capacity counts.
+/// </param>
+/// <param name="onClosed">Called with each frame whose link has closed since the peer chose it.</param>
 internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed)
     : GraphStage<SinkShape<OutgoingPacks>>
 {

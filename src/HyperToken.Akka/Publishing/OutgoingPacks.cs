@@ -5,7 +5,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Publishing;
 
-/// <summary>An element of a peer's stream: the packs that were ready, each with the links that the core has chosen for it.</summary>
+/// <summary>
+/// An element of a <see cref="PackStream"/>: the packs that were ready, each with the links that the peer has chosen for it.
+/// </summary>
 internal sealed class OutgoingPacks
 {
     /// <summary>Up to this size, handing the writes to other threads gains nothing.</summary>
@@ -35,7 +37,7 @@ internal sealed class OutgoingPacks
     /// Sends the frames to their links, at most once. The peer's actor calls this directly if it cannot wait for the stream.
     /// </summary>
     /// <param name="now">The current time.</param>
-    /// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
+    /// <param name="onClosed">Called with each frame whose link has closed since the peer chose it.</param>
     public void Send(Instant now, Action<Contact, Frame> onClosed)
     {
         lock (_lock)

@@ -17,7 +17,7 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
 
     /// <summary>
     /// Whether the publication waits in the queue without a time-out. A relay's messages do, because back-pressure reaches its clients. So
-    /// does the broadcast of a selective topic, whose subscribers have the object already.
+    /// does the broadcast of an object that was already sent directly to its subscribers.
     /// </summary>
     public bool WaitsIndefinitely { get; set; }
 
@@ -81,7 +81,7 @@ internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> 
 {
     public TimeSpan Limit => limit;
 
-    /// <summary>The caller keeps waiting for <see cref="Reached"/>.</summary>
+    /// <summary>Does nothing: the caller keeps waiting for <see cref="Reached"/>.</summary>
     public override void Succeed(EnvelopeBody message, int sentTo)
     {
     }

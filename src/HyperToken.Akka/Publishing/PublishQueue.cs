@@ -52,7 +52,9 @@ internal sealed class PublishQueue(PublishSettings settings)
 
     private int Waiting => _waiting.Count + _waitingIndefinitely.Count;
 
-    /// <summary>The backlog from a pause does not count against the limit while the peer drains it.</summary>
+    /// <summary>
+    /// The limit on waiting publications. The backlog from a pause does not count against the limit while the peer drains it.
+    /// </summary>
     private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
 
     /// <summary>Admits a publication, queues it, or fails it.</summary>
@@ -220,7 +222,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         return publication.WaitsIndefinitely || _waiting.Count - MaxWaiting < (_isBackPressured ? 0 : BurstCapacity) ? null : Busy();
     }
 
-    /// <summary>The timer is independent of the actor, so that calls time out even if the peer is stuck.</summary>
+    /// <summary>Starts the expiry timer. The timer is independent of the actor, so that calls time out even if the peer is stuck.</summary>
     private Timer ExpireAfter(TimeSpan delay) => new(_ => Expire(), state: null, delay, Timeout.InfiniteTimeSpan);
 
     private void Expire()

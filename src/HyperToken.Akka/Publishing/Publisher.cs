@@ -15,13 +15,15 @@ namespace HyperToken.Publishing;
 
 /// <summary>
 /// Meets the demand of a peer's <see cref="PackStream"/>, inside the peer's actor. It hands the messages in the <see cref="PublishQueue"/>
-/// to the core, which numbers, packs and routes them. It then pushes the resulting frames into the stream.
+/// to the core (<see cref="PeerComponent"/>), which numbers, packs and routes them. It then pushes the resulting frames into the stream.
 /// </summary>
 internal sealed class Publisher(
     PeerBlueprint blueprint, PeerComponent peer, LinkBook links, IActorRef self, IPeerOutput output, ILoggingAdapter log)
     : IPeerOutput
 {
-    /// <summary>One element of the stream has packs of about this length, so that long messages share its round trip and a write.</summary>
+    /// <summary>
+    /// The approximate size of one stream element. It holds several packs, which then share one demand signal and one write.
+    /// </summary>
     private const int ElementBytes = 128 << 10;
 
     private readonly BroadcastAdmission _admission = new(peer.Messages, blueprint);
@@ -48,7 +50,10 @@ internal sealed class Publisher(
     /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message arrives first.</summary>
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
 
-    /// <summary>A link that reports capacity has half of its queue free, and one element must fit into that half.</summary>
+    /// <summary>
+    /// Whether the next stream element is full. A link that reports capacity has half of its queue free, and one element must fit into that
+    /// half.
+    /// </summary>
     private bool IsElementFull => _packs.Bytes >= Math.Min(ElementBytes, blueprint.Settings.Link.QueueBytes / 4)
         || _packs.Count >= Math.Max(1, blueprint.Settings.Link.QueueFrames / 4);
 
@@ -57,8 +62,8 @@ internal sealed class Publisher(
         : peer.CapacityToPublish(blueprint.Settings.Publish);
 
     /// <summary>
-    /// Passes the admitted messages to the core. Call it before the actor handles any message, so that a caller's later request cannot
-    /// overtake them.
+    /// Passes the admitted messages, whose publish calls have already completed, to the core. Call it before the actor handles any message,
+    /// so that a caller's later request cannot overtake them.
     /// </summary>
     public void TakeAdmitted()
     {
@@ -71,7 +76,7 @@ internal sealed class Publisher(
         }
     }
 
-    /// <summary>Takes the admitted messages, and admits no others in this turn.</summary>
+    /// <summary>Takes the admitted messages, and admits no others until the next <see cref="Continue"/>.</summary>
     public void TakeLastAdmitted()
     {
         _queue.StopAdmitting();
@@ -116,7 +121,7 @@ internal sealed class Publisher(
         if (_lastNotice is not null && _queue.IsBackPressured == capacity.IsAvailable)
             _queue.SetBackPressured(!capacity.IsAvailable);
 
-        // Otherwise the next demand or acknowledgement triggers the next turn.
+        // Wake this actor only if it can send more now. Otherwise the next demand or acknowledgement wakes it.
         _hasMore = _lastNotice is PackStream.Demand && capacity.IsAvailable && !_queue.TrySleep(self);
         if (_hasMore)
             self.Tell(PublishQueue.Filled.Instance);
@@ -238,7 +243,8 @@ internal sealed class Publisher(
     }
 
     /// <summary>
-    /// Lets the stream count a link over which its last pack is sent again. A leaf would otherwise wait for a frozen supernode.
+    /// Adds a failover link, over which the last pack is resent, to the links whose capacity the stream checks. A leaf would otherwise wait
+    /// for a frozen supernode.
     /// </summary>
     public void NoteFailover(Contact to, BroadcastFrame frame)
     {

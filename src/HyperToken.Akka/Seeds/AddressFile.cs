@@ -37,7 +37,7 @@ internal static class AddressFile
         }
     }
 
-    /// <summary>.NET has no exception for it: these are ENOSPC and ERROR_DISK_FULL.</summary>
+    /// <summary>Checks for ENOSPC and ERROR_DISK_FULL, because .NET has no exception type for a full disk.</summary>
     private static bool IsDiskFull(Exception failure) => failure.HResult is 28 or unchecked((int)0x80070070);
 
     private static AddressList Read(string path)

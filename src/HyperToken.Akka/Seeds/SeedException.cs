@@ -3,7 +3,7 @@ namespace HyperToken.Seeds;
 /// <summary>Thrown when a source cannot name any bootstrap peer. The message says which source, and why.</summary>
 public sealed class SeedException : Exception
 {
-    /// <summary>Describes the failure.</summary>
+    /// <summary>Creates the exception.</summary>
     /// <param name="message">The source and the reason.</param>
     /// <param name="inner">The exception that caused it.</param>
     public SeedException(string message, Exception? inner = null) : base(message, inner)

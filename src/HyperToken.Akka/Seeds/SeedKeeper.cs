@@ -9,8 +9,9 @@ using HyperToken.Peers;
 namespace HyperToken.Seeds;
 
 /// <summary>
-/// Joins a peer to its network, and rejoins whenever the peer has lost all contacts. The keeper gets the addresses of bootstrap peers from
-/// its sources, and retries unreachable ones with exponential back-off. It polls the sources, so bootstrap peers may move.
+/// Joins a peer to its network, and rejoins whenever the peer has lost all contacts. This keeper, which is unrelated to the keepers of
+/// claims, gets the addresses of bootstrap peers from its sources, and retries unreachable ones with exponential back-off. It polls the
+/// sources, so bootstrap peers may move.
 /// </summary>
 /// <remarks>
 /// The keeper keeps running after the peer has joined. A bootstrap peer may restart with a new id and no contacts, and only the peers that

@@ -45,7 +45,7 @@ internal sealed class ShutdownTask
         return Done.Instance;
     }
 
-    /// <summary>One owner's failure must not prevent the graceful shutdown of the rest.</summary>
+    /// <summary>Stops one owner. A failure is only logged, so that the rest still shut down gracefully.</summary>
     private async Task StopAsync(Func<Task> stop)
     {
         try

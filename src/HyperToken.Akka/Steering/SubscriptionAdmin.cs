@@ -63,7 +63,10 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     private Task<int> SteerAsync(SubscriptionId subscription, ulong? id, bool isRetry) =>
         AskAsync<int>(new SteerMessages(NameOf(subscription), id, isRetry));
 
-    /// <summary>The log waits for links, for a survey, for a list and for the change, each up to its own time-out.</summary>
+    /// <summary>
+    /// Sends a request to the log. The time-out covers several steps: the log waits for links, asks the nodes for their subscriptions,
+    /// fetches a list and applies the change.
+    /// </summary>
     private async Task<T> AskAsync<T>(SteeringRequest request)
     {
         var answer = await _peer.AskAsync<object>(_peer.Actor, new NodeMessage(new LogRequest(request)), 5 * LogRequests.Timeout)

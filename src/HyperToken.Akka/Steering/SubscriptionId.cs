@@ -21,7 +21,9 @@ public sealed record SubscriptionId
     /// <summary>Whether it is a group.</summary>
     public bool IsGroup { get; private init; }
 
-    /// <summary>Whether the topic is a pattern. <c>SubscribeNamed</c> and <c>SubscribeGroup</c> take any name as a single topic.</summary>
+    /// <summary>
+    /// Whether the topic is a pattern. <c>SubscribeNamed</c> and <c>SubscribeGroup</c> treat wildcards as ordinary characters.
+    /// </summary>
     public bool IsPattern { get; init; }
 
     /// <summary>The name of the node that a named subscription belongs to. Null means this node, or a group.</summary>

@@ -9,7 +9,9 @@ namespace HyperToken.Storage;
 /// <param name="start">Starts an actor.</param>
 internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
 {
-    /// <summary>The type is in a separate package, so that applications without a claim file need not ship a database.</summary>
+    /// <summary>
+    /// The name of the database's type. It is in a separate package, so that applications without a claim file need not ship a database.
+    /// </summary>
     private const string Database = "HyperToken.Sqlite.SqliteClaims, HyperToken.Akka.Sqlite";
 
     private readonly ConcurrentDictionary<string, Lazy<Task<IActorRef>>> _open = new();

@@ -55,8 +55,8 @@ internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)
     }
 
     /// <summary>
-    /// A network share may assign all files to one user, and deny chmod to other users. On such a share, a new file does not get the
-    /// requested mode.
+    /// Tests with a temporary file whether the folder ignores file modes. A network share may assign all files to one user, and deny chmod
+    /// to other users. On such a share, a new file does not get the requested mode.
     /// </summary>
     private bool IsInFolderWithoutModes(string path)
     {

@@ -5,8 +5,8 @@ using HyperToken.Publishing;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Buffers objects for selective topics and named actors whose publish calls have already completed, until the topics' actor routes them.
-/// Callers that need the number of receivers wait for that actor instead.
+/// Buffers objects whose publish calls have already completed, until the topics' actor routes them to named actors or to the subscribers of
+/// a selective (not broadcast) topic. Callers that need the number of receivers wait for that actor instead.
 /// </summary>
 internal sealed class AdmittedObjects(PublishQueue queue) : IAdmission
 {

@@ -35,7 +35,7 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
         return handle.Feeders.Find(GroupKey(topic, group), member)?.Subscriber.StopAsync() ?? Task.CompletedTask;
     }
 
-    /// <summary>A name with wildcards is a valid topic, but most likely a mistake.</summary>
+    /// <summary>Warns if a topic contains wildcards. These calls take them literally, which is most likely not intended.</summary>
     public void WarnIfPattern(string topic, string call)
     {
         if (LoggedTopic.HasWildcard(topic))

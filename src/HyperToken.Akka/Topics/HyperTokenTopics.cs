@@ -72,7 +72,7 @@ public sealed class HyperTokenTopics : ITopics
     /// <param name="delivery">Whether it gets them in order or at once.</param>
     /// <param name="withRecent">
     /// Whether to begin with the objects that this node retains for repair, from up to two minutes ago. The node retains none from before
-    /// its own start, and none of selective topics.
+    /// its own start, and none of selective topics, which travel only to their subscribers (<c>hypertoken.topics.selective</c>).
     /// </param>
     public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
         Tell(SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });

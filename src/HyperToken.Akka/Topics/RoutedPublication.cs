@@ -49,7 +49,7 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     public void Succeed() => Result.TrySetResult(Receivers);
 }
 
-/// <summary>The broadcast of an object of a selective topic, for logs and older peers.</summary>
+/// <summary>The additional broadcast of a <see cref="RoutedPublication"/>, for logs and older peers.</summary>
 internal sealed class SelectiveBroadcast : Publication
 {
     private readonly RoutedPublication? _caller;

@@ -16,7 +16,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     private const int MailboxThreshold = 200;
     private const int MaxWatched = 64;
 
-    /// <summary>A mailbox that has grown over this interval holds a backlog, and not just a burst.</summary>
+    /// <summary>The time for which a mailbox must grow to count as a backlog, and not just a burst.</summary>
     private static readonly TimeSpan GrowthInterval = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<ActorRefWithCell, Sample> _watched = new();

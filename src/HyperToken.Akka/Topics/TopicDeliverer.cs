@@ -9,7 +9,9 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Topics;
 
-/// <summary>Deserializes objects, and hands them to the subscribers that the core has chosen. It runs in the topics' actor.</summary>
+/// <summary>
+/// Deserializes objects, and hands them to the subscribers that the topic component has chosen. It runs in the topics' actor.
+/// </summary>
 internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, PeerId self) : ITopicOutput
 {
     public TopicReader Reader => reader;

@@ -19,7 +19,7 @@ namespace HyperToken.Topics;
 /// <summary>Owns a peer's <see cref="TopicComponent"/>: feeds it the queued objects, and sends its packets and broadcasts.</summary>
 internal sealed class TopicHost : ComponentHost
 {
-    /// <summary>The most objects to route in one turn.</summary>
+    /// <summary>The most objects to route in one turn, that is, one call of <see cref="Advance"/>.</summary>
     private const int MaxBatch = 1024;
 
     private readonly TopicContext _context;
@@ -179,7 +179,10 @@ internal sealed class TopicHost : ComponentHost
 
     protected override NodeSignal Report() => new TopicsReported(_context.Counters with { });
 
-    /// <summary>Routes all admitted objects regardless of back-pressure, because the node is about to stop.</summary>
+    /// <summary>
+    /// Routes all admitted objects, whose publish calls have already completed, regardless of back-pressure, because the node is about to
+    /// stop.
+    /// </summary>
     private void RouteAdmitted(Instant now)
     {
         while (_admitted.TryTake(out var next))
@@ -209,7 +212,9 @@ internal sealed class TopicHost : ComponentHost
         _broadcasts.Add(publication, isAlreadyAccepted: true);
     }
 
-    /// <summary>A packet goes straight to its link, without the peer's mailbox on the way.</summary>
+    /// <summary>
+    /// Sends a packet straight to its link, bypassing the peer's mailbox. Without an open link, sends it as a direct message.
+    /// </summary>
     private void Send(SendPacket send)
     {
         var frame = new SessionFrame(send.Packet);

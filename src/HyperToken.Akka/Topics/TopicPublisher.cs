@@ -81,7 +81,10 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         return false;
     }
 
-    /// <summary>The subscribers of a selective topic still get the object through their sessions, in order with the others.</summary>
+    /// <summary>
+    /// Broadcasts an object. If its topic is selective (sent only to nodes with subscribers), it is first routed to those nodes, so that it
+    /// stays in order with the topic's other objects.
+    /// </summary>
     private Task<TResult> BroadcastAsync<TResult>(
         string topic, object message, IActorRef? sender, Func<byte[], Publication<TResult>> publicationOf)
     {

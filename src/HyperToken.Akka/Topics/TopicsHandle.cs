@@ -15,7 +15,7 @@ namespace HyperToken.Topics;
 /// <param name="Queue">Queues the objects that go only to the nodes with subscribers.</param>
 /// <param name="Reader">Deserializes objects.</param>
 /// <param name="Writer">Serializes objects.</param>
-/// <param name="Overflowed">Completes when the network has too many nodes for selective topics.</param>
+/// <param name="Overflowed">Completes when the network has too many nodes to send objects only to those with subscribers.</param>
 internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
     : IInternalMessage
 {
@@ -27,7 +27,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
 
     public required SlowSubscribers Slow { get; init; }
 
-    /// <summary>An actor whose mailbox may hold objects that were published; null if the node has none.</summary>
+    /// <summary>The DistributedPubSub-compatible mediator, or null. At shutdown its mailbox may still hold published objects.</summary>
     public IActorRef? Mediator { get; set; }
 
     /// <summary>
@@ -45,7 +45,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     }
 
     /// <summary>
-    /// Hands this node's subscribers an object before its call ends, so that the caller's next request cannot overtake it.
+    /// Hands this node's subscribers an object before its publish call completes, so that the caller's next request cannot overtake it.
     /// </summary>
     public void DeliverLocally(OwnObjectBroadcast echo)
     {

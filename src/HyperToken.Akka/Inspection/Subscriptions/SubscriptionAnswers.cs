@@ -5,7 +5,7 @@ using HyperToken.Topics;
 
 namespace HyperToken.Inspection;
 
-/// <summary>The answer to <c>list</c>.</summary>
+/// <summary>The answer to <c>hypertoken subscriptions list</c>.</summary>
 /// <param name="Id">The peer that answers.</param>
 /// <param name="Subscriptions">The subscriptions and groups, by topic and name.</param>
 /// <param name="More">The number of rows that are left out.</param>
@@ -74,7 +74,7 @@ internal sealed record FailedMessageView(
         };
     }
 
-    /// <summary>Returns null unless the bytes are UTF-8. A cut may have split the last character.</summary>
+    /// <summary>Decodes UTF-8, or returns null if the bytes are invalid. Truncated content may end in the middle of a character.</summary>
     private static string? TextOf(ReadOnlySpan<byte> content, bool isCut)
     {
         var text = new char[content.Length];
@@ -83,7 +83,7 @@ internal sealed record FailedMessageView(
     }
 }
 
-/// <summary>The answer to a verb that changes something. It has only the fields of that verb.</summary>
+/// <summary>The answer to <c>retry</c>, <c>skip</c>, <c>rewind</c> or <c>delete</c>. Each sets only its own fields.</summary>
 internal sealed record ChangeView(string Subscription)
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -92,7 +92,7 @@ internal sealed record ChangeView(string Subscription)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Skipped { get; init; }
 
-    /// <summary>The whole id, if the verb was about one message.</summary>
+    /// <summary>The message's full id, if the command named a single message.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Id { get; init; }
 

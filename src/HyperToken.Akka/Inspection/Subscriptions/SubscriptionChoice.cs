@@ -10,7 +10,7 @@ internal static class SubscriptionChoice
     private const int MaxCandidates = 10;
     private const int KeyBytes = 4;
 
-    /// <summary>Returns a key that distinguishes subscriptions of the same name. It never changes, and needs no quotes.</summary>
+    /// <summary>Returns a short hash that distinguishes subscriptions of the same name. It never changes, and needs no quotes.</summary>
     public static string KeyOf(SubscriptionId id)
     {
         var parts = JsonSerializer.SerializeToUtf8Bytes<object?[]>([id.Name, id.Topic, id.IsPattern, id.IsGroup, id.Node]);
@@ -50,7 +50,7 @@ internal static class SubscriptionChoice
         };
     }
 
-    /// <summary>Finds a message by the first or the last digits of its id. A publisher's ids count up, so they begin alike.</summary>
+    /// <summary>Finds a message by a prefix or a suffix of its id. One publisher's ids are consecutive, so they share a prefix.</summary>
     /// <exception cref="InspectionException">No message matches, or several do.</exception>
     public static FailedDelivery Choose(IEnumerable<FailedDelivery> failed, SubscriptionId subscription, string digits)
     {

@@ -2,17 +2,17 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Inspection;
 
-/// <summary>A verb with its arguments, as an operator has typed them. Those that were left out are empty.</summary>
-/// <param name="Verb">The verb.</param>
-/// <param name="Name">The name or the key of a subscription.</param>
-/// <param name="Value">The id or the time, if the verb <see cref="SubscriptionVerb.ValueName"/> one.</param>
+/// <summary>A subcommand of <c>hypertoken subscriptions</c> with its arguments, as typed. Omitted arguments are empty.</summary>
+/// <param name="Verb">The subcommand, such as <c>retry</c>.</param>
+/// <param name="Name">A subscription's name, or its short hash from <see cref="SubscriptionChoice.KeyOf"/>.</param>
+/// <param name="Value">A message id or a time, if the verb takes one: see <see cref="SubscriptionVerb.ValueName"/>.</param>
 /// <param name="Topic">Leaves out the subscriptions of other topics.</param>
 /// <param name="Node">Leaves out the subscriptions of other nodes.</param>
 internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, string Value, string Topic, string Node)
 {
     public const int IdLength = 16;
 
-    /// <summary>Whether it is about all parked messages.</summary>
+    /// <summary>Whether the command applies to all parked messages.</summary>
     public bool IsForAll => Verb.IsChange && Value.Equals("all", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Its arguments under the names that they have in a URL.</summary>
@@ -20,7 +20,9 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
         new (string Name, string Value)[] { ("name", Name), (Verb.ValueName ?? "", Value), ("topic", Topic), ("node", Node) }
             .Where(parameter => parameter.Value.Length > 0);
 
-    /// <summary>Reads the <see cref="Parameters"/>. The function returns an empty text for one that is missing.</summary>
+    /// <summary>
+    /// Creates a command from its <see cref="Parameters"/>. The callback returns an empty string for a missing parameter.
+    /// </summary>
     public static SubscriptionCommand Of(SubscriptionVerb verb, Func<string, string> parameter) =>
         new(verb, parameter("name"), verb.ValueName is { } takes ? parameter(takes) : "", parameter("topic"), parameter("node"));
 

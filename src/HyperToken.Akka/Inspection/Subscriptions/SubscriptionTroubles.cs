@@ -7,10 +7,14 @@ namespace HyperToken.Inspection;
 /// <summary>Says which subscriptions need an operator, and what to type.</summary>
 internal static partial class SubscriptionTroubles
 {
-    /// <summary>One or two failures are routine: a database restarts, or a member leaves.</summary>
+    /// <summary>
+    /// The failed attempts after which a message is reported. One or two failures are routine: a database restarts, or a member leaves.
+    /// </summary>
     private const int AttemptsThreshold = 3;
 
-    /// <summary>A status holds at most 8 problems of 400 characters, including those of the host.</summary>
+    /// <summary>
+    /// Keeps the text within a node's status, which holds at most 8 problems of 400 characters, including those of the host.
+    /// </summary>
     private const int MaxSentences = 5, MaxNameLength = 40;
 
     /// <summary>Returns the subscriptions with a backlog and no subscriber, whether they are open on this node or run nowhere.</summary>

@@ -1,6 +1,6 @@
 namespace HyperToken.Inspection;
 
-/// <summary>Something that an operator can do with subscriptions. The admin endpoint, the command line and pbm share these.</summary>
+/// <summary>A subcommand of <c>hypertoken subscriptions</c>. The admin endpoint and Petabridge.Cmd offer the same ones.</summary>
 /// <param name="Name">The word to type.</param>
 /// <param name="Description">Describes it in a help text.</param>
 internal sealed record SubscriptionVerb(string Name, string Description)
@@ -28,7 +28,7 @@ internal sealed record SubscriptionVerb(string Name, string Description)
 
     public static string Names => string.Join(", ", All.Select(verb => verb.Name));
 
-    /// <summary><see cref="Id"/>, <see cref="Since"/>, or null if the subscription is all that it needs.</summary>
+    /// <summary>The argument that follows the subscription's name: <see cref="Id"/>, <see cref="Since"/>, or null for none.</summary>
     public string? ValueName { get; private init; }
 
     /// <summary>Whether the verb changes state, and so needs the permission for changes.</summary>

@@ -4,8 +4,8 @@ using HyperToken.UserInput;
 namespace HyperToken.Inspection;
 
 /// <summary>
-/// Carries out operators' verbs. As a query it only lists, because applications may offer their queries to anybody. The admin endpoint and
-/// pbm call <see cref="RunAsync"/> once they have checked the permission for a change.
+/// Runs a <see cref="SubscriptionCommand"/>. <see cref="AnswerAsync"/> only lists, because applications may offer their queries to anybody.
+/// The admin endpoint and Petabridge.Cmd call <see cref="RunAsync"/> once they have checked the permission for a change.
 /// </summary>
 internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
 {

@@ -26,7 +26,7 @@ internal interface IByteChannel : IPeerConnection
     /// <summary>The bytes for the other side.</summary>
     PipeWriter Output { get; }
 
-    /// <summary>Called when the other side's hello has arrived and the link is up.</summary>
+    /// <summary>Called when the other side's hello (its first frame) has arrived and the link is up.</summary>
     void OnHelloReceived()
     {
     }

@@ -45,7 +45,7 @@ internal sealed class AckDelay : IDisposable
             _wakeWriter();
     }
 
-    /// <summary>Returns true if acknowledgements were held back. Then the caller has to run the writer.</summary>
+    /// <summary>Ends the delay. Returns true if acknowledgements were held back; the caller must then run the link's writer.</summary>
     public bool TryTakeOver()
     {
         lock (_lock)

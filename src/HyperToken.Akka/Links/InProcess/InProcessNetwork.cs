@@ -69,7 +69,7 @@ internal sealed class InProcessNetwork
 
     /// <summary>
     /// Connects two peers over byte pipes and notifies the other side. As on a network, that side learns the dialler's id only from its
-    /// hello. Returns false if no peer has the given id.
+    /// first frame. Returns false if no peer has the given id.
     /// </summary>
     public bool TryConnect(InProcessEndpoint from, in PeerId to, LinkSettings limits, [NotNullWhen(true)] out PipeChannel? channel)
     {

@@ -8,8 +8,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links.Sockets;
 
 /// <summary>
-/// Opens a peer's network connections asynchronously. Frames are queued meanwhile, and the transport receives the outcome as
-/// <see cref="Dialled"/> or <see cref="DialFailed"/>.
+/// Opens a peer's network connections asynchronously. Frames are queued meanwhile, and the <see cref="TransportActor"/> receives the
+/// outcome as <see cref="Dialled"/> or <see cref="DialFailed"/>.
 /// </summary>
 internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, IActorRef transport, LimitLog limits)
 {

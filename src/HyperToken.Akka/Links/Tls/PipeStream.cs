@@ -28,7 +28,7 @@ internal sealed class PipeStream(PipeReader input, PipeWriter output, Action? cl
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
         _output.WriteAsync(buffer, cancellationToken);
 
-    /// <summary>Each write has flushed already.</summary>
+    /// <summary>Does nothing, because each write has flushed already.</summary>
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override void Flush()

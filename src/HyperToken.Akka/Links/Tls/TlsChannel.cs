@@ -39,7 +39,9 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
 
     public LinkTrust Trust => IsClusterMember || _inner?.Trust == LinkTrust.Cluster ? LinkTrust.Cluster : LinkTrust.Key;
 
-    /// <summary>Only TCP needs the link's keep-alive. WebSockets and Akka.Remote have their own.</summary>
+    /// <summary>
+    /// The bytes received, for the link's keep-alive over TCP. Null over WebSockets and Akka.Remote, which have their own.
+    /// </summary>
     public long? BytesReceived => _inner is null ? Received : null;
 
     public void OnHelloReceived() => _inner?.OnHelloReceived();

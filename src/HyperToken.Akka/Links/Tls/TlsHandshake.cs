@@ -17,7 +17,7 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
     /// <summary>The ALPN name by which a listener distinguishes peers from browsers.</summary>
     public static readonly SslApplicationProtocol Protocol = new("hypertoken/1");
 
-    /// <summary>Dispose it when the peer has stopped.</summary>
+    /// <summary>This peer's certificate. Dispose it when the peer has stopped.</summary>
     public OwnCertificate Certificate { get; } = new(() => PeerCertificate.Create(keys));
 
     /// <summary>Opens TLS on a TCP connection, which it owns from now on.</summary>

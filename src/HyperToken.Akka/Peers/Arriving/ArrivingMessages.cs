@@ -27,7 +27,7 @@ internal sealed class ArrivingMessages
         content.Add(part.Offset, part.Bytes);
     }
 
-    /// <summary>A message has arrived. If it is a large one, its readers get the rest.</summary>
+    /// <summary>Gives the readers of a large message its complete content. Does nothing for other messages.</summary>
     public void Complete(EnvelopeBody message)
     {
         if (_contents.Count > 0 && _contents.Remove(message.Id, out var content))

@@ -69,7 +69,9 @@ public enum MembershipChange
     LinkClosed,
 }
 
-/// <summary>The application has broadcast a message. Only the peer's companions receive this event.</summary>
+/// <summary>
+/// The application has broadcast a message. Only the peer's companions (its helper actors, such as a relay) receive this event.
+/// </summary>
 /// <param name="Type">The kind of message.</param>
 /// <param name="Payload">The content.</param>
 internal sealed record OwnBroadcast(string Type, ReadOnlyMemory<byte> Payload) : IPeerEvent;

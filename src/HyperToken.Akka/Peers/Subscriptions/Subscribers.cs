@@ -66,7 +66,7 @@ internal sealed class Subscribers
             actor.Tell(subscriber.Wrap(peerEvent));
     }
 
-    /// <summary>Sends an internal event to the peer's companions.</summary>
+    /// <summary>Sends an internal event to the peer's companions: its helper actors, such as a relay.</summary>
     public void TellCompanions(IPeerEvent peerEvent)
     {
         foreach (var (actor, subscriber) in _all)

@@ -28,10 +28,12 @@ internal static class ExactJson
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
-    /// <summary>Gives collections names that a reader can create.</summary>
+    /// <summary>Writes each collection under the name of a type that the reader can instantiate.</summary>
     private sealed class Binder(ISerializationBinder configured) : ISerializationBinder
     {
-        /// <summary>An application's own binder is usually a list of allowed types, which lacks the simple ones.</summary>
+        /// <summary>
+        /// Whether the application has its own binder. That is usually an allow-list, which lacks simple types such as <see cref="Guid"/>.
+        /// </summary>
         public bool MayRefuseTypes => configured.GetType() != typeof(DefaultSerializationBinder);
 
         public Type BindToType(string? assemblyName, string typeName) => configured.BindToType(assemblyName, typeName);
@@ -93,8 +95,8 @@ internal static class ExactJson
             ?? Contracts.ResolveContract(type).InternalConverter;
 
         /// <summary>
-        /// Json.NET writes byte arrays in this form, and reads it for all simple types. Dates avoid the ISO format, which it converts to
-        /// local time.
+        /// Writes a value as <c>$type</c> and <c>$value</c>. Json.NET writes byte arrays in this form, and reads it for all simple types.
+        /// Dates avoid the ISO format, which it converts to local time.
         /// </summary>
         private static void WriteWithType(JsonWriter writer, object value)
         {
@@ -107,7 +109,7 @@ internal static class ExactJson
             writer.WriteEndObject();
         }
 
-        /// <summary>JSON or Akka.NET keep the other simple types.</summary>
+        /// <summary>Whether a value would be read back as another type. JSON or Akka.NET preserve the other simple types.</summary>
         private static bool LosesType(object value) =>
             value is Guid or Enum or DateTimeOffset or TimeSpan or Uri or char or byte or sbyte or short or ushort or uint or ulong;
     }

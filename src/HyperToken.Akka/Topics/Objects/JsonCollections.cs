@@ -54,7 +54,7 @@ internal static class JsonCollections
         (!type.IsVisible && (type.Name.StartsWith('<') || type.Namespace == typeof(Enumerable).Namespace))
         || (type.IsNested && type.Namespace?.StartsWith("System.Collections.", StringComparison.Ordinal) is true);
 
-    /// <summary>A stack lists its top first, and the reader pushes the items in the order in which they come.</summary>
+    /// <summary>Writes a stack bottom first. A stack enumerates from the top, so the reader would otherwise rebuild it reversed.</summary>
     private sealed class StackWriter : JsonConverter
     {
         public static readonly StackWriter Instance = new();

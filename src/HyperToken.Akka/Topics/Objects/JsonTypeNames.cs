@@ -5,8 +5,8 @@ using Newtonsoft.Json;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Replaces type names in serialized JSON. The settings of Akka.NET's serializer stay unchanged, and an application's
-/// <c>SerializationBinder</c> still sees the .NET names.
+/// Translates the type names in serialized JSON to and from those of <see cref="StableNameAttribute"/>. The settings of Akka.NET's
+/// serializer stay unchanged, and an application's <c>SerializationBinder</c> still sees the .NET names.
 /// </summary>
 internal static partial class JsonTypeNames
 {
@@ -27,7 +27,7 @@ internal static partial class JsonTypeNames
         return replaced == text ? json : Encoding.UTF8.GetBytes(replaced);
     }
 
-    /// <summary>It cannot match inside a string, where quotes are escaped.</summary>
+    /// <summary>Matches a <c>$type</c> property. It cannot match inside a string, where quotes are escaped.</summary>
     [GeneratedRegex("""(?<!\\)"\$type":"((?>[^"\\]+|\\.)*)["]""")]
     private static partial Regex TypeProperty();
 }

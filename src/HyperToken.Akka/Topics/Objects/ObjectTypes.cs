@@ -16,7 +16,9 @@ internal static partial class ObjectTypes
 
     private static readonly TypeNameParseOptions Parsing = new() { MaxNodes = 100 };
 
-    /// <summary>Returns a short, printable name without assemblies. Stable names are not translated.</summary>
+    /// <summary>
+    /// Returns a short, printable name without assemblies. Names from <see cref="StableNameAttribute"/> are not translated.
+    /// </summary>
     public static string NameOf(TopicMessage message) => FindName(message) ?? $"unknown, of serializer {message.SerializerId}";
 
     /// <summary>Like <see cref="NameOf"/>, but returns null if the message names no type.</summary>
@@ -31,13 +33,13 @@ internal static partial class ObjectTypes
         return name is null ? null : Printable(Plain(name));
     }
 
-    /// <summary>An application's binder may write a name without an assembly.</summary>
+    /// <summary>Finds the outermost type name in JSON. It may lack an assembly, if an application's binder wrote it.</summary>
     private static TypeName? InJson(ReadOnlySpan<byte> content) =>
         content is [(byte)'{', ..] && OutermostType().Match(Encoding.UTF8.GetString(content)) is { Success: true } found
             ? Parse(found.Groups[1].Value)
             : null;
 
-    /// <summary>Hyperion writes 255, or 251 with version tolerance, and then the name after its length.</summary>
+    /// <summary>Finds the type name in Hyperion's format: the byte 255 (251 with version tolerance), the name's length, the name.</summary>
     private static TypeName? InHyperion(ReadOnlySpan<byte> content) =>
         content is [255 or 251, _, _, _, _, .. var rest] && BinaryPrimitives.ReadUInt32LittleEndian(content[1..]) is var length
         && length <= rest.Length

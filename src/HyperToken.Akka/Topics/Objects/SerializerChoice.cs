@@ -10,7 +10,7 @@ namespace HyperToken.Topics;
 /// </summary>
 internal sealed class SerializerChoice(ExtendedActorSystem system)
 {
-    /// <summary>The bound type that decides for each type. The program's types limit its size.</summary>
+    /// <summary>Caches, for each message type, the type whose serialization binding applies. The program's types limit its size.</summary>
     private readonly ConcurrentDictionary<Type, Type> _bound = new();
 
     public Serializer For(object message)

@@ -6,7 +6,10 @@ using System.Runtime.Loader;
 
 namespace HyperToken.Topics;
 
-/// <summary>Finds the stable names of this process. JSON has no list of types, and a message may be the first use of its type.</summary>
+/// <summary>
+/// Finds the types with a <see cref="StableNameAttribute"/> in this process. It scans assemblies, because the JSON serializer has no list
+/// of types, and a message may be the first use of its type.
+/// </summary>
 internal static class StableNameSearch
 {
     private static readonly ConditionalWeakTable<Assembly, Type[]> Searched = [];

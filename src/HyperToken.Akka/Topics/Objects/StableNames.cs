@@ -6,8 +6,9 @@ using System.Runtime.Serialization;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Translates between the .NET names of types and their stable names, also inside the names of arrays and generic types. It loads no
-/// type, so a serializer's own checks still decide what is created. The Hyperion package compiles this file, too.
+/// Translates between the .NET names of types and the names in their <c>[StableName]</c> attributes, also inside the names of arrays and
+/// generic types. It loads no type, so a serializer's own checks still decide what is created. The Hyperion package compiles this file,
+/// too.
 /// </summary>
 internal sealed class StableNames
 {
@@ -111,7 +112,10 @@ internal sealed class StableNames
         }
     }
 
-    /// <summary>The assembly is required. Without it, a former .NET name would silently match no message.</summary>
+    /// <summary>
+    /// Parses a stable name, or records it as malformed. The assembly is required. Without it, a former .NET name would silently match no
+    /// message.
+    /// </summary>
     private Name Parse(string text, Name own)
     {
         if (TypeName.TryParse(text, out var name) && name is { IsSimple: true, AssemblyName.Name: var assembly })

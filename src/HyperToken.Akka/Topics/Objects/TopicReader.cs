@@ -15,7 +15,9 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     /// <summary>The maximum length of remote text in a log line.</summary>
     private const int MaxLogged = 200;
 
-    /// <summary>Each type adds a log line and a metric series, so further types share one counter.</summary>
+    /// <summary>
+    /// The maximum number of unreadable types that get their own log line and metric series. Further types share one counter.
+    /// </summary>
     private const int MaxTypes = 64;
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TopicReader));
@@ -58,7 +60,10 @@ internal sealed class TopicReader(ExtendedActorSystem system)
 
     private static string Shorten(string text) => text.Length <= MaxLogged ? text : $"{text[..MaxLogged]}…";
 
-    /// <summary>Requesters of earlier releases have no inbox, and receive responses as ordinary actor messages.</summary>
+    /// <summary>
+    /// Resolves the sender that subscribers see. Requesters of earlier releases have no <see cref="ResponseInbox"/>, and receive responses
+    /// as ordinary actor messages.
+    /// </summary>
     private IActorRef? SenderOf(TopicMessage message)
     {
         // An actor system without Akka.Remote cannot be answered, and Akka.Remote would log a warning for each of its objects.

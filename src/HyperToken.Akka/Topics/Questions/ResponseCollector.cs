@@ -32,10 +32,10 @@ internal sealed class ResponseCollector<T> : MinimalActorRef
 
     public override IActorRefProvider Provider { get; }
 
-    /// <summary>Never completes if no response arrives.</summary>
+    /// <summary>The first response. Never completes if no response arrives.</summary>
     public Task<T> First => _first.Task;
 
-    /// <summary>Completes at the time-out.</summary>
+    /// <summary>All responses. Completes at the time-out.</summary>
     public Task<IReadOnlyList<T>> All { get; }
 
     /// <summary>Describes lost responses and responses of other types, for the message of a time-out.</summary>
