@@ -5,7 +5,7 @@ using HyperToken.Log;
 
 namespace HyperToken.Clustering;
 
-/// <summary>Adapts the membership of Akka.Cluster for a peer's log.</summary>
+/// <summary>Reports the members of an Akka cluster to a peer, whose message log needs to know them.</summary>
 internal sealed class AkkaCluster(ActorSystem system) : ICluster
 {
     private readonly Cluster _cluster = Cluster.Get(system);

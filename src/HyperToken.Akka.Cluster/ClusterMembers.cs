@@ -15,7 +15,8 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A node that restarts immediately often joins only at its second attempt, which Akka.Cluster makes after 10 seconds.
+    /// How long to wait for this node to join its cluster. A node that restarts immediately often joins only at its second attempt, which
+    /// Akka.Cluster makes after 10 seconds.
     /// </summary>
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(15);
 

@@ -34,8 +34,8 @@ public sealed class ClusterPeer : IAsyncDisposable
     public Task Tried => _keeper.Tried;
 
     /// <summary>
-    /// Returns the peer of a node. If the peer is starting, or its host has yet to start it, this blocks until it runs.
-    /// It does not wait for the cluster.
+    /// Returns the peer of a node. If the peer is starting, or Akka.Hosting has yet to start it, this blocks until it runs. It does not
+    /// wait for the cluster.
     /// </summary>
     /// <exception cref="InvalidOperationException">No peer was started, and no host will start one.</exception>
     public static ClusterPeer Of(ActorSystem system)
@@ -55,7 +55,7 @@ public sealed class ClusterPeer : IAsyncDisposable
     /// <summary>Returns the peer of a node, or null if none was started yet.</summary>
     internal static ClusterPeer? Find(ActorSystem system) => HolderOf(system).Peer;
 
-    /// <summary>Starts the peer of a node. With default options, it takes over a peer that the mediator has started.</summary>
+    /// <summary>Starts the peer of a node. With default options, it takes over a peer that <c>HyperTokenPubSub</c> has started.</summary>
     /// <param name="system">The node. Its provider has to be <c>cluster</c>.</param>
     /// <param name="options">The peer's options, or null for the defaults.</param>
     /// <exception cref="InvalidOperationException">The actor system is not a cluster node, or has such a peer already.</exception>

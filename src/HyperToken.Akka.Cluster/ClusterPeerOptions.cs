@@ -9,7 +9,10 @@ public sealed record ClusterPeerOptions
     /// <summary>The cluster role of the members that run a peer. By default, all members do.</summary>
     public string? Role { get; init; }
 
-    /// <summary>The key of the peer. By default it gets a new one at each start, as the node gets a new identity in the cluster.</summary>
+    /// <summary>
+    /// The key pair that determines the peer's id. By default the peer gets a new one at each start, as the node gets a new identity in the
+    /// cluster.
+    /// </summary>
     public KeyPair? Keys { get; init; }
 
     /// <summary>

@@ -5,7 +5,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Clustering;
 
-/// <summary>Lets an admin endpoint and its page show the Akka cluster, as this node sees it.</summary>
+/// <summary>The admin query <c>cluster</c>: shows the Akka cluster as this node sees it.</summary>
 /// <param name="system">This node.</param>
 public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
 {
@@ -43,7 +43,10 @@ public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
         isReachable ? await HasPeerAsync(member.Address, stop).ConfigureAwait(false) : null,
         [.. member.Roles.Order(StringComparer.Ordinal)]);
 
-    /// <summary>Asks the member itself: in a large cluster, a routing table holds only some of the peers.</summary>
+    /// <summary>
+    /// Asks a member whether it runs a peer; null on time-out. The routing table cannot tell, because in a large cluster it holds only some
+    /// of the peers.
+    /// </summary>
     private async Task<bool?> HasPeerAsync(Address node, CancellationToken stop)
     {
         try

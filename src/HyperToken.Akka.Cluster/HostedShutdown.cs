@@ -32,7 +32,7 @@ internal static class HostedShutdown
             : null;
 
     /// <summary>
-    /// The disabled Akka.NET hook also shuts down gracefully on SIGHUP and <see cref="Environment.Exit"/>. The host handles neither.
+    /// Shuts down gracefully on SIGHUP and <see cref="Environment.Exit"/>, as the disabled Akka.NET hook would. The host handles neither.
     /// </summary>
     private static void HandleHangUpAndExit(ActorSystem system)
     {

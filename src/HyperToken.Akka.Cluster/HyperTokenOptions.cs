@@ -15,7 +15,9 @@ public sealed class HyperTokenOptions
     /// <summary>The secret that all peers share, at least 16 characters (<c>hypertoken.network-secret</c>).</summary>
     public string? NetworkSecret { get; set; }
 
-    /// <summary>The port for direct links between members, or 0 for any free one (<c>hypertoken.link.cluster-port</c>).</summary>
+    /// <summary>
+    /// The port for TLS links between members, which bypass Akka.Remote; 0 for any free port (<c>hypertoken.link.cluster-port</c>).
+    /// </summary>
     public int? ClusterPort { get; set; }
 
     /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>

@@ -66,7 +66,8 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
     }
 
     /// <summary>
-    /// The peer must see the address removed before it is added again, or it would mistake the new process for the old one.
+    /// Removes an exited member at once if a new process has its address. The peer must see the address removed before it is added again,
+    /// or it would mistake the new process for the old one.
     /// </summary>
     private void RemovePreviousIncarnation(UniqueAddress next)
     {
@@ -87,8 +88,8 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
     }
 
     /// <summary>
-    /// Reports only a reliable view. A new node learns the members one by one and the leader last. A downed node sees all members as
-    /// removed, although they still run.
+    /// Sends the peer the other members if they have changed, unless this node knows no leader or is down. A new node learns the members
+    /// one by one and the leader last. A downed node sees all members as removed, although they still run.
     /// </summary>
     private void NotifyPeer()
     {

@@ -2,10 +2,10 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Commands;
 
-/// <summary>The arguments of one invocation of a command, and the peers that it can address.</summary>
+/// <summary>The arguments of one invocation of a Petabridge.Cmd command, and the peers that it can address.</summary>
 internal sealed class CommandInvocation(IEnumerable<Tuple<string, string>> arguments, HyperTokenExtension overlay)
 {
-    /// <summary>The peers that run in the actor system, by id.</summary>
+    /// <summary>The peers that run in the actor system, sorted by id.</summary>
     public IReadOnlyList<HyperTokenPeer> Running => [.. overlay.Running.OrderBy(peer => peer.Id.ToString(), StringComparer.Ordinal)];
 
     /// <summary>The peer that the command names, or the only one.</summary>

@@ -6,8 +6,9 @@ using Petabridge.Cmd.Host;
 namespace HyperToken.Commands;
 
 /// <summary>
-/// The palette <c>hypertoken</c> of pbm: commands that inspect the peers of an actor system. Register an instance with the
-/// <see cref="PetabridgeCmd"/> of each system, or let <see cref="HyperTokenCommandsHosting.WithHyperTokenCommands"/> do it.
+/// The command palette <c>hypertoken</c> for pbm, the Petabridge.Cmd client. Its commands inspect the peers of an actor system. Register an
+/// instance with the <see cref="PetabridgeCmd"/> of each system, or let <see cref="HyperTokenCommandsHosting.WithHyperTokenCommands"/> do
+/// it.
 /// </summary>
 public sealed class HyperTokenCommands : CommandPaletteHandler
 {

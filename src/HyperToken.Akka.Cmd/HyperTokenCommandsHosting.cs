@@ -3,7 +3,7 @@ using Petabridge.Cmd.Host;
 
 namespace HyperToken.Commands;
 
-/// <summary>Adds the commands of pbm to an actor system that Akka.Hosting starts.</summary>
+/// <summary>Adds HyperToken's commands for pbm (Petabridge.Cmd) to an actor system that Akka.Hosting starts.</summary>
 public static class HyperTokenCommandsHosting
 {
     /// <summary>

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Commands;
 
-/// <summary>The commands that pbm shows below <c>hypertoken</c>.</summary>
+/// <summary>The commands that pbm (Petabridge.Cmd) shows below <c>hypertoken</c>.</summary>
 internal static class HyperTokenPalette
 {
     /// <summary>The switch that selects a peer by a prefix of its id.</summary>

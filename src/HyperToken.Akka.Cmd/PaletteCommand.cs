@@ -5,7 +5,7 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Commands;
 
-/// <summary>A command of the palette.</summary>
+/// <summary>A command of <see cref="HyperTokenPalette"/>, run from pbm (Petabridge.Cmd).</summary>
 /// <param name="Name">The word after <c>hypertoken</c>.</param>
 /// <param name="Help">The description in pbm's help.</param>
 /// <param name="Arguments">The arguments that it takes.</param>

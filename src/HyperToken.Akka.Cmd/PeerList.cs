@@ -2,7 +2,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Commands;
 
-/// <summary>The result of <c>peers</c>.</summary>
+/// <summary>The result of the Petabridge.Cmd command <c>hypertoken peers</c>.</summary>
 /// <param name="Running">How many peers the actor system runs.</param>
 /// <param name="Peers">
 /// The first peers in order of id. The list is capped, because each of possibly thousands of peers must be queried.

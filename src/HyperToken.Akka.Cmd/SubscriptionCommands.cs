@@ -3,7 +3,7 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Commands;
 
-/// <summary>The verbs of <c>hypertoken subscriptions</c> as commands of the palette.</summary>
+/// <summary>Offers the verbs of <c>hypertoken subscriptions</c> as Petabridge.Cmd commands.</summary>
 internal static class SubscriptionCommands
 {
     private static readonly PaletteArgument Name = new("-n", "name", "The name of the subscription or the group, or its key.");

@@ -71,7 +71,7 @@ internal sealed class DiscoveryPeer
                 ContactsPath = _settings.ContactsPath,
             }).ConfigureAwait(false);
 
-            // The peer itself leaves in an earlier phase, and needs its connections for that.
+            // Close the listener late: the peer leaves in an earlier phase, and needs its connections for that.
             CoordinatedShutdown.Get(_system).AddTask(
                 CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-discovery-stop", async () =>
                 {

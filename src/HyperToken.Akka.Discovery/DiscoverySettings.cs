@@ -69,7 +69,7 @@ internal sealed record DiscoverySettings
         return secrets.Count > 0 ? secrets[0] : null;
     }
 
-    /// <summary>Rejects an address without a port, which .NET would parse as port 0 (any port).</summary>
+    /// <summary>Parses an endpoint. Rejects an address without a port, which .NET would parse as port 0 (any port).</summary>
     private static IPEndPoint? ReadEndpoint(string text) =>
         !IPAddress.TryParse(text, out _) && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint) ? endpoint : null;
 
@@ -83,7 +83,7 @@ internal sealed record DiscoverySettings
     }
 }
 
-/// <summary>When the nodes of a service form a cluster.</summary>
+/// <summary>The conditions under which the nodes of a service form a cluster.</summary>
 /// <param name="Service">The name under which they find each other.</param>
 /// <param name="RequiredNodes">The minimum number of nodes.</param>
 /// <param name="StableFor">How long the set of nodes must stay unchanged.</param>

@@ -139,7 +139,10 @@ public sealed class ServiceDirectory : IExtension
         }
     }
 
-    /// <summary>Finds the instances in each slot of a page, if the page is in use. Null stands for a request that timed out.</summary>
+    /// <summary>
+    /// Finds the instances in each slot of a page (see <see cref="ServiceKeys"/>), if the page is in use. Null stands for a request that
+    /// timed out.
+    /// </summary>
     private async Task<ServiceDiscovery.ResolvedTarget[]?[]> FindInPageAsync(Lookup service, int page, CancellationToken stop)
     {
         if (page > 0)
@@ -181,7 +184,10 @@ public sealed class ServiceDirectory : IExtension
         }
     }
 
-    /// <summary>A claim cannot be withdrawn, so a leaving instance makes a second claim as a tombstone.</summary>
+    /// <summary>
+    /// Whether the author of a claim has unregistered. A claim cannot be withdrawn, so a leaving instance makes a second claim as a
+    /// tombstone.
+    /// </summary>
     private async Task<bool> HasLeftAsync(Claim claim, CancellationToken stop) =>
         await TryFindAsync(Keys.TombstoneOf(claim.Author), stop).ConfigureAwait(false) is { } left
         && left.Claims.Any(tombstone => tombstone.Author == claim.Author);

@@ -40,7 +40,7 @@ internal sealed class ServiceKeys
     private const int TagBytes = 16;
     private const int PortBytes = 4;
 
-    /// <summary>Keepers could brute-force the secret against the keys that they store, so key derivation must be slow.</summary>
+    /// <summary>The PBKDF2 iterations. Derivation must be slow, or keepers could brute-force the secret from the keys they store.</summary>
     private const int Iterations = 100_000;
 
     private readonly byte[] _hmacKey;
@@ -65,7 +65,7 @@ internal sealed class ServiceKeys
     /// <summary>Returns the numbers of the slots in a page.</summary>
     public static IEnumerable<int> SlotsIn(int page) => Enumerable.Range(page * Slots, Slots);
 
-    /// <summary>Returns the key under which instances mark a page as in use.</summary>
+    /// <summary>Returns the key of a page's mark: an empty claim that shows that the page is in use.</summary>
     public byte[] MarkOf(Lookup service, int page) => Hash(writer =>
     {
         writer.Write("mark");
@@ -78,7 +78,7 @@ internal sealed class ServiceKeys
     /// </summary>
     public KeyPair CreateAuthorOf(byte[] mark)
     {
-        // Without its highest bit, the number is below the order of the curve.
+        // Clear the highest bit, because a private key must be below the order of the curve.
         var number = HMACSHA256.HashData(_hmacKey, mark);
         number[0] &= 0x7f;
         using var key = ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = number });
@@ -93,7 +93,7 @@ internal sealed class ServiceKeys
     });
 
     /// <summary>Encrypts the address of an instance.</summary>
-    /// <param name="key">The slot.</param>
+    /// <param name="key">The claim key of the slot.</param>
     /// <param name="author">The author of the claim.</param>
     /// <param name="instance">The instance. See <see cref="Check"/>.</param>
     public byte[] Seal(byte[] key, in PeerId author, ServiceDiscovery.ResolvedTarget instance)

@@ -6,8 +6,9 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Discovery;
 
 /// <summary>
-/// The registration of one instance of a service. It holds a short-lived claim on one of the service's slots, and keeps renewing that
-/// claim. Dispose it when the instance stops, so that lookups stop returning the instance.
+/// The registration of one instance of a service. A service has a fixed set of claim keys, called slots, which are grouped into pages. The
+/// registration holds a short-lived claim on one slot, and keeps renewing it. Dispose the registration when the instance stops, so that
+/// lookups stop returning the instance.
 /// </summary>
 public sealed class ServiceRegistration : IAsyncDisposable
 {
@@ -23,7 +24,9 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
     private static readonly TimeSpan RenewInterval = Lifetime / 3;
 
-    /// <summary>The first renewals are early, because the claim's keepers may still be finding each other in a new network.</summary>
+    /// <summary>
+    /// The delay before the first renewal. It is short, because in a new network the claim's keepers may still be finding each other.
+    /// </summary>
     private static readonly TimeSpan FirstRenewDelay = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(8);
@@ -189,7 +192,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
             using var deadline = new CancellationTokenSource(LeaveTimeout);
             try
             {
-                // The tombstone must outlive the claim on the slot.
+                // A claim cannot be withdrawn, so add a second one as a tombstone. It must outlive the claim on the slot.
                 if (await ClaimAsync(_directory.Keys.TombstoneOf(_author.Id), [], Lifetime + MaxClockSkew, deadline.Token)
                     .ConfigureAwait(false) is { Keepers: 0 })
                     throw new TimeoutException(NoAnswer);

@@ -12,7 +12,7 @@ internal static class ExitCode
     /// <summary>The command line is wrong; one line on standard error says why and how to fix it.</summary>
     public const int Usage = 2;
 
-    /// <summary>Two claims for the key contradict each other.</summary>
+    /// <summary><c>claim</c> or <c>find</c> found two contradicting claims for the requested key.</summary>
     public const int Contradiction = 3;
 
     /// <summary>The network responded, but stores no such claim.</summary>

@@ -72,7 +72,7 @@ internal sealed class HostSettings
         return defaults.Where(config => !config.IsEmpty).SelectMany(config => config.GetValue(Root).GetObject().Items).ToDictionary();
     }
 
-    /// <summary>Returns the defaults of a package that the service may not have.</summary>
+    /// <summary>Returns the default settings of an optional package; empty if the package is not installed.</summary>
     private static Config DefaultsOf(string assembly, string resource)
     {
         try
@@ -85,7 +85,9 @@ internal sealed class HostSettings
         }
     }
 
-    /// <summary>Ignores case and word separators, because environment variables are often in upper case.</summary>
+    /// <summary>
+    /// Compares two setting names. Ignores case and word separators, because environment variables are often in upper case.
+    /// </summary>
     private static bool IsSame(string written, string name) =>
         string.Equals(PascalCase(written), PascalCase(name), StringComparison.OrdinalIgnoreCase);
 
@@ -117,7 +119,7 @@ internal sealed class HostSettings
 
     private static string ToHoconValue(string source, string text, string defaultValue)
     {
-        // "30" is 30 days to .NET and 30 ms to HOCON.
+        // Reject a duration without a unit: "30" is 30 days to .NET and 30 ms to HOCON.
         if (Units.ParseDuration(defaultValue) is not null && text != "0" && double.TryParse(text, CultureInfo.InvariantCulture, out _))
             throw new HyperTokenConfigurationException(source, $"'{text}', without a unit", "a duration such as 00:00:30 or 30 s");
         if (TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var time) && text.Count(character => character == ':') == 2)

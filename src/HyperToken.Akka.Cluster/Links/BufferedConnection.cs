@@ -3,14 +3,14 @@ using System.IO.Pipelines;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// Buffers between TLS and the socket of a direct link, so that a whole batch takes one system call. Unbuffered TLS makes one call for each
-/// 16 KiB record, and each call wakes the receiver. Writes are sent at the next flush.
+/// Buffers between TLS and the socket of a direct link (see <see cref="DirectLinks"/>), so that a whole batch takes one system call.
+/// Unbuffered TLS makes one call for each 16 KiB record, and each call wakes the receiver. Writes are sent at the next flush.
 /// </summary>
 internal sealed class BufferedConnection(Stream connection) : Stream
 {
     private const int BufferBytes = 128 << 10;
 
-    /// <summary>A <see cref="BufferedStream"/> would wait for more bytes instead of returning those it has.</summary>
+    /// <summary>Buffers reads. A <see cref="BufferedStream"/> would wait for more bytes instead of returning those it has.</summary>
     private readonly Stream _input = PipeReader.Create(connection, new StreamPipeReaderOptions(bufferSize: BufferBytes)).AsStream();
 
     private readonly BufferedStream _output = new(connection, BufferBytes);

@@ -12,15 +12,18 @@ namespace HyperToken.Clustering.Links;
 
 /// <summary>
 /// Migrates links between members from Akka.Remote to direct TLS connections (<c>hypertoken.link.cluster-port</c>). Each link starts over
-/// Akka.Remote, where both sides prove their keys. The accepting side then admits the dialler's key on its port, and the dialler connects
-/// to that port. Thread-safe.
+/// Akka.Remote, where both sides prove that they own their peer keys. The accepting side then allows the dialler's key to connect to its
+/// TLS port, and the dialler connects there. Thread-safe.
 /// </summary>
 internal sealed class DirectLinks(ActorSystem system)
 {
-    /// <summary>At this limit, nodes that have linked but are not members are evicted.</summary>
+    /// <summary>The number of tracked nodes at which all nodes that are not cluster members are evicted.</summary>
     private const int MaxNodes = 4096;
 
-    /// <summary>The first attempts may fail only because the other node does not yet know that this node is a member.</summary>
+    /// <summary>
+    /// The number of failed dials before a warning is logged. The first may fail only because the other node does not yet know that this
+    /// node is a member.
+    /// </summary>
     private const int UnloggedAttempts = 4;
 
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(500);
@@ -116,7 +119,7 @@ internal sealed class DirectLinks(ActorSystem system)
         node.Channels.ForEach(channel => channel.Abort());
     }
 
-    /// <summary>Returns the reason for a failure, or null on success.</summary>
+    /// <summary>Dials a node's port and moves the link there. Returns the reason for a failure, or null on success.</summary>
     private async Task<string?> DialAsync(RemoteChannel remote, int port, PeerId key)
     {
         var timeout = _peer.Settings.Link.HandshakeTimeout;

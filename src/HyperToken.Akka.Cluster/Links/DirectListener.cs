@@ -6,7 +6,10 @@ using Akka.Event;
 
 namespace HyperToken.Clustering.Links;
 
-/// <summary>The port for direct links. It is open on Akka.Remote's interface only, because that is where members reach this node.</summary>
+/// <summary>
+/// Accepts the connections for <see cref="DirectLinks"/>. It listens on Akka.Remote's interface only, because that is where members reach
+/// this node.
+/// </summary>
 internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisposable
 {
     private const int MaxHandshakes = 64;

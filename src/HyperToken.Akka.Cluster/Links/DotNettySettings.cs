@@ -13,7 +13,7 @@ internal static class DotNettySettings
 
     /// <inheritdoc cref="Of(ActorSystem)"/>
     /// <remarks>
-    /// A replacement of Akka.Remote's whole stack ignores <c>enabled-transports</c>, and can be detected only by the address.
+    /// Also checks the address's protocol, because a library that replaces all of Akka.Remote ignores <c>enabled-transports</c>.
     /// </remarks>
     public static Config? Of(Config config, Address self) =>
         self.Protocol.EndsWith(".tcp", StringComparison.Ordinal)

@@ -9,9 +9,9 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// A byte stream between two nodes, carried by Akka.Remote messages. Akka.Remote keeps messages in order but may lose some. A lost message
-/// ends the stream, and the link is reopened. The receiver acknowledges the bytes that it has read, which applies back-pressure to the
-/// writer.
+/// A byte stream between two nodes, sent over Akka.Remote as <see cref="Segment"/> messages. Akka.Remote keeps messages in order but may
+/// lose some. A lost message ends the stream, and the link is reopened. The receiver acknowledges the bytes that it has read, which applies
+/// back-pressure to the writer.
 /// </summary>
 internal sealed class RemoteChannel : IByteChannel
 {
@@ -57,10 +57,10 @@ internal sealed class RemoteChannel : IByteChannel
 
     public string RemoteName => Node.HostPort();
 
-    /// <summary>With <c>enable-ssl</c>, the addresses of nodes begin with <c>akka.ssl.tcp</c>.</summary>
+    /// <summary>The transport: Akka.Remote, with TLS if the address begins with <c>akka.ssl.tcp</c> (<c>enable-ssl</c>).</summary>
     public Carrier Carrier => Carrier.AkkaRemote(isSecure: Node.Protocol.Contains(".ssl.", StringComparison.Ordinal));
 
-    /// <summary>Anybody who can forge a segment can send this node any message anyway.</summary>
+    /// <summary>Trusts the link like the cluster itself: anybody who can forge a segment can send this node any message anyway.</summary>
     public LinkTrust Trust => LinkTrust.Cluster;
 
     public PipeReader Input => _in.Reader;
@@ -73,7 +73,9 @@ internal sealed class RemoteChannel : IByteChannel
     /// <summary>Completes when the link on this channel is up. It may never complete.</summary>
     public Task HelloReceived => _helloReceived.Task;
 
-    /// <summary>Completes with the other side's port for direct links, or with null if it has none. It may never complete.</summary>
+    /// <summary>
+    /// Completes with the other side's port for <see cref="DirectLinks"/>, or with null if it has none. It may never complete.
+    /// </summary>
     public Task<int?> DirectPort => _directPort.Task;
 
     /// <summary>Cancelled when the channel is aborted.</summary>

@@ -8,7 +8,9 @@ namespace HyperToken.Clustering.Links;
 /// </summary>
 internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
 {
-    /// <summary>More than one, because both sides tick at the same interval but not in phase.</summary>
+    /// <summary>
+    /// The tolerated number of heartbeat intervals without a message. More than one, because the two sides' timers are not in phase.
+    /// </summary>
     private const int MaxSilentTicks = 2;
 
     private readonly RemoteChannel _channel;
@@ -17,9 +19,11 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
     private int _silentTicks;
 
     /// <param name="channel">The channel.</param>
-    /// <param name="other">The listener of the node to connect to, or the other end if that node has connected.</param>
-    /// <param name="openRequest">The other node's request if it has connected, otherwise null.</param>
-    /// <param name="linksDirectly">Whether this side can migrate the link to a direct port.</param>
+    /// <param name="other">
+    /// The remote <see cref="RemoteListener"/> for an outgoing link; the remote channel actor for an incoming one.
+    /// </param>
+    /// <param name="openRequest">The other node's request for an incoming link; null for an outgoing one.</param>
+    /// <param name="linksDirectly">Whether this side can move the link off Akka.Remote (see <see cref="DirectLinks"/>).</param>
     /// <param name="keepAlive">The heartbeat interval. The other side counts as dead after two silent intervals.</param>
     public RemoteChannelActor(RemoteChannel channel, IActorRef other, Open? openRequest, bool linksDirectly, TimeSpan keepAlive)
     {

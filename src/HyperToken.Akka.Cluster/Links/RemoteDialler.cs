@@ -8,18 +8,18 @@ namespace HyperToken.Clustering.Links;
 
 /// <summary>Connects to the peers of other nodes of the cluster over Akka.Remote.</summary>
 /// <param name="system">This node.</param>
-/// <param name="authentication">Proves the ids.</param>
+/// <param name="authentication">Runs the handshake in which both peers prove their ids.</param>
 /// <param name="settings">The limits of links.</param>
 /// <param name="direct">Migrates links to direct connections; null if links stay on Akka.Remote.</param>
 internal sealed class RemoteDialler(
     ExtendedActorSystem system, PeerAuthentication authentication, LinkSettings settings, DirectLinks? direct) : IDialler
 {
-    /// <remarks>The address of a node in another cluster may have a public part. Other diallers handle such addresses.</remarks>
+    /// <remarks>Declines a non-member whose address also has a WebSocket URL, so that another dialler uses that URL.</remarks>
     public bool CanDial(string address) => MemberAddress.NodeIn(address) is { } node && (IsMember(node) || address == node.ToString());
 
     public async Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
     {
-        // Otherwise an attacker could make this node connect to any address over Akka.Remote.
+        // Dial members only. Otherwise an attacker could make this node connect to any address over Akka.Remote.
         var node = MemberAddress.NodeIn(address)!;
         if (!IsMember(node))
             throw new DialException($"{node} is not a member of this cluster.");
@@ -60,7 +60,8 @@ internal sealed class RemoteDialler(
     }
 
     /// <summary>
-    /// Keeps waiting after the dial is cancelled, as when the peer stops, so that the response does not become a dead letter.
+    /// Finds a node's <see cref="RemoteListener"/>. Keeps waiting after the dial is cancelled, as when the peer stops, so that the response
+    /// does not become a dead letter.
     /// </summary>
     private async Task<IActorRef?> FindListenerAsync(Address node)
     {

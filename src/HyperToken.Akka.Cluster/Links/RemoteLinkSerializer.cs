@@ -9,10 +9,10 @@ namespace HyperToken.Clustering.Links;
 /// <summary>Serializes the messages of links over Akka.Remote. A message that carries a number starts with that number.</summary>
 internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>Never change it: nodes of different versions run side by side during a rolling update.</summary>
+    /// <summary>The serializer's id. Never change it: nodes of different versions run side by side during a rolling update.</summary>
     public override int Identifier => 7411;
 
-    /// <summary>The length of a <see cref="Consumed"/> for several segments.</summary>
+    /// <summary>The serialized length of a <see cref="Consumed"/> that acknowledges several segments.</summary>
     private const int SumBytes = sizeof(long) + sizeof(int);
 
     /// <summary>Registers the serializer with an actor system, so that the application need not configure it.</summary>

@@ -54,7 +54,7 @@ internal sealed class RemoteListener : UntypedActor
                     _direct?.ReportWithoutPort(channel.Node);
                 break;
             case ClusterEvent.MemberRemoved removed:
-                // An exiting node sees all members as removed, but its peer still needs the links to send its goodbye.
+                // An exiting node sees all members as removed. It keeps its links, because its peer must still announce that it leaves.
                 var grace = removed.HasExited() ? LeavePhase.TimeFor(_peer.Settings) : TimeSpan.Zero;
                 if (!Cluster.Get(Context.System).IsTerminated)
                     _ = _direct!.CloseAsync(removed.Member.Address, grace);

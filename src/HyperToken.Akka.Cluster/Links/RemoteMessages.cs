@@ -22,7 +22,10 @@ internal sealed record Open(bool AcceptsBatchedAcks, bool LinksDirectly = false,
 /// <param name="AcceptsWideSegments">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
 internal sealed record Opened(bool AcceptsBatchedAcks, bool LinksDirectly = false, bool AcceptsWideSegments = false) : IRemoteLinkMessage;
 
-/// <summary>Announces the sender's port for direct links, which now admits the key that the receiver proved on this link.</summary>
+/// <summary>
+/// Announces the sender's port for <see cref="DirectLinks"/>. The receiver may now connect there with the peer key that it proved on this
+/// link.
+/// </summary>
 internal sealed record DirectPort(int Number) : IRemoteLinkMessage;
 
 /// <summary>A piece of the byte stream.</summary>

@@ -3,14 +3,17 @@ using Akka.Actor;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>Limits the data in flight on a link over Akka.Remote, because Akka.Remote's heartbeats queue behind that data.</summary>
-/// <param name="SegmentBytes">The maximum size of a segment.</param>
+/// <param name="SegmentBytes">The maximum size of a <see cref="Segment"/>, the piece of the byte stream in one message.</param>
 /// <param name="WindowBytes">The maximum number of unacknowledged bytes.</param>
 internal sealed record SegmentLimits(int SegmentBytes, int WindowBytes)
 {
-    /// <summary>The limits of released versions.</summary>
+    /// <summary>The limits that every release accepts. They apply unless both sides accept <see cref="Wide"/>.</summary>
     public static readonly SegmentLimits Narrow = new(SegmentBytes: 32 << 10, WindowBytes: 256 << 10);
 
-    /// <summary>Akka.Remote copies each segment several times, and the copies of a longer one would go to the large object heap.</summary>
+    /// <summary>
+    /// The larger limits. Akka.Remote copies each segment several times, and the copies of a still longer one would go to the large object
+    /// heap.
+    /// </summary>
     public static readonly SegmentLimits Wide = new(SegmentBytes: 80 << 10, WindowBytes: 2 << 20);
 
     /// <summary>

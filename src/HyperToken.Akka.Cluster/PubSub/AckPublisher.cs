@@ -7,7 +7,7 @@ namespace HyperToken.Clustering;
 /// Implements <see cref="PublishWithAck"/>: buffers a message until its topic has a subscriber, and replies with the outcome.
 /// </summary>
 /// <param name="maxPending">The maximum number of buffered messages for one topic.</param>
-/// <param name="routes">Sends the objects.</param>
+/// <param name="routes">Sends the messages.</param>
 internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
@@ -15,7 +15,7 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Topic, bool IsForGroups), List<PendingPublish>> _pending = [];
 
-    /// <summary>The task completes when the message has been sent or buffered.</summary>
+    /// <summary>Sends a message, or buffers it for a retry. The task does not wait for a buffered message.</summary>
     public async Task PublishAsync(MediatorCommand command)
     {
         var pending = new PendingPublish(command, Environment.TickCount64);
@@ -38,7 +38,7 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
         }
     }
 
-    /// <summary>Returns false if the object has to wait.</summary>
+    /// <summary>Tries to send a message, and replies to its sender. Returns false, without a reply, if a retry is needed.</summary>
     private async Task<bool> TrySendAsync(PendingPublish pending)
     {
         var outcome = await routes.TrySendAsync(pending.Command).ConfigureAwait(false);

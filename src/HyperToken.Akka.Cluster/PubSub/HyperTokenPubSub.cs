@@ -58,8 +58,8 @@ public sealed class HyperTokenPubSub : IExtension
     }
 
     /// <summary>
-    /// Uses the configured name unless Akka's own mediator needs it. Avoids the default name, because other libraries may start Akka's
-    /// mediator.
+    /// Returns the mediator's actor name: the configured name, unless Akka's own mediator needs it. Avoids the default name, because other
+    /// libraries may start Akka's mediator.
     /// </summary>
     private static string NameOf(ActorSystem system, PubSubMigrationStep migrationStep)
     {

@@ -14,8 +14,8 @@ using HyperToken.Topics;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Translates DistributedPubSub messages into calls to the topics. <c>Tell</c> has no back-pressure, so messages queue in the mailbox while
-/// the topics are at capacity, as in Akka.NET's own mediator. The actor stops with its peer.
+/// Translates DistributedPubSub messages into calls to <see cref="HyperTokenTopics"/>. <c>Tell</c> has no back-pressure, so messages queue
+/// in the mailbox while too many sends are pending, as in Akka.NET's own mediator. The actor stops with its peer.
 /// </summary>
 internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPubSubSettings settings, PubSubMigrationStep migrationStep)
     : UntypedActor
@@ -62,14 +62,15 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     private static bool IsMalformed(object message) =>
         message is Subscribe { Ref: null } or Unsubscribe { Ref: null } or Put { Ref: null } or Remove { Path: null };
 
-    /// <summary>An actor that another node has deployed here is known by the path that it has there.</summary>
+    /// <summary>Returns the path under which to register an actor. A remotely deployed actor uses its path on the deploying node.</summary>
     private static string PathOf(IActorRef actor) => DeployedPath().Replace(actor.Path.ToStringWithoutAddress(), "$1");
 
     [GeneratedRegex("^/remote/.+(/user/.+)")]
     private static partial Regex DeployedPath();
 
     /// <summary>
-    /// The mailbox is suspended until the peer has started. An application's message may arrive before <see cref="Start"/>.
+    /// Waits for the peer to start, with the mailbox suspended. Then handles the first message, which may be an application's message that
+    /// arrived before <see cref="Start"/>.
     /// </summary>
     private async Task StartAsync(object first)
     {
@@ -219,7 +220,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
             .Select(each => each.Name).ToImmutableHashSet());
     }
 
-    /// <summary>Akka.NET counts only the subscribers of this node, and none in groups.</summary>
+    /// <summary>Counts a topic's subscribers as Akka.NET does: only those of this node, and none in groups.</summary>
     private async Task<int> CountAsync(string topic) =>
         (await _topics.ListenersAsync(new ListListeners(Topic: null, IsOfThisNode: true)).ConfigureAwait(false))
         .Where(each => each.Registration == RegistrationOf(topic, group: null)).Sum(each => each.Count);

@@ -22,7 +22,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     /// <summary>Whether the node does not know the remote subscribers yet. Until it does, calls must not overlap.</summary>
     public bool IsJoining => topics.Handle.Queue.IsPaused;
 
-    /// <summary>Whether the node is in no cluster, and so knows all subscribers.</summary>
+    /// <summary>Whether the node is in no cluster, so that all subscribers are local.</summary>
     public bool IsOutsideCluster => Cluster.Get(_system).State.Members.IsEmpty;
 
     /// <summary>Sends an object, and reports a dead letter if nobody gets it.</summary>
@@ -47,7 +47,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         topics.Actor.Tell(publication, ActorRefs.NoSender);
         var localOutcome = await OutcomeOfAsync(command, publication.Task.WaitAsync(topics.Peer.Stopped)).ConfigureAwait(false);
 
-        // A PublishWithAck is retried by its publisher, so do not queue it here.
+        // AckPublisher retries a PublishWithAck, so do not queue it here.
         if (localOutcome != SendOutcome.Sent && command.Original is PublishWithAck)
             return localOutcome;
 
@@ -100,7 +100,9 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         }
     }
 
-    /// <summary>The payload has no content, because local handlers read only the topic and the id from it.</summary>
+    /// <summary>
+    /// Creates a publication for local receivers. Its payload has no content, because they read only the topic and the id from it.
+    /// </summary>
     private RoutedPublication ForThisNode(MediatorCommand command, RoutePart part)
     {
         var payload = topics.Handle.Writer.Write(command.Name, Array.Empty<byte>(), sender: null, isSelective: true);
@@ -110,7 +112,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     private IActorRef? SenderOf(MediatorCommand command) => command.Sender.Equals(_system.DeadLetters) ? null : command.Sender;
 }
 
-/// <summary>A message for the mediator that carries an object.</summary>
+/// <summary>A request to the mediator to deliver an application's object, such as a <c>Publish</c> or a <c>Send</c>.</summary>
 /// <param name="Original">The message.</param>
 /// <param name="Route">Selects the receivers.</param>
 /// <param name="Name">The topic or the path.</param>

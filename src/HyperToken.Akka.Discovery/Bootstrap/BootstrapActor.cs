@@ -3,7 +3,10 @@ using Akka.Cluster;
 
 namespace HyperToken.Discovery.Bootstrap;
 
-/// <summary>Responds to the bootstrap requests of all nodes, including this node's own.</summary>
+/// <summary>
+/// Responds to the requests of every node's <see cref="ClusterBootstrap"/>, including this node's own. The nodes vote for a founder: the
+/// node that will form the cluster.
+/// </summary>
 internal sealed class BootstrapActor : UntypedActor
 {
     /// <summary>The name under which other nodes find it.</summary>
@@ -61,7 +64,8 @@ internal sealed class BootstrapActor : UntypedActor
     private static bool CanBeJoined(Member member) => member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
 
     /// <summary>
-    /// A node votes only for the lowest address that it knows, for one founder at a time, and never if it knows of a cluster.
+    /// Grants or denies this node's vote. A node votes only for the lowest address that it knows, for one founder at a time, and never if
+    /// it knows of a cluster.
     /// </summary>
     private bool TryGrantVote(Address founder)
     {

@@ -24,7 +24,7 @@ internal sealed record KnownNodes(IReadOnlyList<Address> Members, IReadOnlyList<
     public const int MaxAddresses = ServiceKeys.Slots;
 }
 
-/// <summary>Requests the receiver's vote for a founder of the cluster.</summary>
+/// <summary>Requests the receiver's vote for a founder: the node that will form the cluster.</summary>
 internal sealed record VoteRequest(Address Founder) : IBootstrapMessage;
 
 /// <summary>The response to a vote request. A node that grants its vote denies it to other founders until the vote expires.</summary>
@@ -33,7 +33,7 @@ internal sealed record Vote(bool IsGranted) : IBootstrapMessage;
 /// <summary>Serializes bootstrap messages as text, with one address per line.</summary>
 internal sealed class BootstrapSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>Never change it: nodes of different versions run side by side during a rolling update.</summary>
+    /// <summary>The serializer's id. Never change it: nodes of different versions run side by side during a rolling update.</summary>
     public override int Identifier => 7412;
 
     public override string Manifest(object o) => o switch

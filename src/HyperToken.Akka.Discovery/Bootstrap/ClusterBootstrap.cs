@@ -19,7 +19,7 @@ public sealed class ClusterBootstrap
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The interval after nothing has changed for a while, because a node may wait for days.</summary>
+    /// <summary>The slower probe interval, used once the set of nodes has not changed for a while. A node may wait for days.</summary>
     private static readonly TimeSpan IdleProbeInterval = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(30);
@@ -58,7 +58,10 @@ public sealed class ClusterBootstrap
     /// </summary>
     public string? Obstacle { get; private set; } = "It has just started.";
 
-    /// <summary>A busy or starting node responds late, so wait longer for a registered node than for new nodes to appear.</summary>
+    /// <summary>
+    /// How long an unresponsive node delays the forming of a cluster. A busy or starting node responds late, so this is longer than the
+    /// wait for new nodes to appear.
+    /// </summary>
     private TimeSpan SilenceTimeout => 4 * _settings.StableFor;
 
     /// <summary>

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Claims;
 namespace HyperToken.Node.Claims;
 
 /// <summary>
-/// A key as the user entered it, possibly with surrounding whitespace or in another Unicode normalization form. The network stores only
-/// hashes, so an earlier claim may exist under the entered or the normalized spelling. Commands therefore use both.
+/// The key of a claim as the user entered it, possibly with surrounding whitespace or in another Unicode normalization form. The network
+/// stores only hashes, so an earlier claim may exist under the entered or the normalized spelling. Commands therefore use both.
 /// </summary>
 /// <param name="entered">The key.</param>
 /// <param name="error">Receives a warning if the key is not normalized or was not valid UTF-8.</param>
@@ -51,6 +51,6 @@ internal sealed class EnteredKey(string entered, TextWriter error)
             .Take(2)],
     };
 
-    /// <summary>Escapes make the difference between two spellings visible.</summary>
+    /// <summary>Quotes a key with JSON escapes, which make the difference between two spellings visible.</summary>
     private static string Quote(string key) => $"\"{JsonEncodedText.Encode(key)}\"";
 }

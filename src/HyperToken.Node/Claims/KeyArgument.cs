@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace HyperToken.Node.Claims;
 
-/// <summary>The argument <c>KEY</c>.</summary>
+/// <summary>The argument <c>KEY</c> of the verbs <c>claim</c> and <c>find</c>.</summary>
 internal static class KeyArgument
 {
     public static Argument<string> Create()

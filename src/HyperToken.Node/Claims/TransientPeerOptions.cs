@@ -16,7 +16,7 @@ internal sealed class TransientPeerOptions
     private readonly Option<string?> _config = CommonOptions.Config();
     private readonly Option<bool> _json = CommonOptions.Json();
 
-    /// <summary>A network that cannot be reached is reported anyway, so warnings about it would only repeat that.</summary>
+    /// <summary>Defaults to <c>error</c>: the verb reports an unreachable network itself, and warnings would only repeat that.</summary>
     private readonly LogLevelOption _logLevel = new("error");
 
     /// <summary>Adds the options to a verb.</summary>

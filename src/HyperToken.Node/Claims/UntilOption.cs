@@ -8,7 +8,9 @@ namespace HyperToken.Node.Claims;
 /// <summary>The option <c>--until</c>: when a claim expires.</summary>
 internal static class UntilOption
 {
-    /// <summary>A claim must be valid for at least a minute when the network receives it, and joining the network takes time.</summary>
+    /// <summary>
+    /// The shortest allowed lifetime. A claim must be valid for at least a minute when the network receives it, and joining takes time.
+    /// </summary>
     private static readonly TimeSpan MinLifetime = 2 * Claim.MinLifetime;
 
     private static readonly string[] DateFormats =

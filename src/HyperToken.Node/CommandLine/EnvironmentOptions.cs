@@ -24,7 +24,8 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     private const string Prefix = "HYPERTOKEN_";
 
     /// <summary>
-    /// These variables only supply defaults and do not count as given options, so an image can set them and still run a leaf.
+    /// The variables that only supply defaults and do not count as given options. A container image can therefore set a listening address
+    /// and still run with <c>--leaf</c>, which forbids <c>--listen</c>.
     /// </summary>
     private static readonly string[] Defaults = [EndpointOption.Variable, NetworkOptions.AdvertiseVariable, AskOptions.TokenVariable];
 
@@ -79,7 +80,9 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
                 .FirstOrDefault();
     }
 
-    /// <summary>Two options may need each other, as a public <c>--admin</c> and its token do.</summary>
+    /// <summary>
+    /// Returns each option alone, then each pair. Two options may need each other, as a public <c>--admin</c> and its token do.
+    /// </summary>
     private static IEnumerable<Option[]> SinglesAndPairs(List<Option> options) =>
         options.Select(one => new[] { one })
             .Concat(options.SelectMany((one, index) => options.Skip(index + 1).Select(other => new[] { one, other })));
@@ -87,7 +90,9 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     private static ParseResult ParseOnly(RootCommand root, string[] args) =>
         root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
 
-    /// <summary><c>simulate</c> takes no options from variables: the same command must produce the same run everywhere.</summary>
+    /// <summary>
+    /// Returns the options that variables may set. <c>simulate</c> has none: the same command must produce the same run everywhere.
+    /// </summary>
     private static IEnumerable<Option> OptionsOf(Command verb) =>
         verb.Name == "simulate" ? [] : verb.Options.Where(option => option is not HelpOption);
 
@@ -106,7 +111,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
 
     private void WarnAboutUnknownVariables(RootCommand root, ParseResult parsed)
     {
-        // The other verbs often run in the container of a peer or relay, and see its variables.
+        // Do not warn about the variables of peer and relay: the other verbs often run in their container.
         var verb = parsed.CommandResult.Command;
         Command[] servers = [.. root.Subcommands.Where(command => command.Name is "peer" or "relay")];
         Command[] readers = servers.Contains(verb) ? [verb] : [verb, .. servers];
@@ -137,7 +142,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     private static partial Regex UsedElsewherePattern();
 
     /// <summary>
-    /// Kubernetes defines these variables for every service, including services whose names start with <c>hypertoken</c>.
+    /// Matches the variables that Kubernetes defines for every service, including one whose name starts with <c>hypertoken</c>.
     /// </summary>
     [GeneratedRegex(@"^\w+_(SERVICE_(HOST|PORT)|PORT_[0-9]+_(TCP|UDP|SCTP)|PORT=(tcp|udp|sctp)://)")]
     private static partial Regex KubernetesPattern();

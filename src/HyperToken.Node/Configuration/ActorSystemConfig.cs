@@ -24,7 +24,8 @@ internal static class ActorSystemConfig
         """);
 
     /// <summary>
-    /// A configuration file can override these settings. A network that runs for minutes must settle roles and strategies in seconds.
+    /// A configuration file can override these settings. They let peers change roles and strategies within seconds, because a network may
+    /// run for only a few minutes.
     /// </summary>
     public static Config Defaults { get; } = ConfigurationFactory.ParseString($$"""
         akka {

@@ -49,7 +49,8 @@ internal static class AkkaNumbers
     }
 
     /// <summary>
-    /// The default value shows whether the setting is a duration or a size. The ambiguous unit <c>m</c> is left to Akka.NET.
+    /// Converts a duration to milliseconds or a size to bytes; null leaves the value as it is. The default value shows which of the two the
+    /// setting is. The ambiguous unit <c>m</c> is left to Akka.NET.
     /// </summary>
     private static string? Convert(string text, string defaultValue)
     {

@@ -73,7 +73,7 @@ internal sealed class EnvironmentSettings
 
     private static IEnumerable<string> EntriesOf(string list)
     {
-        // Quotes are a nuisance in environment variables, and HOCON demands them around addresses.
+        // Split at commas if the list is not valid HOCON, which demands quotes around addresses. Quotes are a nuisance in variables.
         var unquoted = list[1..^1].Split(',', StringSplitOptions.TrimEntries);
         var hocon = $"list = {list}";
         try

@@ -103,7 +103,7 @@ internal sealed partial class HoconSyntax
         return new string(masked);
     }
 
-    /// <summary>The slashes in an unquoted URL do not count as the start of a comment.</summary>
+    /// <summary>Matches a comment, a quoted string or a substitution. The slashes in an unquoted URL do not start a comment.</summary>
     [GeneratedRegex("""(?<comment>(#|(?<!:)//).*)|"{3}[\s\S]*?"{3}|(?<quoted>"(\\[\s\S]|[^"\\])*"?)|\$\{[^}]*\}""")]
     private static partial Regex CommentOrString();
 

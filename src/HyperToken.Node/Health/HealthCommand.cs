@@ -64,7 +64,7 @@ internal static class HealthCommand
             UseProxy = false,
             AllowAutoRedirect = false,
 
-            // The certificate is for the public host name, not for this address. Neither the request nor the response is sensitive.
+            // Accept any certificate: it names the public host, not this address. Neither request nor response is sensitive.
             SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true },
         })
         { Timeout = RequestTimeout };

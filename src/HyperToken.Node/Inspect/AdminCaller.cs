@@ -8,7 +8,7 @@ namespace HyperToken.Node.Inspect;
 /// <summary>The HTTP client for an admin endpoint.</summary>
 internal sealed class AdminCaller : IDisposable
 {
-    /// <summary>Longer than an endpoint waits for its peer.</summary>
+    /// <summary>Exceeds the time that the endpoint waits for its peer, so that the endpoint's own error arrives first.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(35);
 
     private const int MaxAnswerBytes = 64 << 20;

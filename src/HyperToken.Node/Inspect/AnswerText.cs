@@ -5,7 +5,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>Writes one value of an answer.</summary>
+/// <summary>Formats one JSON value of an admin endpoint's response as text.</summary>
 internal static class AnswerText
 {
     private const int ShortIdLength = 8;

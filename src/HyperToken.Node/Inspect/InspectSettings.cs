@@ -25,11 +25,12 @@ internal sealed record InspectSettings
     public IReadOnlyList<(string Name, string Value)> Parameters { get; init; } = [];
 
     /// <summary>
-    /// Completes the error "… cannot …" for a process that does not know the request. If null, the process's own error is shown.
+    /// Describes the request for the error "ENDPOINT cannot …", which is shown if the process does not support the request. If null, the
+    /// process's own error is shown.
     /// </summary>
     public string? Ability { get; init; }
 
-    /// <summary>Whether the request changes the process.</summary>
+    /// <summary>Whether the request changes the state of the process, and is therefore sent as a POST.</summary>
     public bool IsCommand { get; init; }
 
     /// <summary>The token to send; null for none.</summary>

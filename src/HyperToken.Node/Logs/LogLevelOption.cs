@@ -46,13 +46,14 @@ internal sealed class LogLevelOption
             : throw new HyperTokenConfigurationException(Setting, $"'{level}'", string.Join(", ", Levels.Reverse()).ToUpperInvariant());
     }
 
-    /// <summary>Turns logging on.</summary>
+    /// <summary>Returns the configuration with the chosen log level.</summary>
     /// <inheritdoc cref="Read" path="/exception"/>
     public Config Apply(ParseResult parsed, Config config) => Apply(Read(parsed, config), config, mayChange: false);
 
     /// <summary>
-    /// Akka.NET has two levels: <c>loglevel</c> filters at the log source, and <c>stdout-loglevel</c> applies to a logger that is not an
-    /// actor, such as ours. Log sources read their level only once, so they must emit everything if the level may change.
+    /// Returns the configuration with both of Akka.NET's levels set: <c>loglevel</c> filters at the log source, and <c>stdout-loglevel</c>
+    /// applies to a logger that is not an actor, such as ours. Log sources read their level only once, so they must emit everything if the
+    /// level may change.
     /// </summary>
     public static Config Apply(string level, Config config, bool mayChange) =>
         ConfigurationFactory.ParseString($"akka {{ loglevel = {(mayChange ? "debug" : level)}, stdout-loglevel = {level} }}")

@@ -11,7 +11,8 @@ namespace HyperToken.Node.MessageLog;
 internal static class LogCommand
 {
     /// <summary>
-    /// A peer reads this variable as its option <c>--message-log</c>, so the command finds the file in the peer's container.
+    /// The environment variable with the default file. A peer reads it as <c>--message-log</c>, so the command finds the file in the peer's
+    /// container.
     /// </summary>
     private const string Variable = "HYPERTOKEN_MESSAGE_LOG";
 

@@ -8,7 +8,7 @@ using HyperToken.Storage;
 
 namespace HyperToken.Node.MessageLog;
 
-/// <summary>One run of <c>log</c>.</summary>
+/// <summary>One run of <c>hypertoken log</c>: prints the messages in a peer's log file.</summary>
 /// <param name="topic">The only topic to show, or null for all messages.</param>
 /// <param name="output">Standard output.</param>
 /// <param name="error">Standard error.</param>

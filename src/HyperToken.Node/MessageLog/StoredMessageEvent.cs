@@ -15,9 +15,9 @@ namespace HyperToken.Node.MessageLog;
 /// <param name="Number">Its sequence number, which restarts at 1 whenever the publisher starts.</param>
 /// <param name="Id">Its id, as handlers and <c>hypertoken subscriptions</c> show it.</param>
 /// <param name="Type">The type of the broadcast.</param>
-/// <param name="Topic">The topic of an object.</param>
-/// <param name="Manifest">The serializer's name for the type of an object.</param>
-/// <param name="ObjectType">The type of an object, if the message names it.</param>
+/// <param name="Topic">Its topic; null unless it is an object that was published to a topic.</param>
+/// <param name="Manifest">The serializer's name for the type of that object.</param>
+/// <param name="ObjectType">The type of that object, if the message names it.</param>
 /// <param name="Client">The client of a relay that sent it.</param>
 /// <param name="Text">The content, if it is text.</param>
 /// <param name="Base64">The content otherwise.</param>
@@ -34,7 +34,7 @@ internal sealed record StoredMessageEvent(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Base64) : ProgramEvent("message")
 {
-    /// <summary>Shows an object in its serialized form, because this program does not have the application's types.</summary>
+    /// <summary>Creates the event. An object stays serialized, because this program does not have the application's types.</summary>
     public static StoredMessageEvent Of(EnvelopeBody message, TopicMessage? published, DateTime at)
     {
         var content = (published?.Content ?? message.Payload).Span;

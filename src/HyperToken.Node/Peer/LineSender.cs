@@ -10,7 +10,9 @@ namespace HyperToken.Node.Peer;
 /// <summary>Broadcasts the lines of standard input.</summary>
 internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
 {
-    /// <summary>Short lines are broadcast concurrently, so that the lines of one read are sent as one pack.</summary>
+    /// <summary>
+    /// The maximum number of short lines broadcast concurrently. Concurrency lets lines that are read together share a pack.
+    /// </summary>
     private const int MaxInFlight = 64;
     private const int MaxShortLineLength = 1 << 10;
 

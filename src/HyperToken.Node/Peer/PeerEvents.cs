@@ -44,7 +44,7 @@ internal sealed record SeedFailedEvent(string Message, double RetrySeconds, bool
 /// <summary>The peer has received a message.</summary>
 internal sealed record PeerMessageEvent(string From, string Type, string Text, int Hops, bool IsDirect) : ProgramEvent("message")
 {
-    /// <summary>Relays accept messages of this length from their clients by default.</summary>
+    /// <summary>The maximum size of a decompressed client message. It matches the default limit of relays.</summary>
     private const int MaxUnpackedBytes = 16 << 20;
 
     public static PeerMessageEvent Of(EnvelopeBody message, int hops) =>
@@ -61,7 +61,7 @@ internal sealed record PeerMessageEvent(string From, string Type, string Text, i
     public override IEnumerable<string> ToLines() =>
         [$"{Client ?? From[..8]}{(MayBeRepeated == true ? " (may be repeated)" : "")}: {Text}"];
 
-    /// <summary>Shows a client's MessagePack as JSON.</summary>
+    /// <summary>Returns the payload as text. A client's MessagePack is converted to JSON.</summary>
     public static string TextOf(EnvelopeBody body)
     {
         var text = body.Payload;

@@ -24,7 +24,7 @@ internal sealed class PeerRun
     /// <param name="isLeaf">Whether the peer does not listen.</param>
     /// <param name="files">The files to send.</param>
     /// <param name="folder">Stores received files; null if they are not saved.</param>
-    /// <param name="subscription">Prints the broadcasts; null: they are printed as they arrive.</param>
+    /// <param name="subscription">The named subscription that prints broadcasts; null to print them as they arrive.</param>
     /// <param name="output">Standard output.</param>
     public PeerRun(
         PeerSettings settings,
@@ -111,7 +111,8 @@ internal sealed class PeerRun
     }
 
     /// <summary>
-    /// A subscription also delivers the peer's own broadcasts, which are not printed. The log does not record hop counts.
+    /// Returns the events to print for a message of the subscription; none for the peer's own broadcasts. The hop count is 0, because the
+    /// log does not record it.
     /// </summary>
     private ProgramEvent[] EventsOf(Confirmable<EnvelopeBody> received, HyperTokenPeer peer) =>
         received.Message.Origin == peer.Id ? []

@@ -17,7 +17,7 @@ internal sealed record PeerSettings
     /// <summary>The address advertised to other peers; null for that of <see cref="Listen"/>.</summary>
     public string? Advertise { get; init; }
 
-    /// <summary>The file that keeps the peer's key; null for a new key.</summary>
+    /// <summary>The file with the peer's private key; null for a new key.</summary>
     public string? KeyPath { get; init; }
 
     /// <summary>The display name of this process.</summary>
@@ -26,7 +26,7 @@ internal sealed record PeerSettings
     /// <summary>The admin endpoint; null for none.</summary>
     public AdminSettings? Admin { get; init; }
 
-    /// <summary>The address to listen on for pbm; null for none.</summary>
+    /// <summary>The address to listen on for pbm (Petabridge.Cmd); null for none.</summary>
     public IPEndPoint? Pbm { get; init; }
 
     /// <summary>Whether the peer is a node of an Akka cluster.</summary>

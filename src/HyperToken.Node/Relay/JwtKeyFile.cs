@@ -50,7 +50,7 @@ internal static class JwtKeyFile
         CheckComments(at, text.Length);
         return keys;
 
-        // PEM allows any text between keys, so a damaged key or a secret would be skipped silently.
+        // Rejects a damaged key or a secret between the keys. PEM allows any text there, so it would be skipped silently.
         void CheckComments(int from, int to)
         {
             foreach (var line in text[from..to].Split('\n'))

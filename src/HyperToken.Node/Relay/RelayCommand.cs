@@ -17,7 +17,7 @@ namespace HyperToken.Node.Relay;
 /// <summary>The verb <c>relay</c>: reads its options and runs it.</summary>
 internal sealed class RelayCommand
 {
-    /// <summary>Relays run all the time, so they are supernodes; peers without an address attach to them.</summary>
+    /// <summary>Makes a relay a permanent supernode, because it runs all the time. Peers without an address attach to it.</summary>
     private static readonly Config Defaults = ConfigurationFactory.ParseString(
         "hypertoken { strategy = hybrid, supernode.permanent = on }");
 
@@ -135,7 +135,7 @@ internal sealed class RelayCommand
         return config;
     }
 
-    /// <summary>Converts the option into settings. A limit holds even if the other settings turn limits off.</summary>
+    /// <summary>Converts <c>--rate-limit</c> to HOCON. A given limit applies even if the configuration turns rate limits off.</summary>
     private static string RateLimit(string? limit, Config baseConfig)
     {
         const string OnExceeded = "hypertoken.relay.rate-limit.on-exceeded";

@@ -10,10 +10,10 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
 
     public bool IsJson => isJson;
 
-    /// <summary>Writes to standard output, and waits while its reader is busy.</summary>
+    /// <summary>Creates a writer for standard output that blocks while the reader is busy.</summary>
     public static EventWriter OpenStandardOutput(bool isJson) => Reserve(StandardStreams.OpenOutput(), isJson);
 
-    /// <summary>Writes to standard output without blocking. A warning replaces events that had to be dropped.</summary>
+    /// <summary>Creates a writer for standard output that never blocks. A warning replaces events that had to be dropped.</summary>
     public static EventWriter QueueStandardOutput(bool isJson) =>
         Reserve(StandardStreams.QueueOutput(gap => LinesOf(new PeerWarningEvent($"{gap}."), isJson).Single()), isJson);
 

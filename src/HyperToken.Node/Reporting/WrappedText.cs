@@ -3,10 +3,10 @@ namespace HyperToken.Node.Reporting;
 /// <summary>Breaks long lines between words. The text of a second column stays in its column.</summary>
 internal static class WrappedText
 {
-    /// <summary>Longer lines are hard to read, however wide the terminal is.</summary>
+    /// <summary>The width limit: longer lines are hard to read, however wide the terminal is.</summary>
     private const int MaxWidth = 120;
 
-    /// <summary>A pipe has no width; most terminals show at least this many characters.</summary>
+    /// <summary>The width for redirected output. Most terminals show at least this many characters.</summary>
     private const int PipeWidth = 80;
 
     /// <summary>How many characters a line of standard output holds.</summary>

@@ -12,7 +12,8 @@ internal sealed class IdleCollector
     private const long IdleBytes = 4 << 20;
 
     /// <summary>
-    /// Retained messages expire later, so collect again after 2, 4, 8 … checks, backing off to about once in three hours.
+    /// The most checks between two collections, about three hours. Retained messages expire later, so an idle process collects again after
+    /// 2, 4, 8 … checks.
     /// </summary>
     private const int MaxBackoffChecks = 1024;
 

@@ -40,7 +40,8 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
     /// <summary>
-    /// Runs the remaining jobs once, as Akka.NET's scheduler does, so that no caller waits for a time-out that never fires.
+    /// Stops the scheduler. The remaining jobs run once, as in Akka.NET's scheduler, so that no caller waits for a time-out that never
+    /// fires.
     /// </summary>
     public void Dispose()
     {

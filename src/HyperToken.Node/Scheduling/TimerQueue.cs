@@ -10,7 +10,7 @@ internal sealed class TimerQueue(TimeSpan tick)
 {
     private const int MinSweepThreshold = 1024;
 
-    /// <summary>Longer delays, such as <see cref="TimeSpan.MaxValue"/>, would overflow.</summary>
+    /// <summary>Caps delays, because one such as <see cref="TimeSpan.MaxValue"/> would overflow.</summary>
     private static readonly TimeSpan MaxDelay = TimeSpan.MaxValue / 2;
 
     private PriorityQueue<Job, (long Deadline, long Number)> _jobs = new();
@@ -56,7 +56,9 @@ internal sealed class TimerQueue(TimeSpan tick)
         return null;
     }
 
-    /// <summary>Most timeouts are cancelled long before they are due. Drop them whenever the number of jobs has doubled.</summary>
+    /// <summary>
+    /// Removes cancelled jobs, whenever the number of jobs has doubled. Most time-outs are cancelled long before they are due.
+    /// </summary>
     private void Sweep()
     {
         _jobs = new(_jobs.UnorderedItems.Where(item => !item.Element.IsCancelled));

@@ -21,7 +21,7 @@ internal static partial class OptionWarnings
     /// <summary>Warns about lists that look like one number, such as <c>1,500</c> or <c>2,5</c>.</summary>
     public static IEnumerable<string> ForAmbiguousCommas(IEnumerable<KeyValuePair<SimulationSetting, string>> given)
     {
-        // Random seeds are often listed, and which one is used does not matter.
+        // Skip --seed: random seeds are often listed, and which one is used does not matter.
         foreach (var (setting, text) in given.Where(one => one.Key is { Kind: SettingKind.Number, Name: not "seed" }))
         {
             if (string.Join(" or ", InterpretationsOf(text).Where(number => Allows(setting, number))) is { Length: > 0 } meant)
@@ -39,7 +39,10 @@ internal static partial class OptionWarnings
         select $"{one.Key.OptionName} {one.Value}: {time} has no unit, and is read as {time} ms. "
             + $"Write {time}s for seconds, or {time}ms to keep it.";
 
-    /// <summary>Peers hardly notice a shorter partition, and a shorter window is over before most frames have made one hop.</summary>
+    /// <summary>
+    /// Returns the shortest duration that makes sense for a setting. Peers hardly notice a shorter partition, and a shorter crash window is
+    /// over before most frames have made one hop.
+    /// </summary>
     private static double MinPlausibleMs(SimulationSetting setting) => setting.Name switch
     {
         "partition" => 1_000,
@@ -85,11 +88,11 @@ internal static partial class OptionWarnings
         }
     }
 
-    /// <summary>Leaves out lists such as <c>100,200</c>, which are more likely meant as lists.</summary>
+    /// <summary>Matches a number with thousands separators, such as <c>1,500</c>, but not a likely list such as <c>100,200</c>.</summary>
     [GeneratedRegex("^[1-9]([0-9]?|[0-9]{2}(?=.*,0))(,[0-9]{3})+$")]
     private static partial Regex Thousands();
 
-    /// <summary>The end of <c>A..B</c> or <c>START+LENGTH</c>.</summary>
+    /// <summary>Matches B in <c>A..B</c>, or LENGTH in <c>START+LENGTH</c>, if it has no unit.</summary>
     [GeneratedRegex(@"(?<=\.\.|\+)[0-9]+(\.[0-9]+)?(?=,|$)")]
     private static partial Regex EndWithoutUnit();
 

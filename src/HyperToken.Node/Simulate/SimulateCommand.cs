@@ -151,7 +151,10 @@ internal sealed class SimulateCommand
         }
     }
 
-    /// <summary>The setting parses the text itself, as it does for scenario files. A flag needs no value.</summary>
+    /// <summary>
+    /// Creates the option for a setting. It takes plain text, which the setting parses as it does for scenario files. A flag needs no
+    /// value.
+    /// </summary>
     private static Option<string?> OptionOf(SimulationSetting setting) => new(setting.OptionName)
     {
         Description = setting.Description,

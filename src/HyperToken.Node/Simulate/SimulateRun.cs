@@ -39,7 +39,7 @@ internal sealed class SimulateRun(
 
     private IReadOnlyList<SimulationOptions> Options => [.. settings.Runs.Select(run => run.Options)];
 
-    /// <summary>Prints the violated limits of the scenario, and returns true if there are none.</summary>
+    /// <summary>Prints each limit that the scenario sets on its results and that a run violated. Returns true if there is none.</summary>
     private bool ReportLimits(ExpectationCheck check)
     {
         foreach (var broken in check.Broken)

@@ -8,7 +8,7 @@ using HyperToken.Node.Up.Broadcasts;
 
 namespace HyperToken.Node.Soak;
 
-/// <summary>One run of <c>soak</c>.</summary>
+/// <summary>One run of <c>soak</c>: broadcasts while peers crash and join, and checks that resource usage does not grow.</summary>
 internal sealed class SoakRun
 {
     private const int Samples = 60;
@@ -16,7 +16,8 @@ internal sealed class SoakRun
     private static readonly TimeSpan ChurnInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The default repair window. Short runs use a shorter window, so that the number of retained messages levels off early enough.
+    /// The default repair window: the time in which peers can fetch a missed broadcast. Short runs use a shorter window, so that the number
+    /// of retained messages levels off early enough.
     /// </summary>
     private static readonly TimeSpan MaxRepairWindow = TimeSpan.FromMinutes(2);
 

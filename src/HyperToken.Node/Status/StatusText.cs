@@ -80,7 +80,10 @@ internal static class StatusText
                 + "restore the connection to them, and they rejoin by themselves.";
     }
 
-    /// <summary>Shows the progress of a secret rotation. Earlier releases report no fingerprints.</summary>
+    /// <summary>
+    /// Lists which nodes have which network secrets, by fingerprint, while the secrets differ or are being rotated. Earlier releases report
+    /// no fingerprints.
+    /// </summary>
     private static IEnumerable<string> Secrets(IReadOnlyList<NodeView> nodes)
     {
         var groups = nodes.Where(node => node.Secrets.Count > 0).ToLookup(node => string.Join(", ", node.Secrets), node => node.Name);

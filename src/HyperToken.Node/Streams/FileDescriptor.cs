@@ -83,7 +83,7 @@ internal sealed class FileDescriptor(int number)
         if (new FileInfo($"{all}/{number}").LinkTarget is not { } pipe)
             return [];
 
-        // One socket may serve as input and as output, and the output has to stay open.
+        // Skip descriptors 0 to 2: one socket may serve as input and as output, and the output has to stay open.
         var copies = all.EnumerateFileSystemInfos()
             .Where(link => link.LinkTarget == pipe)
             .Select(link => int.Parse(link.Name, CultureInfo.InvariantCulture));

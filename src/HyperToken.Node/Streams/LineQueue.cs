@@ -19,7 +19,8 @@ internal sealed class LineQueue
     private string? _reason;
 
     /// <summary>
-    /// A full queue drops all new lines until it is empty. This produces one gap with one notice, instead of a notice after every line.
+    /// Whether the queue has reached its capacity. It then drops all new lines until it is empty, which produces one notice instead of a
+    /// notice after every line.
     /// </summary>
     private bool _isFull;
 
@@ -116,7 +117,7 @@ internal sealed class LineQueue
         long lost;
         lock (_lines)
         {
-            // The lines in a full queue precede the gap, so the notice must wait for them.
+            // The lines in a full queue precede the dropped ones, so the notice must wait for them.
             lost = _isFull ? 0 : _lostSinceNotice;
         }
 

@@ -5,7 +5,8 @@ using HyperToken.Node.Logs;
 namespace HyperToken.Node.Streams;
 
 /// <summary>
-/// Standard output and standard error of the process. Writing to them never throws, and never blocks once they are queued.
+/// Standard output and standard error of the process. Writing to them never throws. <see cref="QueueOutput"/> and <see cref="QueueError"/>
+/// also make it non-blocking.
 /// </summary>
 internal static class StandardStreams
 {
@@ -31,7 +32,7 @@ internal static class StandardStreams
         Console.SetError(new StreamWriter(Error, encoding) { AutoFlush = true });
         AppDomain.CurrentDomain.UnhandledException += (_, _) => Finish();
 
-        // An idle peer writes nothing, so it would never notice a broken pipe. A closing terminal sends SIGHUP instead.
+        // Watch for a broken pipe, which an idle peer would never notice by writing. A closing terminal sends SIGHUP instead.
         if (Console.IsOutputRedirected && !OperatingSystem.IsWindows())
             new Thread(WatchOutput) { IsBackground = true, Name = "output watch" }.Start();
     }

@@ -24,7 +24,9 @@ internal static class WindowsConsole
     /// <summary>Wraps a UTF-16 stream as UTF-8. An incomplete character is buffered until its remaining bytes arrive.</summary>
     public static Stream AsUtf8(Stream console) => Encoding.CreateTranscodingStream(console, Encoding.Unicode, Utf8, leaveOpen: true);
 
-    /// <summary>With this encoding, .NET opens the console for UTF-16 and leaves its code page alone.</summary>
+    /// <summary>
+    /// Opens an output stream. With <c>Encoding.Unicode</c>, .NET opens the console for UTF-16 and leaves its code page alone.
+    /// </summary>
     private static Stream Open(Func<Stream> open, bool isRedirected)
     {
         if (isRedirected)
@@ -34,7 +36,9 @@ internal static class WindowsConsole
         return AsUtf8(open());
     }
 
-    /// <summary>Ends at a line that starts with Ctrl-Z. The console does that by itself only for programs that read bytes.</summary>
+    /// <summary>
+    /// Console input that ends at a line starting with Ctrl-Z. The console does that itself only for programs that read bytes.
+    /// </summary>
     internal sealed class Keyboard(Stream console) : OneWayStream
     {
         public override bool CanRead => true;

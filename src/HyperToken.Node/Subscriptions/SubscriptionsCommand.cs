@@ -55,7 +55,7 @@ internal sealed class SubscriptionsCommand
 
     private InspectSettings Read(ParseResult parsed)
     {
-        // A mistyped verb must not be treated as a host name, because that host would receive the token.
+        // Only a word with a colon is a URL. Otherwise a mistyped verb would name a host, which would receive the admin token.
         var words = parsed.GetValue(_words) ?? [];
         var hasUrl = words is [var first, ..] && first.Contains(':', StringComparison.Ordinal);
         var command = ReadCommand(words[(hasUrl ? 1 : 0)..], parsed);

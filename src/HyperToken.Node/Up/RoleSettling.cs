@@ -8,7 +8,7 @@ namespace HyperToken.Node.Up;
 /// <summary>
 /// Decides when the roles of a new network have settled: the number of supernodes is half to twice the target for the network's size, every
 /// leaf is attached to enough supernodes, and no peer is about to change its role. With the auto strategy, no peer may have switched
-/// strategy for twice the dwell time.
+/// strategy for twice <c>hypertoken.auto.dwell</c>, the minimum time between two switches.
 /// </summary>
 internal sealed class RoleSettling
 {
@@ -38,7 +38,7 @@ internal sealed class RoleSettling
         if (_settings.Strategy == RoutingStrategy.Auto && elapsed - _unchangedSince < 2 * _settings.Auto.Dwell)
             return false;
 
-        // Near a threshold, peers may follow different strategies. Then there is no target for the number of supernodes.
+        // Near a size at which auto switches, peers may follow different strategies. Then there is no target number of supernodes.
         return strategies.Count > 1 || !StrategyPlans.HasRoles(strategies[0]) || AreRolesSettled(reports, _settings.Supernode);
     }
 

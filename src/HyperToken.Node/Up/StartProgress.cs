@@ -17,7 +17,7 @@ internal sealed class StartProgress(int peers)
 
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_start);
 
-    /// <summary>Why the start takes longer than the joins; null if it does not.</summary>
+    /// <summary>A remark for the progress line, saying what startup waits for after the joins; null for none.</summary>
     public string? Note { get; init; }
 
     public override string ToString() => string.Create(

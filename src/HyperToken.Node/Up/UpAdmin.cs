@@ -3,7 +3,7 @@ using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>The admin endpoint of a run, if one is configured.</summary>
+/// <summary>The admin endpoint of <c>hypertoken up</c>, if one is configured.</summary>
 internal sealed class UpAdmin : IAsyncDisposable
 {
     private readonly AdminSettings? _settings;

@@ -36,7 +36,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         SetStrategy(settings.HyperToken.Peer.Strategy);
     }
 
-    /// <summary>Peers that have not been killed, by index.</summary>
+    /// <summary>Peers that have not been killed, sorted by index.</summary>
     public IReadOnlyList<UpPeer> Live => _live;
 
     /// <summary>Opens the links between the peers.</summary>
@@ -64,7 +64,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// <summary>Starts more peers; each joins through a random live one.</summary>
     public Task SpawnAsync(StartProgress progress, CancellationToken stop)
     {
-        // Lines that are broadcast meanwhile draw from the random source too.
+        // Fork the random source, because concurrent broadcasts use it too.
         var (bootstrapPeers, random) = (_live, _random.Fork());
         return AddAsync(progress.Peers, () => bootstrapPeers[random.Next(bootstrapPeers.Length)], progress, stop);
     }

@@ -3,7 +3,7 @@ using HyperToken.Node.Up.Commands;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>The admin endpoint's queries about a run: the list of its peers, and the queries that every peer answers.</summary>
+/// <summary>The admin queries of <c>hypertoken up</c>: the list of its peers, and the queries that every peer answers.</summary>
 internal static class UpQueries
 {
     public static IReadOnlyList<IInspectionQuery> Of(UpNetwork network) =>
@@ -60,7 +60,7 @@ internal static class UpQueries
         }
     }
 
-    /// <summary>Lists all peers. Querying every peer is expensive, so the same limit applies as for lookups.</summary>
+    /// <summary>Lists all peers. Querying every peer is expensive, so this query is rate-limited, as lookups are.</summary>
     private sealed class Peers(UpNetwork network) : IInspectionQuery
     {
         public string Name => "peers";

@@ -123,7 +123,7 @@ internal sealed class UpRun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The next line was still waiting for a slot. The run ends when the broadcasts in flight have been reported.
+            // The next line was waiting for earlier broadcasts to finish. Drop it, and wait only for those in flight.
         }
         finally
         {

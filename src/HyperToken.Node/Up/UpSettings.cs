@@ -34,7 +34,7 @@ internal sealed record UpSettings
     /// <summary>The part of <see cref="Config"/> that peers read.</summary>
     public required HyperTokenSettings HyperToken { get; init; }
 
-    /// <summary>More peers do not fit into one process.</summary>
+    /// <summary>The maximum number of peers. More do not fit into one process.</summary>
     public const int MaxPeers = 100_000;
 
     /// <summary>Merges the command line, the environment, the configuration file and the defaults, in that order of precedence.</summary>
@@ -49,7 +49,7 @@ internal sealed record UpSettings
         Set(commandLine, "hypertoken.kademlia.k", k);
         Set(commandLine, "hypertoken.kademlia.alpha", alpha);
 
-        // The paper behind the epidemic plan uses the same k for bucket size and fan-out.
+        // --k also sets the fan-out, because the epidemic plan was designed with one k for both bucket size and fan-out.
         Set(commandLine, "hypertoken.broadcast.fan-out", k);
         Set(commandLine, "hypertoken.broadcast.time-to-live", ttl);
         return ConfigurationFactory.ParseString(commandLine.ToString())

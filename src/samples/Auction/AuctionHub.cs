@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace Auction;
 
-/// <summary>An ordinary hub. It does not know that its clients are on different nodes.</summary>
+/// <summary>An ordinary SignalR hub. It does not know that its clients are on different nodes.</summary>
 internal sealed class AuctionHub(Database database, Catalog catalog) : Hub
 {
     public async Task Bid(string name, int price)

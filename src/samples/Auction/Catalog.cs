@@ -7,7 +7,7 @@ internal sealed class Catalog(IFusionCache cache, Database database)
 {
     private const string Key = "lots";
 
-    /// <summary>Each node loads its own copy, and that must not invalidate the copies on other nodes.</summary>
+    /// <summary>Caches the list without notifying other nodes: loading this node's copy must not invalidate theirs.</summary>
     private static readonly FusionCacheEntryOptions OwnCopy = new(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true };
 
     public ValueTask<Listing> ReadAsync() => cache.GetOrSetAsync(Key, _ => Task.FromResult(database.List()), OwnCopy);

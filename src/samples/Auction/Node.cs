@@ -35,7 +35,7 @@ internal static class Node
 
     public static Task JoinedAsync(this WebApplication node) => ClusterPeer.Of(node.Services.GetRequiredService<ActorSystem>()).Tried;
 
-    /// <summary>A real auction takes the user from its authentication, as SignalR does by default.</summary>
+    /// <summary>Takes the user from the query string. A real auction uses the authenticated user, as SignalR does by default.</summary>
     private sealed class BidderFromQuery : IUserIdProvider
     {
         public string? GetUserId(HubConnectionContext connection) => connection.GetHttpContext()?.Request.Query["bidder"];

@@ -12,7 +12,8 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
     private readonly SemaphoreSlim _notifications = new(0);
 
     /// <summary>
-    /// The coins that this shop has accepted. Repeating a claim is not a contradiction, so the shop must detect that itself.
+    /// The coins that this shop has accepted. Spending a coin here twice only repeats a claim, which the network allows, so the shop must
+    /// detect that itself.
     /// </summary>
     private readonly HashSet<PeerId> _accepted = [];
 

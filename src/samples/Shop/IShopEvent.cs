@@ -1,4 +1,4 @@
 namespace Shop;
 
-/// <summary>Marks the objects that travel between the shop's processes through Hyperion.</summary>
+/// <summary>Marks the types that the shop's processes exchange, so that Hyperion serializes them.</summary>
 internal interface IShopEvent;

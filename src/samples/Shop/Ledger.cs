@@ -6,7 +6,8 @@ namespace Shop;
 internal sealed class Ledger(IConfiguration settings)
 {
     /// <summary>
-    /// An order can be redelivered after a crash. A real ledger uses the order id as a unique key, so that no customer pays twice.
+    /// Prints the charge for an order. An order can be redelivered after a crash, so a real ledger uses the order id as a unique key, and
+    /// no customer pays twice.
     /// </summary>
     public Task ChargeAsync(Confirmable<Order> message, decimal amount, CancellationToken cancellationToken)
     {

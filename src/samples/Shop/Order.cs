@@ -9,7 +9,9 @@ internal sealed record Order(Guid Id, string Article, string Customer, string Ta
 {
     public const string Topic = "orders";
 
-    /// <summary>Includes a timestamp, because a container's log records only when a line was collected.</summary>
+    /// <summary>
+    /// Describes an order for the console. Includes a timestamp, because a container's log records only when a line was collected.
+    /// </summary>
     public static string Describe(Confirmable<Order> message) =>
         $"order {message.Message.Id} at {DateTime.UtcNow:O}{(message.MayBeRepeated ? ", perhaps again" : "")}";
 

@@ -3,7 +3,7 @@ using HyperToken.Clustering;
 
 namespace Shop;
 
-/// <summary>Receives the orders of all nodes, and keeps the latest for pages that are opened later. Runs on every node.</summary>
+/// <summary>Receives the orders of all nodes, and keeps the latest for web pages that are opened later. Runs on every node.</summary>
 internal sealed class OrderBook : ReceiveActor
 {
     private readonly Queue<Order> _recent = [];

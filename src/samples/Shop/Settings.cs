@@ -28,9 +28,9 @@ internal static class Settings
     {
         var (host, port, seeds) = (settings["cluster-host"] ?? "127.0.0.1", settings["cluster-port"] ?? "4053", settings.Words("seeds"));
 
-        // The first seed node forms a cluster when all other seed nodes respond that they are in none, or after this time-out. After it
-        // restarts, they often cannot respond within the default of 5 s, which would leave two clusters permanently. For the other nodes,
-        // this is the interval between join attempts.
+        // The first seed node forms a cluster when all other seed nodes respond that they are in none, or after this time-out. Make it
+        // practically infinite there: after that node restarts, the others often cannot respond within the default of 5 s, which would
+        // leave two clusters permanently. For the other nodes, this is the interval between join attempts.
         var seedTimeout = seeds[0] == $"{host}:{port}" ? "365 d" : "5 s";
         return $$"""
             akka.actor.provider = cluster

@@ -5,7 +5,7 @@ internal sealed class DownloadFolder(string path, FolderQuota quota)
 {
     private const string TemporaryExtension = ".unfinished";
 
-    /// <summary>Creates the folder if need be, and checks that files can be saved there, before the peer starts.</summary>
+    /// <summary>Creates the folder if need be, and checks that files can be saved there. Call this before the peer starts.</summary>
     /// <param name="path">The folder.</param>
     /// <param name="maxBytes">The maximum total size of its files; null for no limit.</param>
     /// <exception cref="UsageException">The folder is not writable.</exception>

@@ -14,10 +14,10 @@ internal sealed class FolderQuota(string path, long? maxBytes)
     private const double ReserveShare = 0.05;
     private long? _usedBytes;
 
-    /// <summary>Measures the disk of a folder.</summary>
+    /// <summary>Returns the total and the free bytes of the disk that holds a folder.</summary>
     public Func<string, (long Total, long Free)> Disk { get; init; } = DiskOf;
 
-    /// <summary>Counts a file that is about to be saved.</summary>
+    /// <summary>Reserves space for a file that is about to be saved.</summary>
     /// <exception cref="IOException">There is not enough space for the file.</exception>
     public void Reserve(long bytes)
     {

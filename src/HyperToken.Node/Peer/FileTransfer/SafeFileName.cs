@@ -5,7 +5,7 @@ namespace HyperToken.Node.Peer.FileTransfer;
 /// <summary>Turns the name that a sender gave a file into one that is safe in any folder, on any system.</summary>
 internal static partial class SafeFileName
 {
-    /// <summary>File systems allow 255 bytes, and the name may get a numeric suffix.</summary>
+    /// <summary>The maximum length of a name. File systems allow 255 bytes, and the name may get a numeric suffix.</summary>
     private const int MaxBytes = 240;
 
     /// <summary>

@@ -2,7 +2,7 @@ using HyperToken.Simulation;
 
 namespace HyperToken.Node.Simulate.Progress;
 
-/// <summary>Shows the progress of runs or of a search.</summary>
+/// <summary>Shows the progress of simulation runs, or of a fault search (<c>simulate --search</c>).</summary>
 internal interface IRunProgress : IProgress<SimulationBatchProgress>, IProgress<SearchProgress>
 {
     /// <summary>Clears the progress display.</summary>

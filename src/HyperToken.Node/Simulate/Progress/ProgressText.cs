@@ -4,7 +4,7 @@ using HyperToken.Simulation;
 
 namespace HyperToken.Node.Simulate.Progress;
 
-/// <summary>Describes the progress of runs. It remembers when a phase began, to estimate how long it will take.</summary>
+/// <summary>Describes the progress of simulation runs. It remembers when a phase began, to estimate how long it will take.</summary>
 internal sealed class ProgressText
 {
     /// <summary>An estimate is unreliable until the phase has run this long.</summary>

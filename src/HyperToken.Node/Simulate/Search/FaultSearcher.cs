@@ -2,7 +2,7 @@ using HyperToken.Simulation.Search;
 
 namespace HyperToken.Node.Simulate.Search;
 
-/// <summary>Searches as <see cref="FaultSearch.Run"/> does.</summary>
+/// <summary>Searches random scenarios for protocol faults, as <see cref="FaultSearch.Run"/> does.</summary>
 /// <param name="options">The options of the search.</param>
 /// <param name="count">How many random seeds to run.</param>
 /// <param name="firstSeed">The first random seed; the others follow.</param>

@@ -3,7 +3,7 @@ using HyperToken.Simulation.Search;
 
 namespace HyperToken.Node.Simulate.Search;
 
-/// <summary>Writes the findings of a search as one line of JSON.</summary>
+/// <summary>Formats the invariant violations that <c>simulate --search</c> found as one line of JSON.</summary>
 internal static class SearchJson
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web);

@@ -4,7 +4,7 @@ using HyperToken.Simulation.Search;
 
 namespace HyperToken.Node.Simulate.Search;
 
-/// <summary>One search for faults: runs one random seed after the other and prints the findings.</summary>
+/// <summary>One run of <c>simulate --search</c>: simulates a scenario for each random seed, and prints the violated invariants.</summary>
 internal sealed class SearchRun(SearchSettings settings, FaultSearcher search, IRunProgress progress, TextWriter output, TextWriter error)
     : IProgress<FaultSearchProgress>
 {
@@ -36,7 +36,7 @@ internal sealed class SearchRun(SearchSettings settings, FaultSearcher search, I
         progress.Report(new SearchProgress(value.Done, value.Count, _findings, _clock.Elapsed));
     }
 
-    /// <summary>The seed whose scenario to print. A list of many scenarios would hide the findings.</summary>
+    /// <summary>The seed whose scenario to print; null for several seeds, because their scenarios would hide the findings.</summary>
     private ulong? ScenarioShown => settings.Seeds == 1 ? settings.FirstSeed : null;
 
     private IReadOnlyList<FaultFinding> Search(CancellationToken stop)

@@ -5,7 +5,7 @@ namespace HyperToken.Node.Simulate.Search;
 /// <summary>The validated options of <c>hypertoken simulate --search</c>.</summary>
 internal sealed record SearchSettings
 {
-    /// <summary>More seeds would take weeks.</summary>
+    /// <summary>The maximum number of random seeds. More would take weeks.</summary>
     public const int MaxSeeds = 1_000_000;
 
     private static readonly string[] Allowed = ["seed", "threads"];

@@ -7,7 +7,7 @@ using HyperToken.Simulation.Search;
 
 namespace HyperToken.Node.Simulate.Search;
 
-/// <summary>Writes the findings of a search as text.</summary>
+/// <summary>Formats the invariant violations that <c>simulate --search</c> found as text.</summary>
 internal static class SearchText
 {
     /// <param name="seeds">The number of random seeds that were run.</param>

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HyperToken.Node.Up.Broadcasts;
 
-/// <summary>The totals over all reported broadcasts.</summary>
+/// <summary>The totals over all broadcasts of <c>up</c> or <c>soak</c> that have reached all peers or timed out.</summary>
 internal sealed class BroadcastTotals
 {
     private readonly Lock _lock = new();

@@ -6,7 +6,8 @@ using HyperToken.Peers;
 namespace HyperToken.Node.Up.Broadcasts;
 
 /// <summary>
-/// Tracks all broadcasts in flight among the peers of the process. Retains each for a minute, to detect duplicate deliveries.
+/// Tracks all broadcasts in flight among the peers of the process. A broadcast is "reported" once it has reached all peers or timed out.
+/// The tracker retains each for a minute, to detect duplicate deliveries.
 /// </summary>
 internal sealed class BroadcastTracker
 {
@@ -39,7 +40,7 @@ internal sealed class BroadcastTracker
     /// <summary>The number of tracked broadcasts.</summary>
     public int Count => _broadcasts.Count;
 
-    /// <summary>The observer of a new peer.</summary>
+    /// <summary>Creates the observer through which a new peer notifies this tracker.</summary>
     /// <param name="index">The peer's zero-based index, in start order.</param>
     public IPeerObserver Observe(int index)
     {
@@ -63,17 +64,17 @@ internal sealed class BroadcastTracker
         return broadcast;
     }
 
-    /// <summary>A peer's application received a broadcast.</summary>
+    /// <summary>Records that a peer's application received a broadcast, and counts duplicates.</summary>
     public void OnDelivered(MessageId id, int index)
     {
         if (Find(id)?.DeliveredTo(index) == true)
             Interlocked.Increment(ref _deliveredAgain);
     }
 
-    /// <summary>A peer starts to publish a broadcast, which is in flight until <see cref="OnPublishEnded"/>.</summary>
+    /// <summary>Counts a broadcast of this peer as in flight, until <see cref="OnPublishEnded"/>.</summary>
     public void OnPublishStarted(int index) => _publishing.AddOrUpdate(index, 1, static (_, count) => count + 1);
 
-    /// <summary>A broadcast of this peer has been reported, or was never published.</summary>
+    /// <summary>Stops counting a broadcast of this peer as in flight: it has been reported, or publishing failed.</summary>
     public void OnPublishEnded(int index) => _publishing.AddOrUpdate(index, 0, static (_, count) => count - 1);
 
     /// <summary>Whether this peer has published a broadcast that is not reported yet.</summary>
@@ -90,7 +91,7 @@ internal sealed class BroadcastTracker
             broadcast.OnKilled(killed);
     }
 
-    /// <summary>A broadcast has been published.</summary>
+    /// <summary>Records which peers should receive a broadcast that has just been published.</summary>
     /// <param name="id">Its id.</param>
     /// <param name="startedAt">When the publisher's call was made.</param>
     /// <param name="publisher">The publisher's index.</param>

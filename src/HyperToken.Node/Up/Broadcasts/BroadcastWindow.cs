@@ -35,7 +35,7 @@ internal sealed class BroadcastWindow : IDisposable
     /// <summary>Waits for a free slot, then broadcasts a line.</summary>
     /// <param name="from">The peer that publishes it.</param>
     /// <param name="line">The text to broadcast.</param>
-    /// <param name="live">The peers that should receive it, and the publisher, by index.</param>
+    /// <param name="live">The peers that should receive it, and the publisher, sorted by index.</param>
     /// <param name="stop">Cancels the wait for a slot.</param>
     public async Task PublishAsync(UpPeer from, string line, IReadOnlyList<UpPeer> live, CancellationToken stop)
     {

@@ -3,7 +3,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Up.Broadcasts;
 
-/// <summary>Reports the payloads that one peer sends and receives to the tracker.</summary>
+/// <summary>Notifies the <see cref="BroadcastTracker"/> of the payloads that one peer sends and receives.</summary>
 internal sealed class PeerProbe(BroadcastTracker tracker, int index) : IPeerObserver
 {
     public void Delivered(EnvelopeBody body, int hops)

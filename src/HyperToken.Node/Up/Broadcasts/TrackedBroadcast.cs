@@ -48,7 +48,7 @@ internal sealed class TrackedBroadcast
     /// <summary>Completes when no frame of the broadcast is in flight.</summary>
     public Task Quiet => _quiet.Task;
 
-    /// <summary>The publisher's call has returned.</summary>
+    /// <summary>Records that the publisher's call has returned, and sets the number of expected receivers.</summary>
     /// <param name="startedAt">When the call was made.</param>
     /// <param name="expected">How many peers should receive the broadcast.</param>
     public void OnPublished(long startedAt, int expected)
@@ -137,7 +137,7 @@ internal sealed class TrackedBroadcast
 
     private void DecrementInFlight()
     {
-        // The publisher's call may return while the message still waits for its pack to be sent.
+        // Zero counts only after a frame was sent: the publisher's call may return while the message still waits in its pack.
         if (Interlocked.Decrement(ref _inFlight) == 0 && (_hasSentFrame || Expected == 0))
             _quiet.TrySetResult();
     }

@@ -1,9 +1,11 @@
 namespace HyperToken.Node.Up.Commands;
 
-/// <summary>When a command runs, relative to the broadcasts of the lines before and after it. Commands never overlap.</summary>
+/// <summary>
+/// When an <see cref="ISlashCommand"/> runs, relative to the broadcasts of the input lines around it. Commands never overlap.
+/// </summary>
 internal enum CommandTiming
 {
-    /// <summary>After all earlier broadcasts have been reported.</summary>
+    /// <summary>After all earlier broadcasts have reached all peers or timed out.</summary>
     InOrder,
 
     /// <summary>Immediately; later lines wait until the command has finished.</summary>

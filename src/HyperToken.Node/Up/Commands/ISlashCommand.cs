@@ -17,7 +17,7 @@ internal interface ISlashCommand
 
     /// <summary>Runs the command.</summary>
     /// <param name="argument">The text after the command's name, trimmed.</param>
-    /// <param name="context">The run.</param>
+    /// <param name="context">The running network and its broadcast totals.</param>
     /// <param name="stop">Cancelled when the run should end.</param>
     /// <exception cref="SlashCommandException">The argument is invalid.</exception>
     Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop);

@@ -57,6 +57,7 @@ internal sealed class KillCommand : ISlashCommand
                 + $"a percentage above 0 and below 100, as in /kill 30%, /kill supernodes 50% or /kill leaves 10% now");
 }
 
+/// <summary>The result of <c>/kill</c>.</summary>
 /// <param name="Killed">How many peers were killed.</param>
 /// <param name="Live">How many are left.</param>
 internal sealed record KillEvent(int Killed, int Live) : ProgramEvent("kill")

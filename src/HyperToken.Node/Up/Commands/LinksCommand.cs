@@ -17,6 +17,7 @@ internal sealed class LinksCommand : ISlashCommand
     }
 }
 
+/// <summary>The result of <c>/links</c>.</summary>
 /// <param name="Index">The peer's zero-based index, in start order.</param>
 /// <param name="Id">The peer.</param>
 /// <param name="WaitingBroadcasts">The peer's own broadcasts that are waiting for link capacity.</param>

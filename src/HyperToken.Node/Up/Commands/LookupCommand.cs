@@ -80,7 +80,9 @@ internal sealed class LookupCommand : ISlashCommand
         };
     }
 
-    /// <summary>Looks up a peer. If it is in no routing table, it may be a leaf, which has published a record.</summary>
+    /// <summary>
+    /// Looks up a peer, and measures the time. If no routing table has it, looks for the record in which a leaf publishes its supernodes.
+    /// </summary>
     private static async Task<PeerLookup> MeasureAsync(UpPeer from, PeerId target)
     {
         var start = Stopwatch.GetTimestamp();

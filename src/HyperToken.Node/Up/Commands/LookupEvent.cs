@@ -4,8 +4,9 @@ using HyperToken.Node.Up.Events;
 
 namespace HyperToken.Node.Up.Commands;
 
+/// <summary>The result of <c>/lookup</c>: statistics on one or more Kademlia lookups.</summary>
 /// <param name="Lookups">Lookups made.</param>
-/// <param name="Found">The lookups that found a live peer with the exact target id, or its record.</param>
+/// <param name="Found">The lookups that found a live peer with the exact target id, or the supernodes of a leaf with that id.</param>
 /// <param name="FoundRate">Found ÷ lookups.</param>
 /// <param name="Queries">The average number of queries per lookup.</param>
 /// <param name="Rounds">The average length of a lookup's longest chain of responses.</param>
@@ -32,7 +33,7 @@ internal sealed record LookupEvent(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Closest { get; init; }
 
-    /// <summary>The supernodes through which a leaf is reached, its primary first.</summary>
+    /// <summary>The supernodes through which a leaf is reached. The first one forwards messages to it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Supernodes { get; init; }
 

@@ -23,7 +23,8 @@ internal sealed class MaintainCommand : ISlashCommand
     }
 }
 
-/// <param name="Peers">Peers that ran a round.</param>
+/// <summary>The result of <c>/maintain</c>.</summary>
+/// <param name="Peers">Peers that ran a round of routing table maintenance.</param>
 /// <param name="Pinged">Pings sent by all of them.</param>
 /// <param name="Failed">Pings not answered.</param>
 /// <param name="Lookups">Lookups started to fill sparse routing tables.</param>

@@ -34,12 +34,13 @@ internal sealed record RolesEvent(RoleSums Roles) : ProgramEvent("roles")
     ];
 }
 
+/// <summary>The result of <c>/roles PEER</c>.</summary>
 /// <param name="Index">The peer's zero-based index, in start order.</param>
 /// <param name="Id">The peer.</param>
 /// <param name="Role">Its role.</param>
-/// <param name="Score">Its own score, 0 to 1.</param>
+/// <param name="Score">Its own rating of its fitness as a supernode, 0 to 1.</param>
 /// <param name="EstimatedPeers">Its estimate of the network's size; 0 if it has no estimate yet.</param>
-/// <param name="Supernodes">The supernodes that a leaf is attached to, its primary first.</param>
+/// <param name="Supernodes">The supernodes that a leaf is attached to. The first, its primary, forwards messages to it.</param>
 /// <param name="PrimaryLeaves">Leaves that receive payloads from it.</param>
 /// <param name="StandbyLeaves">Leaves that receive only announcements of new messages from it.</param>
 internal sealed record RoleEvent(

@@ -5,6 +5,7 @@ using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Node.Up.Commands;
 
+/// <summary>The result of <c>/send</c>, which sends one direct message.</summary>
 /// <param name="Origin">The peer that sent it.</param>
 /// <param name="Target">The peer it is for.</param>
 /// <param name="Bytes">Length of the text in UTF-8.</param>

@@ -3,7 +3,7 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Up.Commands;
 
-/// <summary>All commands by name.</summary>
+/// <summary>Finds and runs the commands in the input of <c>hypertoken up</c>, such as <c>/peers</c>.</summary>
 internal sealed class SlashCommands(SlashContext context)
 {
     private static readonly ISlashCommand[] All =

@@ -33,6 +33,7 @@ internal sealed class SpawnCommand : ISlashCommand
     }
 }
 
+/// <summary>The result of <c>/spawn</c>.</summary>
 /// <param name="Spawned">Peers started.</param>
 /// <param name="Joined">Those of them that have found other peers.</param>
 /// <param name="Live">All live peers.</param>

@@ -31,10 +31,11 @@ internal sealed class StatsCommand : ISlashCommand
     }
 }
 
+/// <summary>The result of <c>/stats</c>.</summary>
 /// <param name="Peers">Live peers.</param>
 /// <param name="Connections">Open links of a peer.</param>
 /// <param name="Contacts">Contacts in a peer's table.</param>
-/// <param name="Broadcasts">All reported broadcasts.</param>
+/// <param name="Broadcasts">The totals over the broadcasts that have finished.</param>
 /// <param name="Counters">The live peers' counters by name, summed.</param>
 /// <param name="Links">The total traffic on their links.</param>
 /// <param name="FrameErrors">Frames that could not be decoded.</param>

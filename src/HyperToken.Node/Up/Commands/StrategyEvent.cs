@@ -4,7 +4,8 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Up.Commands;
 
-/// <param name="Peers">Live peers on each strategy, by its name; <c>auto</c>: not chosen yet.</param>
+/// <summary>The result of <c>/strategy</c>.</summary>
+/// <param name="Peers">The number of live peers for each strategy name. <c>auto</c> counts those that have not chosen yet.</param>
 /// <param name="Changes">Changes of strategy so far, of all live peers.</param>
 internal sealed record StrategyEvent(IReadOnlyDictionary<string, int> Peers, long Changes) : ProgramEvent("strategy")
 {

@@ -24,7 +24,7 @@ internal sealed class TableCommand : ISlashCommand
 internal sealed record TableEvent(
     int Index, string Id, int Contacts, int Connections, int EstimatedPeers, IReadOnlyList<BucketView> Buckets) : ProgramEvent("table")
 {
-    /// <summary>A leaf has no table, but supernodes that it is attached to; its primary comes first.</summary>
+    /// <summary>The supernodes of a leaf, which has no routing table. The first one forwards messages to it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Supernodes { get; init; }
 

@@ -11,7 +11,7 @@ internal sealed record BroadcastEvent(
 {
     private const int MaxPreviewLength = 40;
 
-    /// <summary>The beginning of the line.</summary>
+    /// <summary>The beginning of the broadcast text.</summary>
     [JsonIgnore]
     public string Preview { get; init; } = "";
 

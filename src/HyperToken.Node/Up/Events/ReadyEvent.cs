@@ -12,7 +12,7 @@ internal sealed record ReadyEvent(string Engine, int Peers, double JoinSeconds, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RoleSums? Roles { get; init; }
 
-    /// <summary>How long the roles took to settle.</summary>
+    /// <summary>How long the peers took to settle into supernodes and leaves.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RoleStart? RoleStart { get; init; }
 

@@ -3,7 +3,7 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Up.Events;
 
-/// <summary>The run has ended.</summary>
+/// <summary>The totals that <c>hypertoken up</c> prints when it ends.</summary>
 internal sealed record SummaryEvent(int Broadcasts, double DeliveryRate, double CopiesPerPeer, double DeliveriesPerSecond)
     : ProgramEvent("summary")
 {

@@ -77,7 +77,7 @@ internal sealed class LineEditor : ILineSource
         }
     }
 
-    /// <summary>Ends the line. A blank line is a mistake, not a message.</summary>
+    /// <summary>Submits the typed line and adds it to the history. Ignores a blank line.</summary>
     private void Enter()
     {
         var line = _typed.ToString();

@@ -3,7 +3,7 @@ using HyperToken.Node.Up.Broadcasts;
 
 namespace HyperToken.Node.Up.Output;
 
-/// <summary>The output of a run. Calls may come from any thread.</summary>
+/// <summary>The output of <c>hypertoken up</c>. Calls may come from any thread.</summary>
 internal interface IUpOutput : IAsyncDisposable
 {
     /// <summary>Shows how many peers have joined, until the next event.</summary>

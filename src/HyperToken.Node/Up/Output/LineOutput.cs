@@ -3,7 +3,7 @@ using HyperToken.Node.Up.Broadcasts;
 
 namespace HyperToken.Node.Up.Output;
 
-/// <summary>The output for pipes and files: whole lines, and nothing that moves a cursor.</summary>
+/// <summary>The output of <c>hypertoken up</c> for pipes and files: whole lines, without terminal control sequences.</summary>
 /// <param name="events">Standard output.</param>
 /// <param name="error">Standard error, which shows the startup progress.</param>
 internal sealed class LineOutput(EventWriter events, TextWriter error) : IUpOutput

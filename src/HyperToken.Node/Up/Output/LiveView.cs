@@ -44,7 +44,7 @@ internal sealed class LiveView : IUpOutput
 
     public void Report(ProgramEvent programEvent) => _reports.Enqueue(programEvent);
 
-    /// <summary>Shows a line of the log among the reports. Written to the terminal directly, it would destroy the view.</summary>
+    /// <summary>Shows a log line among the events. Written to the terminal directly, it would destroy the view.</summary>
     public void Log(string line) => _logged.Enqueue(line);
 
     public async ValueTask DisposeAsync()
@@ -85,7 +85,9 @@ internal sealed class LiveView : IUpOutput
         display.UpdateTarget(new Rows(Lines()));
     }
 
-    /// <summary>At least two lines: a view of one line would be redrawn one line too high, over the last report.</summary>
+    /// <summary>
+    /// Returns the lines of the view. There are at least two: a single line would be redrawn one line too high, over the last event.
+    /// </summary>
     private IEnumerable<IRenderable> Lines()
     {
         yield return new Rule().RuleStyle("grey");
@@ -104,7 +106,7 @@ internal sealed class LiveView : IUpOutput
         }
     }
 
-    /// <summary>Two lines that fit most terminals.</summary>
+    /// <summary>Formats the statistics as two lines that fit most terminals.</summary>
     private string FormatStatistics(int livePeers, BroadcastTotals totals)
     {
         var (broadcasts, delivered) = totals.Broadcasts == 0

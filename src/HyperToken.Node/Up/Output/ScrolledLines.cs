@@ -4,10 +4,10 @@ using Spectre.Console.Rendering;
 
 namespace HyperToken.Node.Up.Output;
 
-/// <summary>Lines that are written over the live view, which is then drawn again below them.</summary>
+/// <summary>Lines that are written over the <see cref="LiveView"/>, which is then drawn again below them.</summary>
 internal sealed class ScrolledLines(IReadOnlyList<string> lines) : IRenderable
 {
-    // A line may be shorter than the line of the view that it is written over.
+    // Erases the old view first, because a new line may be too short to cover it.
     private const string EraseToEndOfScreen = "\u001b[J";
 
     public Measurement Measure(RenderOptions options, int maxWidth) => new(maxWidth, maxWidth);
