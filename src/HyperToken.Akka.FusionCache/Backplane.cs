@@ -4,7 +4,7 @@ using ZiggyCreatures.Caching.Fusion.Backplane;
 
 namespace HyperToken.Caching;
 
-/// <summary>Connects one cache to its node.</summary>
+/// <summary>Publishes and applies the invalidations of one cache, through the shared <see cref="CacheNode"/>.</summary>
 internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCacheOptions options, ILogger log) : IFusionCacheBackplane
 {
     /// <summary>The maximum number of invalidations that wait for the second-level cache concurrently.</summary>

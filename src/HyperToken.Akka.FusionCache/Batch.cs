@@ -10,12 +10,14 @@ namespace HyperToken.Caching;
 /// </summary>
 internal static class Batch
 {
-    /// <summary>All caches share one topic, so a node needs only one subscription, and cache names need not be valid topic names.</summary>
+    /// <summary>
+    /// The topic of all caches. With one topic, a node needs only one subscription, and cache names need not be valid topic names.
+    /// </summary>
     public const string Topic = "hypertoken.fusioncache";
 
     public const byte Invalidations = 1;
 
-    /// <summary>The publisher has had to discard invalidations.</summary>
+    /// <summary>The kind byte of a notice that the publisher has discarded invalidations.</summary>
     public const byte Loss = 2;
 
     public static byte[] RecordOf(string channel, BackplaneMessage message)

@@ -88,7 +88,10 @@ internal sealed class CacheNode : IDisposable
         _isolation.Begin("this node has stopped");
     }
 
-    /// <summary>Only a subscription with a start position reads from the log, which recovers missed messages or reports a gap.</summary>
+    /// <summary>
+    /// Subscribes to invalidations, and retries on failure. Only a subscription with a start position reads from the log, which recovers
+    /// missed messages or reports a gap.
+    /// </summary>
     private async Task<IAsyncDisposable> SubscribeAsync(ITopics topics, SubscriptionStart start, CancellationToken stop)
     {
         var options = new SubscriptionOptions<object> { Start = start, OnGap = OnGap };

@@ -34,7 +34,10 @@ internal sealed class DroppableMemory(IMemoryCache memory) : IMemoryCache
     {
     }
 
-    /// <summary>The memory cache polls this token at each read, so a drop takes no time and no entry registers a callback.</summary>
+    /// <summary>
+    /// The expiration token of all entries created between two drops. The memory cache polls it at each read, so a drop takes no time and
+    /// no entry registers a callback.
+    /// </summary>
     private sealed class Generation : IChangeToken
     {
         private volatile bool _hasEnded;

@@ -36,7 +36,10 @@ public static class HyperTokenCaching
         private bool HasSecondLevel =>
             builder is not { UseRegisteredDistributedCache: false, DistributedCache: null, DistributedCacheFactory: null };
 
-        /// <summary>Runs when the cache is built, because the application may choose its memory cache after adding the backplane.</summary>
+        /// <summary>
+        /// Makes the builder wrap the memory cache in a <see cref="DroppableMemory"/>. This runs only when the cache is built, because the
+        /// application may choose its memory cache after adding the backplane.
+        /// </summary>
         public void WrapMemory(FusionCacheOptions options)
         {
             var (isWrapped, chosen) = (_options is not null, ChosenMemory());

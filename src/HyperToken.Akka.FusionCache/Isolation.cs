@@ -1,6 +1,8 @@
 namespace HyperToken.Caching;
 
-/// <summary>Drops the local entries periodically while this node may be missing invalidations, which bounds their staleness.</summary>
+/// <summary>
+/// Drops the local cache entries periodically while this node may be missing invalidations, which bounds their staleness.
+/// </summary>
 internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisposable
 {
     public static readonly TimeSpan DropInterval = TimeSpan.FromSeconds(30);
@@ -23,7 +25,7 @@ internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisp
         }
     }
 
-    /// <summary>Returns whether the cause was active.</summary>
+    /// <summary>Ends one cause of isolation, and stops the drops if it was the last. Returns whether the cause was active.</summary>
     public bool End(string cause)
     {
         lock (_lock)

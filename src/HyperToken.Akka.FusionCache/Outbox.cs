@@ -13,7 +13,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
 {
     public const int MaxBytes = 8 << 20;
 
-    /// <summary>A longer message would not fit into one pack of the broadcast.</summary>
+    /// <summary>The size at which a batch is full. It keeps a batch small enough for one pack of the broadcast.</summary>
     private const int BatchBytes = 24 << 10;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);

@@ -49,7 +49,7 @@ internal sealed class TagTimestamps
         (_keyPrefix, _tagPrefix) = (options.CacheKeyPrefix ?? "", options.CacheKeyPrefix + strings.TagCacheKeyPrefix);
         (_removeAllKey, _expireAllKey) = (_tagPrefix + strings.ClearRemoveTag, _tagPrefix + strings.ClearExpireTag);
 
-        // While the circuit breaker is open, a read finds nothing and does not fail.
+        // While the circuit breaker is open, a read finds nothing and does not fail. So read again when it closes.
         cache.Events.Distributed.CircuitBreakerChange += (_, change) =>
         {
             if (change.IsClosed && memory.HasDropped)
@@ -89,7 +89,7 @@ internal sealed class TagTimestamps
         }
         else if (time <= Volatile.Read(ref _removedAllAt))
         {
-            // For the same reason, an invalidation from before a Clear must not merely expire its entry.
+            // An invalidation from before a Clear must remove its entry, because expiring it would renew its timestamp.
             message = new BackplaneMessage(time) { SourceId = source, CacheKey = key, Action = BackplaneMessageAction.EntryRemove };
         }
 

@@ -125,7 +125,8 @@ internal sealed class AllowList : ITypeFilter
     }
 
     /// <summary>
-    /// Searches the type's own assembly and those of the named types, so the result does not depend on which other assemblies are loaded.
+    /// Finds subtypes in the type's own assembly and in those of the configured types, so the result does not depend on which other
+    /// assemblies are loaded.
     /// </summary>
     private IEnumerable<Type> SubtypesOf(Type type) =>
         type.IsSealed ? [] : _assemblies.Append(type.Assembly).SelectMany(assembly => SubtypesIn(assembly)[type]);

@@ -5,7 +5,7 @@ using Akka.Util;
 namespace HyperToken.Serializers;
 
 /// <summary>
-/// Adds the serializer to an actor system, and binds the named types to it. Users name this class in <c>akka.extensions</c>.
+/// Adds the serializer to an actor system, and binds the configured message types to it. Users name this class in <c>akka.extensions</c>.
 /// </summary>
 internal sealed class HyperionExtension : ExtensionIdProvider<HyperionExtension>, IExtension
 {
@@ -30,8 +30,8 @@ internal sealed class HyperionExtension : ExtensionIdProvider<HyperionExtension>
     }
 
     /// <summary>
-    /// Akka.NET applies the serializer that it resolved for a base class to all subclasses, so each subclass needs its own binding. For the
-    /// same reason, subtypes come first.
+    /// Returns the types and their subtypes. Akka.NET applies the serializer that it resolved for a base class to all subclasses, so each
+    /// subclass needs its own binding. For the same reason, subtypes come first.
     /// </summary>
     private static IEnumerable<Type> WithSubtypes(IReadOnlyList<Type> types)
     {

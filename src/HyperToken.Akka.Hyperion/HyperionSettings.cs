@@ -4,7 +4,7 @@ using Akka.Configuration;
 namespace HyperToken.Serializers;
 
 /// <summary>The settings under <c>hypertoken.hyperion</c>.</summary>
-/// <param name="Types">The named types, and those of the named assemblies.</param>
+/// <param name="Types">The types listed in <c>types</c>, and the data types of the listed <c>assemblies</c>.</param>
 /// <param name="Write">Whether this node serializes these types with Hyperion. It can always deserialize them.</param>
 internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool Write)
 {

@@ -33,7 +33,10 @@ internal sealed class MessageStream : MemoryStream
 
     public void Leave() => _depth--;
 
-    /// <summary>Hyperion calls this for each nested collection, so the check stops a list that contains itself.</summary>
+    /// <summary>
+    /// Writes a byte, or throws if the stack is nearly full. Hyperion calls this for each nested collection, so the check stops a list that
+    /// contains itself.
+    /// </summary>
     public override void WriteByte(byte value)
     {
         RuntimeHelpers.EnsureSufficientExecutionStack();
@@ -41,7 +44,7 @@ internal sealed class MessageStream : MemoryStream
     }
 
     /// <summary>
-    /// Writes a length-prefixed value. Each value has its own session, so no other value refers to it and a reader can skip it.
+    /// Writes a length-prefixed value. Each value has its own Hyperion session, so no other value refers to it and a reader can skip it.
     /// </summary>
     public void WriteValue(object? value)
     {

@@ -15,7 +15,9 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>A field that holds its <c>Unset</c> value is written as null, which leaves the reader's field at its default.</summary>
+    /// <summary>
+    /// The serialized fields. A field that holds its <c>Unset</c> value is written as null, which leaves the reader's field at its default.
+    /// </summary>
     private readonly (byte[] Name, FieldInfo Field, object? Unset)[] _fields =
         [.. Named(FieldsOf(type)).Select(each => (each.Name, each.Field, ImmutableArrayWriter.DefaultOf(each.Field.FieldType)))];
 
@@ -63,7 +65,9 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
         field.SetValue(target, value);
     }
 
-    /// <summary>A class and its base class may have fields of the same name, so duplicates get a number.</summary>
+    /// <summary>
+    /// Pairs each field with its serialized name. A class and its base class may have fields of the same name, so duplicates get a number.
+    /// </summary>
     private static IEnumerable<(byte[] Name, FieldInfo Field)> Named(IEnumerable<FieldInfo> fields) => fields
         .GroupBy(NameOf)
         .SelectMany(same => same.Select((field, index) => (Encoding.UTF8.GetBytes(index == 0 ? same.Key : $"{same.Key}.{index}"), field)));

@@ -54,8 +54,8 @@ internal sealed class ReaderFactory(ActorSystem system) : ValueSerializerFactory
                 cause = wrapped.GetBaseException();
             }
 
-            // Hyperion wraps a failure in each collection. That buries the cause, and each throw from a catch block takes more of the
-            // stack.
+            // Throw the root cause, which Hyperion wraps once for each enclosing collection. Throw it outside the catch block, because each
+            // throw from a catch block takes more of the stack.
             throw cause;
         }
     }

@@ -8,7 +8,10 @@ using HyperToken.Topics;
 
 namespace HyperToken.Serializers;
 
-/// <summary>Writes a type under its stable name. Hyperion can replace names only when it reads.</summary>
+/// <summary>
+/// Writes a type under its stable name, an alias that survives renaming the type (see <see cref="StableNames"/>). Hyperion can replace
+/// names only when it reads.
+/// </summary>
 internal sealed partial class StableNameWriter(Type type, string name, ValueSerializer inner) : ValueSerializer
 {
     private const string Core = ", System.Private.CoreLib";

@@ -43,7 +43,9 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
         [typeof(ReadOnlyCollection<>)] = nameof(OfReadOnlyCollection),
     };
 
-    /// <summary>Returns null for other types. The fields of enums and value tuples are public, so those need no layout.</summary>
+    /// <summary>
+    /// Returns a type's layout, or null if it has none. The fields of enums and value tuples are public, so those need no layout.
+    /// </summary>
     public static StandardLayout? Of(Type type)
     {
         if (!type.IsGenericType)
@@ -65,7 +67,10 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
     private static StandardLayout OfPair<TKey, TValue>() => Of<KeyValuePair<TKey, TValue>>(
         ["key", "value"], pair => [pair.Key, pair.Value], fields => new(OrDefault<TKey>(fields[0]), OrDefault<TValue>(fields[1])));
 
-    /// <summary>Earlier releases wrote the whole backing array, including the slots of popped items.</summary>
+    /// <summary>
+    /// Returns the layout of a stack. It reads only <c>_size</c> items, because earlier releases wrote the whole backing array, including
+    /// the slots of popped items.
+    /// </summary>
     private static StandardLayout OfStack<T>() => Of<Stack<T>>(
         ["_array", "_size", "_version"],
         stack => [stack.Reverse().ToArray(), stack.Count, 0],
@@ -87,8 +92,8 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
     }
 
     /// <summary>
-    /// A small number is stored in the first field. Otherwise the first field holds the sign, and the second the magnitude, lowest word
-    /// first.
+    /// Splits a number into two fields. A small number is stored in the first field. Otherwise the first field holds the sign, and the
+    /// second the magnitude, lowest word first.
     /// </summary>
     private static object?[] SplitNumber(BigInteger number)
     {

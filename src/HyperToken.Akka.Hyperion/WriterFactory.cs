@@ -31,7 +31,10 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
         return typeMapping.GetOrAdd(type, WriterOf, serializer);
     }
 
-    /// <summary>Fails only when a value is written: Hyperion also asks for the writers of types that are merely declared.</summary>
+    /// <summary>
+    /// Returns the writer for a rejected type. It throws only when a value is written, because Hyperion also asks for the writers of types
+    /// that are merely declared.
+    /// </summary>
     private static Substitute Refusing(string type) => new(_ => throw AllowList.Refusal(type));
 
     private static Array ToArray(ICollection items, Type element)

@@ -3,7 +3,10 @@ using HyperToken.Topics;
 
 namespace HyperToken.SignalR;
 
-/// <summary>Carries the envelopes of one hub. One actor receives them, registered under a name for each target of this node.</summary>
+/// <summary>
+/// Carries each <see cref="Envelope"/> of one hub between nodes. One actor receives them all. It is registered under one name for each
+/// <see cref="Target"/> on this node, such as a connection, a group or a user.
+/// </summary>
 internal sealed class Backplane(ActorSystem system, ITopics topics, Type hub) : IDisposable
 {
     private static readonly SendOptions ToOthers = new() { SkipsThisNode = true, Sender = ActorRefs.Nobody };
@@ -14,7 +17,7 @@ internal sealed class Backplane(ActorSystem system, ITopics topics, Type hub) : 
     /// <param name="receive">Gets one message at a time, in the order in which each node has sent them. It must not throw.</param>
     public void Start(Action<object> receive) => _inbox = system.ActorOf(Props.Create(() => new Inbox(receive)).WithDeploy(Deploy.Local));
 
-    /// <summary>The task completes when the other nodes route the target's messages to this node.</summary>
+    /// <summary>Registers a target. The task completes when the other nodes route the target's messages to this node.</summary>
     public Task RegisterAsync(string target) => topics.RegisterAsync(_prefix + target, _inbox);
 
     public Task UnregisterAsync(string target) => topics.UnregisterAsync(_prefix + target, _inbox);

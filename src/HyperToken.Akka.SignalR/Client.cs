@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.SignalR;
 
-/// <summary>A connection of this node. Other nodes do not wait for it, so it is closed when it falls too far behind.</summary>
+/// <summary>A SignalR connection to this node. Other nodes do not wait for it, so it is closed when it falls too far behind.</summary>
 internal sealed class Client(HubConnectionContext connection, ILogger log)
 {
     public const int MaxBacklogBytes = 32 << 20;
@@ -16,7 +16,7 @@ internal sealed class Client(HubConnectionContext connection, ILogger log)
 
     public HubConnectionContext Connection => connection;
 
-    /// <summary>The targets that the connection belongs to. The lock of <see cref="ClientTable"/> guards them.</summary>
+    /// <summary>The <see cref="Target"/> names that address this connection. The lock of <see cref="ClientTable"/> guards them.</summary>
     public HashSet<string> Targets { get; } = [];
 
     /// <summary>Writes a message after all earlier ones. SignalR itself logs a failed write, and closes the connection.</summary>

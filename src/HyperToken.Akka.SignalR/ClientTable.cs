@@ -3,14 +3,17 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace HyperToken.SignalR;
 
-/// <summary>This node's connections by target. A target is registered with the backplane for as long as it has a connection.</summary>
+/// <summary>
+/// This node's connections by <see cref="Target"/>, such as a group or a user. A target is registered with the backplane for as long as it
+/// has a connection.
+/// </summary>
 internal sealed class ClientTable(Backplane backplane)
 {
     /// <summary>Keeps the registrations in the order of the changes. Readers need no lock.</summary>
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<string, Receivers> _byTarget = new();
 
-    /// <summary>Returns the client of a connection's target, or null if this node does not have it.</summary>
+    /// <summary>Returns the client for a <see cref="Target.Connection"/> name, or null if this node does not have it.</summary>
     public Client? Find(string connection) => _byTarget.GetValueOrDefault(connection)?.Clients.FirstOrDefault().Value;
 
     public Task AddAsync(Client client)
@@ -27,7 +30,9 @@ internal sealed class ClientTable(Backplane backplane)
             return Task.WhenAll(client.Targets.ToArray().Select(target => Remove(client, target)));
     }
 
-    /// <summary>After a join, the task completes when all nodes send the group's messages here.</summary>
+    /// <summary>
+    /// Adds a client to a group, or removes it. After a join, the task completes when all nodes send the group's messages here.
+    /// </summary>
     public Task ChangeGroupAsync(EnvelopeKind change, Client client, string group)
     {
         lock (_lock)
@@ -73,7 +78,7 @@ internal sealed class ClientTable(Backplane backplane)
 
     private sealed class Receivers
     {
-        /// <summary>Most targets have one connection.</summary>
+        /// <summary>The clients by connection id. The capacity is 1, because most targets have one connection.</summary>
         public ConcurrentDictionary<string, Client> Clients { get; } = new(concurrencyLevel: 1, capacity: 1);
 
         public Task? Registered { get; set; }

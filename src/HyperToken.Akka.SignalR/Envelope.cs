@@ -3,10 +3,10 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace HyperToken.SignalR;
 
-/// <summary>The numeric values are part of the wire format.</summary>
+/// <summary>The purpose of an <see cref="Envelope"/>. The numeric values are part of the wire format.</summary>
 internal enum EnvelopeKind : byte
 {
-    /// <summary>A message for the target's connections.</summary>
+    /// <summary>A message for the connections that a <see cref="Target"/> names, such as those of a group.</summary>
     Send = 1,
 
     /// <summary>A request to invoke a client method that returns a result.</summary>
@@ -49,7 +49,7 @@ internal sealed record Envelope(EnvelopeKind Kind, string Target)
     /// <summary>The hub message in each hub protocol, ready to be written to a client.</summary>
     public IReadOnlyList<SerializedMessage> Serialized { get; init; } = [];
 
-    /// <summary>Throws if the envelope is malformed.</summary>
+    /// <summary>Parses an envelope. Throws if it is malformed.</summary>
     public static Envelope Read(byte[] bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes), Encoding.UTF8);

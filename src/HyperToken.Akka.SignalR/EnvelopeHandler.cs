@@ -4,7 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.SignalR;
 
-/// <summary>Handles a hub's envelopes from other nodes. It never waits, because one slow client would delay all other clients.</summary>
+/// <summary>
+/// Handles each <see cref="Envelope"/> that a hub receives from other nodes. It never waits, because one slow client would delay all other
+/// clients.
+/// </summary>
 internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, PendingCalls calls, IHubProtocol[] protocols, ILogger log)
 {
     public const string Disconnected = "Connection disconnected.";

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace HyperToken.SignalR;
 
-/// <summary>The instruments of the backplane. <c>AddMeter("HyperToken")</c> exports them with the others.</summary>
+/// <summary>The instruments of the backplane. <c>AddMeter("HyperToken")</c> exports them with HyperToken's other metrics.</summary>
 internal static class HubMetrics
 {
     private static readonly Meter Meter = new("HyperToken");

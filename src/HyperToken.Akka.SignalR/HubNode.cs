@@ -31,7 +31,10 @@ internal sealed class HubNode : IDisposable
     public Task DisconnectAsync(HubConnectionContext connection) =>
         _clients.Find(Target.Connection(connection.ConnectionId)) is { } client ? _clients.RemoveAsync(client) : Task.CompletedTask;
 
-    /// <summary>The task completes when the local connections and the backplane have accepted the message.</summary>
+    /// <summary>
+    /// Sends a message to the connections of each <see cref="Target"/>, on all nodes. The task completes when the local connections and the
+    /// backplane have accepted the message.
+    /// </summary>
     public Task SendAsync(string[] targets, string method, object?[] args, IReadOnlyList<string> excluded, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested)
@@ -54,7 +57,9 @@ internal sealed class HubNode : IDisposable
         return Task.WhenAll(steps).WaitAsync(cancellation);
     }
 
-    /// <summary>A connection that does not exist is not an error, as in SignalR without a backplane.</summary>
+    /// <summary>
+    /// Adds a connection to a group, or removes it. An unknown connection is not an error, as in SignalR without a backplane.
+    /// </summary>
     public async Task ChangeGroupAsync(EnvelopeKind change, string connectionId, string group, CancellationToken cancellation)
     {
         var target = Target.Connection(connectionId);
@@ -68,7 +73,9 @@ internal sealed class HubNode : IDisposable
         await RequestAsync(new Envelope(change, target) { Group = group }, call, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The exceptions and their messages match those of SignalR's Redis backplane.</summary>
+    /// <summary>
+    /// Invokes a client method and returns its result. The exceptions and their messages match those of SignalR's Redis backplane.
+    /// </summary>
     public async Task<T> InvokeAsync<T>(string connectionId, string method, object?[] args, CancellationToken cancellation)
     {
         var target = Target.Connection(connectionId);
@@ -102,7 +109,10 @@ internal sealed class HubNode : IDisposable
         call.Fail(EnvelopeHandler.Disconnected);
     }
 
-    /// <summary>Waits until a request is answered, or its connection is gone. Returns false if no node has had the connection.</summary>
+    /// <summary>
+    /// Sends a request, and waits until it is answered or its connection is gone. Returns false if no node had the connection when the
+    /// request was sent.
+    /// </summary>
     private async Task<bool> RequestAsync(Envelope request, PendingCalls.Call call, CancellationToken cancellation)
     {
         await _replyTargetRegistered.WaitAsync(cancellation).ConfigureAwait(false);
@@ -130,7 +140,9 @@ internal sealed class HubNode : IDisposable
         }
     }
 
-    /// <summary>The message keeps these bytes, so this node's connections need no second serialization.</summary>
+    /// <summary>
+    /// Serializes a message in each hub protocol. The message caches these bytes, so this node's connections need no second serialization.
+    /// </summary>
     private SerializedMessage[] Serialize(SerializedHubMessage message) =>
         Array.ConvertAll(_protocols, protocol => new SerializedMessage(protocol.Name, message.GetSerializedMessage(protocol)));
 }

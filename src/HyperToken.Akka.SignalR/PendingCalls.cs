@@ -13,7 +13,7 @@ internal sealed class PendingCalls
     /// <summary>Returns an id that is unique among all nodes, and that no client can guess.</summary>
     public static string NewId() => $"{Guid.NewGuid():N}";
 
-    /// <summary>Dispose the call when nobody waits for it any more.</summary>
+    /// <summary>Registers a pending call. Dispose it when nobody waits for it any more.</summary>
     public Call Open(string id, string connectionId, Type resultType) => _calls[id] = new Call(this, id, connectionId, resultType);
 
     public Call? Find(string id) => _calls.GetValueOrDefault(id);

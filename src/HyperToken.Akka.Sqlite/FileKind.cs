@@ -16,18 +16,18 @@ internal sealed record FileKind(
     /// <summary>How long to wait for a lock, whose holder may be about to exit.</summary>
     public const int LockTimeoutSeconds = 5;
 
-    /// <summary>The application id spells "HTcl".</summary>
+    /// <summary>A file of claims. The application id spells "HTcl".</summary>
     public static readonly FileKind Claims = new(
         "file of claims", 0x4854636C, Format: 1, "Replace it by a copy, or name another file: other peers have the claims, too.",
         (message, cause) => cause is null ? new ClaimFileException(message) : new ClaimFileException(message, cause));
 
-    /// <summary>The application id spells "HTlg".</summary>
+    /// <summary>A log file. The application id spells "HTlg".</summary>
     public static readonly FileKind Log = new(
         "log file", 0x48546C67, Format: 1,
         "Stop the peer, move the file away with its -wal file, and start again: the peer fetches the messages that other peers retain.",
         (message, cause) => new LogFileException(message, cause));
 
-    /// <summary>The statements that mark a new file.</summary>
+    /// <summary>The statements that write the application id and the format version into a new file.</summary>
     public string MarkerSql => $"PRAGMA application_id = {ApplicationId}; PRAGMA user_version = {Format};";
 
     /// <summary>Returns true for an empty file and false for one of this kind. Throws for any other.</summary>

@@ -6,8 +6,8 @@ using HyperToken.Simulation.Results;
 namespace HyperToken.Simulation;
 
 /// <summary>
-/// Runs several simulations and formats their results as a table. It corresponds to runSimulationBatch and
-/// formatResultsTable of the original design.
+/// Runs several simulations and formats their results as a table. It corresponds to runSimulationBatch and formatResultsTable of the
+/// original design (docs/explanation/original-design.md).
 /// </summary>
 public static class SimulationBatch
 {

@@ -4,8 +4,9 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// The <see cref="StreamHead.End"/> of the streams in a log file. An earlier version changes heads without updating this table, so a row is
-/// valid only while the head has the same last sequence number.
+/// Stores whether and how each stream in a log file has ended (<see cref="StreamHead.End"/>). An earlier release changes a stream's head,
+/// its row in <see cref="HeadTable"/>, without updating this table, so a row is valid only while the head has the same last sequence
+/// number.
 /// </summary>
 /// <param name="sql">The file.</param>
 /// <param name="onDamage">Called with a description of each damaged row.</param>
@@ -48,7 +49,7 @@ internal sealed class EndTable(Statements sql, Action<string> onDamage)
 
     public void Remove(StreamId stream) => sql["DELETE FROM stream_ends WHERE stream = ?"].With(stream).Run();
 
-    /// <summary>Removes the rows of streams that an earlier version has forgotten.</summary>
+    /// <summary>Removes the rows of streams that an earlier release has deleted from <see cref="HeadTable"/>.</summary>
     public void RemoveOrphans() => sql["DELETE FROM stream_ends WHERE stream NOT IN (SELECT stream FROM heads)"].Run();
 
     private static long ChecksumOf(StreamId stream, ulong last, StreamEnd end) =>

@@ -4,20 +4,26 @@ namespace HyperToken.Sqlite;
 
 /// <summary>
 /// Measures the ages of entries in running time: the time for which peers have had the file open. The dates of entries and the wall clock
-/// can both be wrong by days. A few hundred marks map running times to entry ids, so most commits write nothing for this.
+/// can both be wrong by days. A few hundred marks (<see cref="AgeMark"/>) map running times to entry ids, so most commits write nothing for
+/// this.
 /// </summary>
 internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, TimeSpan keepFor)
 {
-    /// <summary>An entry may outlast <c>keep-for</c> by up to <c>keep-for</c> divided by this number.</summary>
+    /// <summary>
+    /// The number of marks per retention period (<c>keep-for</c>). An entry may expire late by the interval between two marks.
+    /// </summary>
     private const int MarksPerKeepFor = 256;
 
     /// <summary>Each start adds a mark too, up to this limit.</summary>
     private const int MaxMarks = 2 * MarksPerKeepFor;
 
-    /// <summary>The log writes at least once a minute, so a longer step is a jump of the clock or a pause.</summary>
+    /// <summary>
+    /// The most running time that one write adds. The log writes at least once a minute, so a longer step is a jump of the clock or a
+    /// pause.
+    /// </summary>
     private static readonly TimeSpan MaxStep = TimeSpan.FromMinutes(2);
 
-    /// <summary>A restart loses up to this much running time, which only makes entries stay longer.</summary>
+    /// <summary>The interval between saves. A restart loses up to this much running time, which only makes entries stay longer.</summary>
     private readonly TimeSpan _saveEvery = TimeSpan.FromSeconds(Math.Clamp(keepFor.TotalSeconds / MarksPerKeepFor, 1, 10));
     private List<AgeMark> _marks = [];
     private Instant? _lastWrite;
@@ -33,7 +39,10 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
         _marks.RemoveAll(mark => entries.ReadChecksum(mark.LastId) != mark.Checksum);
     }
 
-    /// <summary>Call it before a transaction changes entries, so that the marks name only committed rows.</summary>
+    /// <summary>
+    /// Advances the running time, and adds a mark if one is due. Call it before a transaction changes entries, so that the marks name only
+    /// committed rows.
+    /// </summary>
     public void Advance(Instant now)
     {
         var isFirst = _lastWrite is null;

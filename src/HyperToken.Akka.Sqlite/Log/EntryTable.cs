@@ -5,7 +5,8 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// The entries of a log file. New rows go to the end of the table, and there is only one index, so that a commit writes few pages.
+/// Stores the messages of a log file, one <see cref="LogEntry"/> per row. New rows go to the end of the table, and there is only one index,
+/// so that a commit writes few pages.
 /// </summary>
 /// <param name="sql">The file.</param>
 /// <param name="onDamage">Called with a description of each damaged row.</param>
@@ -104,7 +105,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         _ends[entry.Stream] = Math.Max(end, entry.Last);
         if (entry.First <= end)
         {
-            // Read leaves out damaged rows, so they are replaced.
+            // Skip an entry that is stored already. Read leaves out damaged rows, so those are replaced.
             if (Read(entry.Stream, entry.Last, bytes: 1) is [var next] && next.First <= entry.First)
                 return;
 

@@ -7,7 +7,7 @@ namespace HyperToken.Sqlite;
 /// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class FactTable(Statements sql, Action<string> onDamage)
 {
-    /// <summary>1 once a cursor has been evicted from a full table.</summary>
+    /// <summary>The name of the fact that is 1 once a cursor has been evicted from a full table.</summary>
     public const string DroppedCursor = "dropped_cursor";
 
     public const string Schema = """

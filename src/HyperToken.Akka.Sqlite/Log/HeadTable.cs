@@ -4,7 +4,7 @@ using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>The heads of the streams in a log file.</summary>
+/// <summary>Stores the head of each stream in a log file: its publisher, latest sequence number and other metadata.</summary>
 /// <param name="sql">The file.</param>
 /// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class HeadTable(Statements sql, Action<string> onDamage)

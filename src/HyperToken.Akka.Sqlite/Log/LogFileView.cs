@@ -24,7 +24,7 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
     private readonly string _path = Path.GetFullPath(path);
     private readonly Instant _since = Instant.Zero + (since - DateTimeOffset.UnixEpoch);
 
-    // Entries overlap when a pack also arrives as single messages.
+    // Recent messages, to skip duplicates. Entries overlap when a pack also arrives as single messages.
     private readonly HashSet<(StreamId, ulong)> _recent = [];
     private readonly Queue<(StreamId, ulong)> _recentInOrder = [];
 

@@ -25,7 +25,10 @@ internal sealed class LogTables
     private readonly EntryAges _ages;
     private readonly Retention _retention;
 
-    /// <summary>An older file gets the added tables only with its first commit, so that it can be opened on a full disk.</summary>
+    /// <summary>
+    /// Whether the file has the tables of <see cref="AddedSchema"/>. An older file gets them only with its first commit, so that it can be
+    /// opened on a full disk.
+    /// </summary>
     private bool _hasAddedTables;
     private bool _hasCommitted;
 
@@ -68,7 +71,7 @@ internal sealed class LogTables
     public IReadOnlyList<(MemberCursorKey, byte[])> ReadAllCursors() =>
         [.. Cursors.ReadAll(), .. _hasAddedTables ? _memberCursors.ReadAll() : []];
 
-    /// <summary>Commits a batch, and removes at most <paramref name="stepBytes"/> more than it adds.</summary>
+    /// <summary>Commits a batch, and evicts old entries: at most <paramref name="stepBytes"/> more than the batch adds.</summary>
     public void Commit(LogBatch batch, Instant now, long stepBytes)
     {
         if (!_hasCommitted)
@@ -146,7 +149,7 @@ internal sealed class LogTables
         }
     }
 
-    /// <summary>Returns a description of each limit that has evicted a cursor.</summary>
+    /// <summary>Saves the cursors of a batch. Returns a description of each limit that has evicted a cursor.</summary>
     private HashSet<string> SaveCursors(LogBatch batch, Instant now)
     {
         var limits = new HashSet<string>();

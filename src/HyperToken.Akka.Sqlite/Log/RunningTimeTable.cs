@@ -18,7 +18,10 @@ internal sealed class RunningTimeTable(Statements sql, Action<string> onDamage)
 
     private const int MarkBytes = 3 * sizeof(long);
 
-    /// <summary>Returns zero and no marks if the row is missing or damaged.</summary>
+    /// <summary>
+    /// Returns how long peers have had the file open, and each <see cref="AgeMark"/>. Returns zero and no marks if the row is missing or
+    /// damaged.
+    /// </summary>
     public (TimeSpan Running, List<AgeMark> Marks) Read()
     {
         using var rows = sql["SELECT micros, marks, checksum FROM running_time"].Read();

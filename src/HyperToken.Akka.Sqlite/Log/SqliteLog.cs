@@ -88,7 +88,7 @@ internal sealed class SqliteLog : ILogStore
 
     private void Prepare(LogSettings settings)
     {
-        // The file is incomplete until a rescue has ended, so this comes before the first read.
+        // The file is incomplete while WalRescue is moving pages into it, so finish the rescue before the first read.
         if (WalRescue.HasBegun(Connection.DataSource))
         {
             _lock ??= new WriterLock(Connection);
@@ -131,7 +131,7 @@ internal sealed class SqliteLog : ILogStore
 
     private T Use<T>(Func<T> work)
     {
-        // Reads check too, because they prove to publishers that a message is on this disk.
+        // Check that the file still exists even for a read, because reads prove to publishers that a message is on this disk.
         _lock!.CheckFile();
         try
         {

@@ -41,7 +41,7 @@ internal sealed record ObjectLayout(bool IsImmutable, Action<IReferenceVisitor, 
 
     private static ObjectLayout Read(Type type)
     {
-        // Objects without fields are markers, which are compared by reference.
+        // Objects without fields are sentinels, which are compared by reference.
         if (Immutable.Contains(type) || (!type.IsArray && !FieldsOf(type).Any()))
             return new ObjectLayout(IsImmutable: true, VisitAll: null);
         if (IsHashedByAddress(type))

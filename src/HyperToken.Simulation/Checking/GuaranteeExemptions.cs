@@ -39,7 +39,10 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         return HasRestartedWithoutCursor;
     }
 
-    /// <summary>Whether a node that keeps the cursor has run undisturbed since before the last process of the subscription ended.</summary>
+    /// <summary>
+    /// Whether the next process must find a cursor, because a node that keeps it has run undisturbed since before the last process of the
+    /// subscription ended.
+    /// </summary>
     public bool MustFindCursor(List<SubscriptionRun> runs, ProcessHistory next, Instant at)
     {
         if (kind == SubscriptionKind.Named)
@@ -124,7 +127,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         if (publisher.File is not null)
             return Exemption.FileLost;
 
-        // A witness has followed the publisher for this subscription, and can still report its end.
+        // A witness is a process that has run this subscription in sync with the publisher, and can still report the publisher's end.
         var hasWitness = runs.Exists(run => run.Process != publisher && run.Process.IsRunningOrHasFile
             && history.HaveSyncedAfter(run.Process, publisher, Instant.Max(followedSince, run.At)));
         if (!hasWitness || _freshStarts.Skip(1).Any(freshStart => freshStart.At > followedSince))

@@ -3,7 +3,7 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Checking;
 
 /// <summary>The externally observable history of one process of a node.</summary>
-/// <param name="name">The name of the process in findings.</param>
+/// <param name="name">The name of the process in reports of violations.</param>
 /// <param name="node">The name of its node, which stays the same across restarts.</param>
 /// <param name="startedAt">The time of its start.</param>
 /// <param name="file">Its log file, or null.</param>

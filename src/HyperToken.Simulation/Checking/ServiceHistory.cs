@@ -97,7 +97,7 @@ internal enum Exemption
     /// <summary>A publisher without a file crashed before its last messages had left it.</summary>
     InFlightAtCrash,
 
-    /// <summary>All nodes that knew of a message are gone, and no survivor had followed its publisher for this subscription.</summary>
+    /// <summary>All nodes that knew of a message are gone, and no survivor had been tracking its publisher for this subscription.</summary>
     UnknownPublisher,
 
     /// <summary>Only a file that was lost had the message.</summary>

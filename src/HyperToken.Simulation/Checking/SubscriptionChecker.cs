@@ -19,7 +19,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public const string GracefulShutdown = "an orderly stop repeats nothing";
     public const string FewMarks = "marks cover a few seconds";
 
-    /// <summary>An upper bound on the duration of a subscription's lease.</summary>
+    /// <summary>
+    /// An upper bound on the time that a lease covers. A lease is the range of messages that a subscription may deliver before it saves its
+    /// cursor again.
+    /// </summary>
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(6);
 
     private readonly Queue<Instant> _recent = [];

@@ -29,7 +29,9 @@ internal sealed class ClaimLog
     private readonly Instant[] _contradictedAt;
     private readonly Instant[][] _announcedAt;
 
-    /// <summary>The contradicting claims. An entry is null if no keeper accepted the claim.</summary>
+    /// <summary>
+    /// The contradicting claims: second claims for the same keys, by other authors. An entry is null if no keeper accepted the claim.
+    /// </summary>
     private readonly Claim?[] _secondClaims;
 
     public ClaimLog(SimulationOptions options)

@@ -6,8 +6,9 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Claims;
 
 /// <summary>
-/// Runs the claim phase. Random peers make claims, and then time passes, with churn. Next, some claims are contradicted. Finally, other
-/// random peers search for each claim. With a partition, a claim and its contradiction are made on opposite sides while it lasts.
+/// Runs the claim phase. Random peers make claims, and then time passes, with churn. Next, some claims are contradicted: another author
+/// claims the same key. Finally, other random peers search for each claim. With a partition, a claim and its contradiction are made on
+/// opposite sides while it lasts.
 /// </summary>
 internal sealed class ClaimPhase
 {

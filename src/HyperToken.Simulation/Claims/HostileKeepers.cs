@@ -15,7 +15,7 @@ internal sealed class HostileKeepers
     private readonly Contact[][] _byKey;
     private readonly int _perKey;
 
-    /// <summary>Moves the last peers of the network next to the keys.</summary>
+    /// <summary>Gives the last peers in <paramref name="contacts"/> new ids, next to the keys of the claims.</summary>
     public HostileKeepers(SimulationOptions options, Contact[] contacts)
     {
         _perKey = options.HostileKeepers;

@@ -3,8 +3,8 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Engine;
 
 /// <summary>
-/// Derives random-looking numbers from their arguments alone (the chained finaliser of SplitMix64). The value drawn for a
-/// link or a frame is therefore the same, in whichever order it is requested. Integers only.
+/// Derives random-looking numbers from their arguments alone (the chained finaliser of SplitMix64). The value drawn for a link or a frame
+/// is therefore the same, in whichever order it is requested. It uses only integer arithmetic, so all machines agree.
 /// </summary>
 internal static class Draw
 {

@@ -4,12 +4,12 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Engine;
 
 /// <summary>
-/// The events from one worker's peers to another's, grouped by time window. The sending worker writes while it processes a
-/// window. The receiver takes its events between two windows, when all workers are paused.
+/// The events from the peers of one <see cref="Worker"/> to those of another, grouped by time window. The sending worker writes while it
+/// processes a window. The receiver takes its events between two windows, when all workers are paused.
 /// </summary>
 internal sealed class EventCalendar
 {
-    // Frames arrive within the ring. Later events are mostly timers, and few.
+    // The number of upcoming windows in the ring buffer. Frames arrive within these. Later events are mostly timers, and few.
     private const int Ring = 4096;
 
     // The last chunk of each window. It leads to the earlier ones.

@@ -5,8 +5,8 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Engine;
 
 /// <summary>
-/// Advances the workers through virtual time, one window after another. No frame arrives in the window in which it was sent, so
-/// the workers are independent within a window. Between windows they pause, and the simulation evaluates the state.
+/// Advances each <see cref="Worker"/> through virtual time, in short steps called windows. No frame arrives in the window in which it was
+/// sent, so the workers are independent within a window. Between windows they pause, and the simulation evaluates the state.
 /// </summary>
 internal sealed class EventLoop
 {

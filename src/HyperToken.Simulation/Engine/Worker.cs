@@ -5,7 +5,7 @@ using HyperToken.Simulation.Peers;
 
 namespace HyperToken.Simulation.Engine;
 
-/// <summary>Processes the events of its share of the peers, window by window.</summary>
+/// <summary>Processes the events of its share of the peers, one window (a time step of the <see cref="EventLoop"/>) at a time.</summary>
 internal sealed class Worker
 {
     private readonly ChunkPool _pool = new();

@@ -24,7 +24,10 @@ internal static class RoleCount
             loads.Sum() == 0 ? null : loads.Max() / loads.Average());
     }
 
-    /// <summary>Returns the share of the live supernodes that have slow lines, or null if there is no supernode.</summary>
+    /// <summary>
+    /// Returns the share of the live supernodes that have low bandwidth (the <c>slowLines</c> setting of the run), or null if there is no
+    /// supernode.
+    /// </summary>
     public static double? SlowShare(SimulationWorld world) =>
         world.Alive.Where(IsSupernode).Average(peer => (double?)(world.Links.HasSlowLine(peer.Index) ? 1 : 0));
 

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Simulation.Measures;
 
-/// <summary>Broadcast and digest frames, as counted by one worker.</summary>
+/// <summary>Broadcast and digest frames, as counted by one worker thread of the simulation.</summary>
 internal sealed class Traffic
 {
     private static readonly int Kinds = (int)Enum.GetValues<FrameKind>().Max() + 1;

@@ -80,7 +80,9 @@ internal sealed class RegionDistribution : ILatencyDistribution
         return Math.Max(1_000, (middle * 9 / 10) + Draw.Below(bits, (middle / 5) + 1));
     }
 
-    /// <summary>Uses a loop, because LINQ would box each of the millions of numbers in a measured matrix.</summary>
+    /// <summary>
+    /// Returns the lowest latency. Uses a loop, because LINQ would box each of the millions of numbers in a measured matrix.
+    /// </summary>
     private static int Shortest(int[,] micros)
     {
         var shortest = int.MaxValue;

@@ -13,7 +13,7 @@ internal sealed class Quantiles
     private static readonly double[] Shares =
         [.. Enumerable.Range(0, (1 << Bits) + 1).Select(step => Math.Clamp(step, 0.5, (1 << Bits) - 0.5) / (1 << Bits))];
 
-    // These take longer to compute than a small network takes to simulate.
+    // Cached, because these quantiles take longer to compute than a small network takes to simulate.
     private static readonly Lazy<double[]> StandardNormal = new(() => [.. Shares.Select(Normal)]);
 
     private readonly long[] _table;

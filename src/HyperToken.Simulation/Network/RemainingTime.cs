@@ -3,8 +3,8 @@ using HyperToken.Simulation.Engine;
 namespace HyperToken.Simulation.Network;
 
 /// <summary>
-/// The remaining time of a session that is observed at a random moment. Long sessions are observed more often than short ones,
-/// and the moment may be anywhere within them. Integers only.
+/// The remaining time of a session (a peer's uptime under churn) that is observed at a random moment. Long sessions are observed more often
+/// than short ones, and the moment may be anywhere within them. It uses only integer arithmetic, so all machines agree.
 /// </summary>
 internal sealed class RemainingTime
 {
@@ -18,7 +18,7 @@ internal sealed class RemainingTime
         var end = 0L;
         for (var i = 0; i < _ends.Length; i++)
         {
-            // Each entry stands for the middle of its share.
+            // Sample the middle of each of the equally likely ranges of session lengths.
             end += Math.Max(1, sessions.At(((2UL * (ulong)i) + 1) << (63 - SessionBits)));
             _ends[i] = end;
         }

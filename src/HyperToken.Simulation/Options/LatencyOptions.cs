@@ -3,7 +3,7 @@ namespace HyperToken.Simulation.Options;
 /// <summary>The distribution of the time that a frame travels between two peers.</summary>
 public abstract record LatencyOptions
 {
-    /// <summary>The distribution of the original design: uniform from 10 to 100 ms.</summary>
+    /// <summary>The default distribution: uniform from 10 to 100 ms.</summary>
     public static readonly LatencyOptions Default = new UniformLatency(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(100));
 
     private protected LatencyOptions()

@@ -28,8 +28,8 @@ public sealed record SimulationOptions
     public BroadcastPlan? Plan { get; init; }
 
     /// <summary>
-    /// How the network is built. By default, the protocol builds networks of up to <see cref="MaxPeersByProtocol"/> peers, and
-    /// larger ones start warm.
+    /// How the network is built. By default, the protocol builds networks of up to <see cref="MaxPeersByProtocol"/> peers, and larger ones
+    /// start with generated routing tables (<see cref="NetworkBuild.Warm"/>).
     /// </summary>
     public NetworkBuild? Build { get; init; }
 
@@ -125,7 +125,7 @@ public sealed record SimulationOptions
 
     /// <summary>
     /// The number of regions over which the peers are spread at random, 2 to 64, or null. With a latency matrix, the regions are its first
-    /// places. Each peer knows its region.
+    /// rows. Each peer knows its region.
     /// </summary>
     public int? Regions { get; init; }
 
@@ -169,13 +169,13 @@ public sealed record SimulationOptions
     public TimeSpan ClaimTime { get; init; }
 
     /// <summary>
-    /// The number of claims that are contradicted before the searches, 0 to <see cref="Claims"/>. In a partition, both claims are made
-    /// while it lasts, one on each side.
+    /// The number of claims whose key a second author also claims before the searches, 0 to <see cref="Claims"/>. In a partition, both
+    /// claims are made while it lasts, one on each side.
     /// </summary>
     public int SecondClaims { get; init; }
 
     /// <summary>
-    /// The number of hostile peers that sit next to the key of each claim, 0 to 200. They are part of <see cref="Peers"/>.
+    /// The number of hostile peers whose ids are next to the key of each claim, 0 to 200. They are part of <see cref="Peers"/>.
     /// </summary>
     public int HostileKeepers { get; init; }
 

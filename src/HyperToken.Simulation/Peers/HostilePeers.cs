@@ -29,7 +29,7 @@ internal sealed class HostilePeers
         _closest = new Lazy<ClosestPeers>(() => new ClosestPeers(_contacts.Keys));
     }
 
-    /// <summary>Creates a peer's contact record. Addresses matter only if the hostile peers share a network.</summary>
+    /// <summary>Creates a peer's contact record. Addresses matter only if the hostile peers share a subnet.</summary>
     public Contact CreateContact(int peer, PeerId id)
     {
         var contact = !_conduct.HasFlag(HostileConduct.Crowd) ? new Contact(id)

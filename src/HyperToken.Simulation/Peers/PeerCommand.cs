@@ -12,7 +12,7 @@ internal abstract record PeerCommand
 
     /// <summary>Continues with another routing table and empty caches. Links stay open.</summary>
     /// <param name="Table">The new routing table.</param>
-    /// <param name="Since">The supposed start time of the peer, at most a few seconds ago.</param>
+    /// <param name="Since">The backdated start time of the peer, at most a few seconds ago.</param>
     internal sealed record Reload(NeighbourSnapshot Table, Instant Since) : PeerCommand;
 
     /// <summary>Runs a maintenance round.</summary>

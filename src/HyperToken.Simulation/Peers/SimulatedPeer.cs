@@ -15,7 +15,7 @@ namespace HyperToken.Simulation.Peers;
 /// </summary>
 internal sealed class SimulatedPeer : IPeerOutput
 {
-    /// <summary>Simulated publishers wait as long as it takes, so that no broadcast is refused.</summary>
+    /// <summary>Settings under which publishers wait as long as it takes, so that no broadcast is refused.</summary>
     private static readonly PublishSettings BackPressured = new PublishSettings().ForPatient();
 
     private readonly SimulationWorld _world;
@@ -78,7 +78,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     public int? LinksCountedAt(Instant now) => _network.LinksCountedAt(now);
 
     /// <summary>Starts a peer as if it had been in the network for some time.</summary>
-    /// <param name="since">The supposed start time, at most a few seconds ago.</param>
+    /// <param name="since">The backdated start time, at most a few seconds ago.</param>
     /// <param name="now">The current time. Everything that was due before it is done now.</param>
     /// <param name="table">The peer's routing table.</param>
     public void StartWarm(Instant since, Instant now, NeighbourSnapshot table)
@@ -321,7 +321,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         return true;
     }
 
-    /// <summary>Publishes waiting broadcasts as the gate lets them through, as a live peer does.</summary>
+    /// <summary>Publishes waiting broadcasts as far as flow control allows, as a live peer does.</summary>
     private void PublishWaiting(Instant now)
     {
         while (_gate is { Waiting: > 0 } && _gate.TryRelease(Load, out var number))

@@ -5,10 +5,13 @@ using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports;
 
-/// <summary>Compares measured results with those that the original design expects, and explains the differences.</summary>
+/// <summary>
+/// Compares measured results with those that the original design (docs/explanation/original-design.md) expects, and explains the
+/// differences.
+/// </summary>
 internal static class ExpectationTable
 {
-    /// <summary>The relative difference that "about" still covers.</summary>
+    /// <summary>The relative difference up to which a result counts as matching the estimate.</summary>
     private const double Tolerance = 0.2;
 
     /// <param name="results">Results of networks that the expectations apply to; see <see cref="DesignEstimate.Covers"/>.</param>

@@ -7,7 +7,9 @@ using static System.Net.WebUtility;
 
 namespace HyperToken.Simulation.Reports;
 
-/// <summary>Writes a batch as a self-contained web page without scripts, so that it can be emailed and archived.</summary>
+/// <summary>
+/// Writes the results of a batch of simulations as a self-contained web page without scripts, so that it can be emailed and archived.
+/// </summary>
 /// <param name="Title">The description of the scenario, or null without a scenario.</param>
 /// <param name="Command">The command that reproduces the runs.</param>
 /// <param name="Version">The version of the program.</param>
@@ -97,7 +99,7 @@ public sealed record HtmlReport(string? Title, string Command, string Version)
         _ => $"{string.Join(", ", values[..^1])} or {values[^1]}",
     };
 
-    /// <summary>Excel reads UTF-8 only after a byte-order mark.</summary>
+    /// <summary>Returns a download link that embeds a CSV file, with the byte-order mark that Excel needs to read UTF-8.</summary>
     private static string Download(string name, string csv, string label) =>
         $"<a download=\"{name}\" href=\"{DataUrl("text/csv", $"\uFEFF{csv}")}\">{label}</a>";
 

@@ -2,7 +2,7 @@ using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports;
 
-/// <summary>The table of cross-region traffic, and of the share of supernodes on slow lines.</summary>
+/// <summary>The table of cross-region traffic, and of the share of supernodes on slow lines (with low bandwidth).</summary>
 internal static class PlacementTable
 {
     /// <summary>Formats the results with regions or slow lines. Returns null if there are none.</summary>

@@ -3,7 +3,7 @@ using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports;
 
-/// <summary>The main table of results, as in the original design.</summary>
+/// <summary>The main table of results, with one row for each run.</summary>
 internal static class ResultsTable
 {
     /// <summary>The definition of the figures, which every report includes.</summary>
@@ -52,7 +52,7 @@ internal static class ResultsTable
     }
 }
 
-/// <summary>The cost and the identity of each run.</summary>
+/// <summary>The table of each run's random seed, event fingerprint, running time and memory.</summary>
 internal static class RunTable
 {
     private const double Mebibyte = 1024 * 1024;

@@ -3,7 +3,7 @@ using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports;
 
-/// <summary>Formats all tables about a batch as text.</summary>
+/// <summary>Formats all tables about a batch of simulations as text.</summary>
 public static class SimulationReport
 {
     /// <summary>Formats every table that has content.</summary>

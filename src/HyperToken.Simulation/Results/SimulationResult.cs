@@ -15,7 +15,7 @@ public sealed record SimulationResult
     public string? Case { get; init; }
 
     /// <summary>
-    /// The settings that are swept over several values, each with its value in this run as on the command line. Null if there are none.
+    /// The settings that are tried with several values, each with its value in this run as on the command line. Null if there are none.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Swept { get; init; }
@@ -50,7 +50,7 @@ public sealed record SimulationResult
     /// <summary>The number of missed deliveries to peers that were neither down nor cut off the whole time.</summary>
     public required long UnexplainedMisses { get; init; }
 
-    /// <summary>The number of messages delivered twice to the same run of a peer. Anything above 0 is a defect.</summary>
+    /// <summary>The number of messages delivered twice to a peer without a restart in between. Anything above 0 is a defect.</summary>
     public required long DeliveredTwice { get; init; }
 
     /// <summary>The number of payload frames received per peer, including repair. The minimum is 1.00.</summary>
@@ -71,7 +71,7 @@ public sealed record SimulationResult
     /// </summary>
     public required IReadOnlyDictionary<string, double>? ControlByKind { get; init; }
 
-    /// <summary>The number of repair digests sent per peer while broadcasts were watched.</summary>
+    /// <summary>The number of repair digests sent per peer during the broadcast phase.</summary>
     public required double? DigestFramesPerPeer { get; init; }
 
     /// <summary>The number of payload and control frames sent per peer.</summary>
@@ -185,7 +185,7 @@ public sealed record Latencies(double P50, double P90, double P99, double Max);
 /// The share of live leaves that are attached to enough live supernodes, or to all that exist. Null without leaves.
 /// </param>
 /// <param name="MaxLeavesOverMean">
-/// The highest number of primary leaves of a supernode, divided by the average. Null without leaves.
+/// The highest number of leaves that get their payloads from one supernode, divided by the average. Null without leaves.
 /// </param>
 public sealed record RoleFigures(int Supernodes, double? AttachedRate, double? MaxLeavesOverMean);
 
@@ -206,7 +206,9 @@ public sealed record LookupFigures(int Count, double QueriesAvg, double RoundsAv
 /// <param name="KeepersAvg">The number of live peers that keep a claim, on average over the claims.</param>
 /// <param name="ContactsMax">The highest number of peers that were asked to make or find a claim, lookups included.</param>
 /// <param name="FindMs">The time that a search took.</param>
-/// <param name="ToldRate">The share of live peers that were notified of a contradiction. Null without contradictions.</param>
+/// <param name="ToldRate">
+/// The share of live peers that were notified of a contradiction (a second claim for the same key). Null without contradictions.
+/// </param>
 /// <param name="ToldMs">
 /// The time from the second claim, or from the end of the partition, until a peer was notified. Null without contradictions.
 /// </param>

@@ -25,7 +25,7 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     {
     }
 
-    /// <summary>Returns null if the simulation has no churn.</summary>
+    /// <summary>Returns a simulation's schedule, or null if it has no churn.</summary>
     public static ChurnSchedule? Of(SimulationOptions options) => options switch
     {
         { Churn: { } churn } => new(churn, options.Seed),
@@ -73,8 +73,8 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     }
 
     /// <summary>
-    /// The times depend only on the random seed, the peer and the number of its earlier sessions, so they can be computed in any order.
-    /// Each peer begins in the middle of a session.
+    /// Returns a generator of random absences. The times depend only on the random seed, the peer and the number of its earlier sessions,
+    /// so they can be computed in any order. Each peer begins in the middle of a session.
     /// </summary>
     private static Func<int, IEnumerable<(long, long)>> DrawAbsences(ChurnOptions options, ulong seed)
     {

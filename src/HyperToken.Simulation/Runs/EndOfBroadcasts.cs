@@ -28,7 +28,7 @@ internal sealed class EndOfBroadcasts
         _arrivals = new Arrivals(world, end);
     }
 
-    /// <summary>Whether the simulation is over. This is called after every window, so it is cheap while frames are in flight.</summary>
+    /// <summary>Whether the simulation is over. This is called after every time step, so it is cheap while frames are in flight.</summary>
     public bool IsReached()
     {
         var now = _world.Loop.Now;

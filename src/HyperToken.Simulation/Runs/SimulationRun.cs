@@ -103,7 +103,9 @@ internal sealed class SimulationRun
             PunchHoles();
     }
 
-    /// <summary>Waits until no peer has changed its role for some time, and leaves have had time to publish their records.</summary>
+    /// <summary>
+    /// Waits until no peer has changed its role for some time, and leaves have had time to publish the records that name their supernodes.
+    /// </summary>
     private void SettleRoles()
     {
         var stablePeriod = 5 * _world.Settings.Supernode.EvaluationInterval;

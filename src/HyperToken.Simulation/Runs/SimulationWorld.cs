@@ -110,7 +110,8 @@ internal sealed class SimulationWorld
     public long FramesInFlight => Workers.Sum(worker => worker.FramesInFlight);
 
     /// <summary>
-    /// Returns a function that copies this network, which has just joined, for a run with the same <see cref="JoinedNetwork.KeyOf"/>.
+    /// Returns a function that copies this network, whose peers have just joined, for a run with the same
+    /// <see cref="JoinedNetwork.KeyOf"/>.
     /// </summary>
     public Func<SimulationOptions, SimulationWorld> Copier()
     {
@@ -153,7 +154,10 @@ internal sealed class SimulationWorld
     /// <summary>Returns the signal that a link to this peer is open. All peers share it.</summary>
     public LinkOpened OpenedTo(int peer) => _opened[peer] ??= new LinkOpened(Contacts[peer]);
 
-    /// <summary>The array is never empty, because <see cref="GraphCopy"/> shares empty arrays and could not replace this one.</summary>
+    /// <summary>
+    /// Generates the bytes from which all payloads are sliced. The array is never empty, because <see cref="GraphCopy"/> shares empty
+    /// arrays and could not replace this one.
+    /// </summary>
     private static byte[] PayloadBytesOf(SimulationOptions options)
     {
         var bytes = new byte[options.LongestSize + options.Broadcasts + 1];

@@ -12,7 +12,7 @@ public sealed class ExpectationCheck
 
     /// <summary>Checks the results.</summary>
     /// <param name="runs">The planned runs.</param>
-    /// <param name="results">The results of the first of these runs, in the same order.</param>
+    /// <param name="results">Their results, in the same order. There are fewer if the batch was stopped.</param>
     public ExpectationCheck(IReadOnlyList<PlannedRun> runs, IReadOnlyList<SimulationResult> results)
     {
         ArgumentNullException.ThrowIfNull(runs);

@@ -14,7 +14,7 @@ public sealed class Expectations
     /// <summary>The limits for figures.</summary>
     public IReadOnlyList<Limit> Limits { get; }
 
-    /// <summary>The case that the run is compared with, or null.</summary>
+    /// <summary>The comparison with another case (the runs that share a name in the scenario), or null.</summary>
     public Comparison? Comparison { get; }
 
     /// <summary>Returns a description of each limit that a result exceeds, in order.</summary>

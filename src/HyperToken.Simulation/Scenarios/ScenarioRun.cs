@@ -59,7 +59,10 @@ public sealed class ScenarioRun
     /// <summary>The number of runs.</summary>
     internal long Count => _values.Values.Aggregate(1L, (product, texts) => product * texts.Count);
 
-    /// <summary>Returns the options of all runs. The setting that is listed first changes slowest.</summary>
+    /// <summary>
+    /// Returns the options of all runs. There is one run for each combination of values, ordered by the settings in
+    /// <see cref="SimulationSettings.All"/>.
+    /// </summary>
     /// <exception cref="SimulationOptionsException">Options contradict each other.</exception>
     public IReadOnlyList<SimulationOptions> ToOptions()
     {

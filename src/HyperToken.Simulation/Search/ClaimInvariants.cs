@@ -10,7 +10,7 @@ internal static class ClaimInvariants
         if (world.Claims is not { } log)
             return;
 
-        // With sessions of a few seconds, all keepers can leave before any of them has replicated its claims.
+        // Under churn, all keepers can leave before they replicate a claim. So a miss then counts only if a live peer has the claim.
         var lost = log.LostKeys.Count(key =>
             world.Options.Churn is null || world.Alive.Any(peer => peer.Local!.Peer.KeptClaims.Any(claim => claim.Key == key)));
         findings.Require(lost == 0, "every claim is found in the end", $"{lost} of {world.Options.Claims} were not");

@@ -169,7 +169,7 @@ internal static class CapacityInvariants
             $"{dormant} at one peer");
     }
 
-    /// <summary>A peer keeps a large message as its chunks.</summary>
+    /// <summary>Returns how many items a peer stores for a broadcast: one, or all chunks of a large message.</summary>
     private static int PartsOf(SimulationWorld world, int number)
     {
         var length = world.PayloadOf(number).Length;

@@ -45,7 +45,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     /// <summary>The number of different chunks that were sent.</summary>
     public int Chunks => _contents.Values.Count(content => content.Chunk is not null);
 
-    /// <summary>The number of broadcasts in which keepers announced a contradiction.</summary>
+    /// <summary>The number of broadcasts in which keepers announced a contradiction: two claims for the same key.</summary>
     public int Contradictions => _contents.Values.Count(content => content.Numbers.Length == 0);
 
     /// <summary>Returns the number of copies sent to a peer.</summary>
@@ -90,7 +90,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     private static Content Read(EnvelopeBody[] messages) =>
         new([.. messages.Where(message => message.Type != ClaimConflict.MessageType).Select(DeliveryLog.NumberOf)], messages[0].Chunk);
 
-    /// <summary>Decodes each envelope once. A pack has the id of its last message, so only the count tells the two apart.</summary>
+    /// <summary>Decodes each envelope once. A pack has the id of its last message, so the cache key includes the message count.</summary>
     private Content ContentOf(BroadcastFrame frame) =>
         _contents.GetOrAdd((frame.Header.Id, frame.Envelope.Count), static (_, envelope) => Read(envelope.OpenAll()), frame.Envelope);
 

@@ -114,7 +114,7 @@ internal sealed class RandomFaults
         EndAt += TimeSpan.FromSeconds(10);
     }
 
-    /// <summary>A downed node shuts down gracefully, after its pause if it is paused.</summary>
+    /// <summary>Gracefully shuts down a node that the cluster has downed, after its pause if it is paused.</summary>
     private void OnDowned(SimulatedProcess process)
     {
         process.History.Outages.Add((_service.Now, Instant.Never));

@@ -68,7 +68,9 @@ internal sealed class RandomHandlers(Service service, Dice dice)
 
     private bool IsOld(SimulatedProcess process) => _isOld.TryGetValue(process, out var isOld) ? isOld : _isOld[process] = dice.Chance(50);
 
-    /// <summary>A poison message causes the same failure on every attempt. Other messages fail at random.</summary>
+    /// <summary>
+    /// Decides the outcome of an attempt. A poison message causes the same failure on every attempt. Other messages fail at random.
+    /// </summary>
     private Reaction React(Publication message, int attempt)
     {
         if (AreFixed)

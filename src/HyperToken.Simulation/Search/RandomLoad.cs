@@ -18,7 +18,7 @@ internal sealed class RandomLoad(ulong seed)
 
     public SimulationOptions AddTo(SimulationOptions scenario)
     {
-        // Packs form only while earlier messages await their acknowledgements, which the other plans do not use.
+        // Packs form only while earlier messages await their acknowledgements, which the naive and epidemic plans do not use.
         if (Chance(65) && scenario.EffectivePlan == BroadcastPlan.Tree)
             scenario = WithBurst(scenario);
         if (Chance(20) && scenario.Broadcasts > 1)
@@ -36,7 +36,7 @@ internal sealed class RandomLoad(ulong seed)
         return bytes <= BytesForSlowLinks ? scenario : scenario with { Bandwidth = scenario.Bandwidth * bytes / BytesForSlowLinks };
     }
 
-    /// <summary>A few peers publish so fast that their messages travel in packs.</summary>
+    /// <summary>Makes a few peers publish so fast that their messages travel in packs.</summary>
     private SimulationOptions WithBurst(SimulationOptions scenario)
     {
         var broadcasts = Between(20, 200);
@@ -52,7 +52,7 @@ internal sealed class RandomLoad(ulong seed)
         static TimeSpan Earlier(TimeSpan time) => TimeSpan.FromMilliseconds((long)time.TotalMilliseconds / 30);
     }
 
-    /// <summary>One or two messages are too long for a pack, and most of these are cut into chunks.</summary>
+    /// <summary>Makes one or two messages too long for a pack. Most of these are cut into chunks.</summary>
     private SimulationOptions WithLarge(SimulationOptions scenario)
     {
         // Parity chunks are added from 50 chunks on. Messages of that size are cheap to simulate only in the trees of a small network.

@@ -13,7 +13,9 @@ internal static class RandomScenario
     private const int Smallest = 20;
     private const int Largest = 400;
 
-    /// <summary>Full meshes are smaller, because the frames of each broadcast grow with the square of the peers.</summary>
+    /// <summary>
+    /// The most peers in a full mesh. It is lower, because the frames of each broadcast grow with the square of the peers.
+    /// </summary>
     private const int LargestMesh = 120;
 
     /// <summary>Returns the scenario for a random seed.</summary>

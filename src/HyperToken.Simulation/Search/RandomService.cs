@@ -9,7 +9,9 @@ namespace HyperToken.Simulation.Search;
 /// <summary>Generates a small service with all kinds of subscriptions from a random seed, and runs it through overlapping faults.</summary>
 internal sealed class RandomService
 {
-    /// <summary>Longer than any time-out after which a subscription continues or reports a gap.</summary>
+    /// <summary>
+    /// How long a run waits without progress. It exceeds any time-out after which a subscription continues or reports a gap.
+    /// </summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(4);
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
 
@@ -24,7 +26,7 @@ internal sealed class RandomService
         _dice = new Dice(new RandomSource(seed ^ Draw.Salt("service")));
         Service = new Service(_dice.Random.NextBits())
         {
-            // With the shorter window, messages expire while a node is away.
+            // With the shorter repair window, messages expire while a node is away.
             Peer = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(_dice.OneOf(30, 120, 120)) } } },
             Log = new LogSettings { MaxUnconfirmed = _dice.OneOf<int?>(1, 8, null, null) },
             LinkTimeout = TimeSpan.FromSeconds(40),

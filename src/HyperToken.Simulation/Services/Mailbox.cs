@@ -4,7 +4,8 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>
-/// Runs a component as its actor would. Inputs wait for a moment, so a crash can come between a broadcast and its commit.
+/// Runs a node's log or topic component as its actor would. Inputs wait for a moment, so a crash can come between a broadcast and its
+/// commit to the log.
 /// </summary>
 internal sealed class Mailbox(INodeComponent component)
 {
@@ -15,7 +16,7 @@ internal sealed class Mailbox(INodeComponent component)
 
     public Instant NextDeadline => Instant.Min(_readAt, component.NextDeadline);
 
-    /// <summary>The number of times that the component has advanced.</summary>
+    /// <summary>The number of times that the component has run its timers.</summary>
     public int Turns { get; private set; }
 
     public void Post(NodeSignal signal, Instant now)

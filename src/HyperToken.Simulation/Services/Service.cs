@@ -36,13 +36,15 @@ internal sealed class Service
 
     public LogSettings Log { get; set; } = new();
 
-    /// <summary>Whether the topic is selective.</summary>
+    /// <summary>Whether the topic is selective: its messages travel only to nodes with subscribers.</summary>
     public bool IsSelective { get; set; }
 
     /// <summary>The time until a peer notices that the other side of a link is dead or cut off.</summary>
     public TimeSpan LinkTimeout { get; set; } = TimeSpan.FromSeconds(40);
 
-    /// <summary>Whether peers have keys. The operating system generates the keys, so such a run cannot be repeated exactly.</summary>
+    /// <summary>
+    /// Whether peers sign with key pairs. The operating system generates the keys, so such a run cannot be repeated exactly.
+    /// </summary>
     public bool Signs { get; set; }
 
     public SimulatedCluster Cluster { get; }
@@ -57,7 +59,7 @@ internal sealed class Service
     /// <summary>All processes of all nodes, including those that have ended.</summary>
     public Dictionary<PeerId, SimulatedProcess> Processes { get; } = [];
 
-    /// <summary>Receives the nodes' warnings, deliveries and lifecycle events, for debugging a finding.</summary>
+    /// <summary>Receives the nodes' warnings, deliveries and lifecycle events, for debugging a violated guarantee.</summary>
     public Action<string>? Trace { get; set; }
 
     public ServiceNode Add(bool isMember, bool hasFile)

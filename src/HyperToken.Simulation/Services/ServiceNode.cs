@@ -17,7 +17,7 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     /// <summary>The address of the node's next process.</summary>
     public string Address { get; set; } = label;
 
-    /// <summary>The name to which its cursors belong.</summary>
+    /// <summary>The node name under which its cursors are saved.</summary>
     public string Name { get; set; } = isMember ? label : "";
 
     public bool IsMember { get; } = isMember;
@@ -49,7 +49,7 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
 
     private bool IsCut => service.Now < _cut.Until;
 
-    /// <summary>Starts a process with a new key.</summary>
+    /// <summary>Starts a process with a new peer id.</summary>
     public void Start()
     {
         var history = new ProcessHistory($"{_label}/{++_processCount}", _label, service.Now, File);

@@ -20,7 +20,7 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
     private readonly Queue<Publication> _selective = [];
     private readonly PeerDeparture _departure = new();
 
-    /// <summary>Its messages, in the order of their numbers.</summary>
+    /// <summary>The messages that this process has published, in the order of their numbers.</summary>
     public List<Publication> Published { get; } = [];
 
     public HashSet<string> Warnings { get; } = [];
@@ -32,7 +32,7 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
 
     private SimulatedParts Parts => process.Parts;
 
-    /// <summary>Broadcasts a message of the peer.</summary>
+    /// <summary>Broadcasts a message directly through the peer, without a topic.</summary>
     /// <param name="bytes">The length of the payload.</param>
     /// <param name="copies">The number of log files that must store the message, if more than the node's own.</param>
     public void Broadcast(int bytes, int copies = 0) => Call(topic: "", bytes, message => Send(message, "event", new byte[bytes], copies));
@@ -133,7 +133,7 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
         }
     }
 
-    /// <summary>Returns a caller for a request that runs the action when the response arrives.</summary>
+    /// <summary>Wraps an action as the <c>Caller</c> of a request, so that the action runs when the response arrives.</summary>
     public static HostRef Then(Action action) => new(action);
 
     public Publication? Read(TopicMessage message) =>
@@ -177,7 +177,7 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
         return (written with { IsSelective = service.IsSelective }).ToPayload();
     }
 
-    /// <summary>A program publishes nothing once it has begun to stop.</summary>
+    /// <summary>Records a new message in the history and publishes it, unless the process has begun to stop.</summary>
     private void Call(string topic, int bytes, Action<Publication> publish) => process.Do(() =>
     {
         if (process.History.StoppingAt != Instant.Never)

@@ -46,7 +46,10 @@ internal sealed class SimulatedCluster(Service service)
             member.OnMembers([.. _members.Where(other => other != member).Select(other => other.Address)]);
     }
 
-    /// <summary>A node forms a new cluster only if no member runs. A new process at an address replaces the earlier one.</summary>
+    /// <summary>
+    /// Makes a process a member if it can reach the cluster. A node forms a new cluster only if no member runs. A new process at an address
+    /// replaces the earlier one.
+    /// </summary>
     private bool TryAdmit(SimulatedProcess process)
     {
         if (_members.TrueForAll(member => member.HasEnded))

@@ -114,7 +114,9 @@ internal sealed class SimulatedParts(Service service, SimulatedProcess process, 
             (_received ??= []).Add(message);
     }
 
-    /// <summary>Passes the broadcasts of this turn to the components, and executes their requests to the peer.</summary>
+    /// <summary>
+    /// Runs after each input of the process. Passes the received broadcasts to the components, and executes their requests to the peer.
+    /// </summary>
     public void EndTurn()
     {
         if (_received is not null)

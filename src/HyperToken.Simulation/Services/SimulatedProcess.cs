@@ -132,7 +132,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         _members = others;
     }
 
-    /// <summary>Runs an input, after the pause if there is one, and sets the timer.</summary>
+    /// <summary>Runs an action in this process, and sets the timer for the next deadline. A paused process queues the action.</summary>
     public void Do(Action input)
     {
         _paused?.Enqueue(input);

@@ -2,7 +2,10 @@ using HyperToken.Overlay.Kademlia;
 
 namespace HyperToken.Simulation.Warm;
 
-/// <summary>The contacts drawn so far for one bucket of a peer.</summary>
+/// <summary>
+/// The contacts chosen so far for one bucket of a generated routing table. They are spread over the bucket's sub-prefixes: eight equal
+/// parts of its id range.
+/// </summary>
 internal ref struct BucketDraw
 {
     private readonly int[] _chosen;
@@ -45,7 +48,7 @@ internal ref struct BucketDraw
             TryAdd(peer, prefix);
     }
 
-    /// <summary>Fills the remaining places with the earliest peers of a branch.</summary>
+    /// <summary>Fills the remaining places with the peers of a <see cref="Branch"/> that joined first.</summary>
     public void AddEarliest(Generation all, Branch branch)
     {
         if (branch.Count <= _chosen.Length - _count)

@@ -2,7 +2,9 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Simulation.Warm;
 
-/// <summary>The earliest peers of a network, sorted by id. Every branch of the id tree is a contiguous range.</summary>
+/// <summary>
+/// The peers that joined a network first, sorted by id. The peers that share an id prefix, a <see cref="Branch"/>, form a contiguous range.
+/// </summary>
 internal sealed class Generation
 {
     private readonly ulong[] _prefixes;

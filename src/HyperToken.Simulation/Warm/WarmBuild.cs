@@ -39,8 +39,8 @@ internal static class WarmBuild
 }
 
 /// <summary>
-/// Removes entries from the lowest used buckets of routing tables. These hold a peer's nearest neighbours, each of which
-/// depends on few entries.
+/// Removes entries from the lowest used buckets of routing tables. These hold a peer's nearest neighbours, which broadcasts reach through
+/// only a few entries.
 /// </summary>
 internal static class Holes
 {

@@ -53,7 +53,7 @@ internal sealed class WarmTable : IBucketSource
 
     internal sealed record Network(Contact[] Contacts, LinkModel Links, Instant SeenAt);
 
-    /// <summary>Three bytes hold the index of any peer. The fourth would take a third of a gigabyte in a network of a million.</summary>
+    /// <summary>A peer index in three bytes. A fourth byte would cost a third of a gigabyte in a network of a million peers.</summary>
     [StructLayout(LayoutKind.Sequential, Pack = 1)]
     private readonly struct UInt24(int value)
     {

@@ -5,10 +5,9 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Warm;
 
 /// <summary>
-/// Generates routing tables that look as if all peers had joined and run two maintenance rounds. A joining peer looks up points
-/// all over the id space, so it learns about existing peers evenly over the sub-prefixes of a bucket. Some contacts it meets on
-/// the way are ones that others know already. Peers that join later fill the remaining places. Near buckets contain all
-/// existing peers.
+/// Generates routing tables that look as if all peers had joined and run two maintenance rounds. A joining peer looks up points all over
+/// the id space, so it learns about existing peers evenly over the id range of a bucket. It also adopts some contacts from other peers'
+/// tables. Peers that join later fill the remaining places. Near buckets contain all existing peers.
 /// </summary>
 internal sealed class WarmTables
 {
@@ -116,7 +115,7 @@ internal sealed class WarmTables
         }
     }
 
-    /// <summary>Returns a contact on the other side of the id space that a peer on this side knows.</summary>
+    /// <summary>Returns a random contact from the same bucket of an earlier peer in <paramref name="own"/>, or null.</summary>
     private int? AdoptContact(Generation early, Branch own, int depth, int known, RandomSource random)
     {
         if (own.Count == 0)

@@ -2,7 +2,10 @@ using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>Splits a batch. Heads come after entries and cursors last, so that no part refers to a change in a later part.</summary>
+/// <summary>
+/// Splits a <see cref="LogBatch"/> into parts that can be committed separately. The order is stream deletions, entries, stream metadata
+/// (<see cref="StreamHead"/>) and cursors, so that no part refers to a change in a later part.
+/// </summary>
 internal static class BatchParts
 {
     public static int Count(LogBatch batch) =>

@@ -15,7 +15,7 @@ namespace HyperToken.Sqlite;
 internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarning warn)
 {
     /// <summary>
-    /// Below this size a write fails instead of deleting entries, because the file would lose each message right after accepting it.
+    /// Below this file size, a write fails instead of deleting entries, because the file would lose each message right after accepting it.
     /// </summary>
     private const int MinFileBytes = 512 << 10;
 
@@ -31,7 +31,9 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     private HashSet<(StreamId, ulong)> _refused = [];
     private Instant? _warnedAt;
 
-    /// <summary>A deletion rewrites the pages that it touches, so it has to fit into the -wal file too.</summary>
+    /// <summary>
+    /// The bytes to delete per commit. A deletion rewrites the pages that it touches, so it has to fit into the -wal file too.
+    /// </summary>
     private long StepBytes => space.WalBytes / 8;
 
     /// <inheritdoc cref="ILogStore.Write"/>
@@ -82,7 +84,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         WriteInParts(second, now);
     }
 
-    /// <summary>Returns false if the batch has to be split.</summary>
+    /// <summary>Frees space and commits a batch. Returns false if the batch has to be split.</summary>
     private bool TryCommit(LogBatch batch, long bytes, bool canSplit, Instant now)
     {
         space.RewindWal();

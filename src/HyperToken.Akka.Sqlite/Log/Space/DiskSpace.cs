@@ -40,7 +40,10 @@ internal sealed class DiskSpace
 
     public long WalBytes => new FileInfo(_walPath).Length;
 
-    /// <summary>Allocates the pages that are only in the -wal file so far. An earlier version may have left no space for them.</summary>
+    /// <summary>
+    /// Extends the main file for the pages that are only in the -wal file so far, and returns whether that succeeded. An earlier version
+    /// may have left no space for them.
+    /// </summary>
     public static bool CanCheckpoint(SqliteConnection connection)
     {
         var pageBytes = connection.QueryInt64("PRAGMA page_size");
@@ -70,7 +73,10 @@ internal sealed class DiskSpace
             SqliteException.ThrowExceptionForRC(SQLITE_FULL, db: null);
     }
 
-    /// <summary>Truncates a rewound -wal file to its share. Returns false if it is hardly larger than that.</summary>
+    /// <summary>
+    /// Truncates the -wal file to its share of the total size, after <see cref="RewindWal"/>. Returns false if it is hardly larger than
+    /// that.
+    /// </summary>
     public bool TryShrinkWal()
     {
         var walBytes = WalBytes;

@@ -1,8 +1,8 @@
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// Reserves disk space by appending zeros to a -wal file, which SQLite ignores. Unlike a query for free space, this respects quotas. Never
-/// use this class on the main file: closing a handle there would release SQLite's POSIX locks.
+/// Reserves disk space by appending zeros to a -wal file. SQLite ignores the zeros. Unlike a query for free space, writing respects quotas.
+/// Never use this class on the main file: closing a handle there would release SQLite's POSIX locks.
 /// </summary>
 internal static class FileSpace
 {

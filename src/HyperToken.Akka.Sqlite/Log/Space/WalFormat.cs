@@ -8,7 +8,7 @@ internal static class WalFormat
     public const int HeaderBytes = 32;
     public const int FrameHeaderBytes = 24;
 
-    /// <summary>The lowest bit is set if the checksums read the content as big-endian.</summary>
+    /// <summary>The file's magic number. Its lowest bit is set if the checksums read the content as big-endian.</summary>
     private const uint Magic = 0x377F0682;
 
     public static int ReadPageBytes(Stream wal) => (int)ReadNumber(wal, position: 8);

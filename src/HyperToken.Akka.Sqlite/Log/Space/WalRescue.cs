@@ -13,7 +13,10 @@ internal static class WalRescue
 {
     private const int PagesPerStep = 2;
 
-    /// <summary>Returns false if there is no space for the first step. SQLite can still use the files in that case.</summary>
+    /// <summary>
+    /// Begins a rescue by renaming the -wal file. Returns false if that file has no commit, or there is no space for the first step. SQLite
+    /// can still use the files in that case.
+    /// </summary>
     public static bool TryBegin(string path)
     {
         // If space was freed in the meantime, closing the file has completed the checkpoint.

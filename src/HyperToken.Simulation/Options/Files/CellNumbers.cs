@@ -43,7 +43,7 @@ internal sealed partial class CellNumbers
     /// <summary>Parses a time before the table's decimal mark is known. An ambiguous mark counts as a decimal mark.</summary>
     public static double? GuessTime(string cell, TimeSpan unit) => Parse(NumberOf(cell)) * FactorOf(cell, unit);
 
-    /// <summary>Returns null if the cell is not a number.</summary>
+    /// <summary>Parses a cell. Returns null if it is not a number.</summary>
     public double? Read(string cell) =>
         Parse(Unclear().IsMatch(cell) && cell[^4] is var mark && IsThousandsSeparator(mark) ? Without(mark, cell) : cell);
 

@@ -12,7 +12,7 @@ internal sealed record ChurnTrace
 
     private readonly CsvFile _file;
 
-    /// <summary>Sorted, so that the absences of one peer are adjacent.</summary>
+    /// <summary>All absences, sorted by peer and then by time.</summary>
     private readonly List<Absence> _absences;
 
     private ChurnTrace(CsvFile file)

@@ -14,7 +14,7 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
     private const string SeparatorLine = "sep=";
 
     /// <summary>
-    /// Caches parsed tables: every run of a sweep names the file again, and a copy for each run would exhaust the memory.
+    /// Caches parsed tables: every run of a batch names the file again, and a copy for each run would exhaust the memory.
     /// </summary>
     private static readonly ConditionalWeakTable<object, CsvFile> Loaded = [];
 
@@ -70,7 +70,7 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
 
     public string Warning(string problem) => $"{Path} {problem}.";
 
-    /// <summary>Strips byte-order marks from every line, because concatenated files have them in the middle.</summary>
+    /// <summary>Reads the lines. Strips byte-order marks from each, because concatenated files have them in the middle.</summary>
     private IEnumerable<string> AllLines() => File.ReadLines(Path, SavedText.Utf8).Select(line => line.TrimStart('\uFEFF'));
 
     private CsvFile WithContent()

@@ -7,7 +7,10 @@ internal sealed class CsvTable
 {
     private const int MaxTitleLines = 50;
 
-    /// <summary>The comma comes last, because tables with another separator may have decimal commas.</summary>
+    /// <summary>
+    /// The cell separators, in the order in which they are tried. The comma comes last, because tables with another separator may have
+    /// decimal commas.
+    /// </summary>
     private const string Separators = "\t;,";
 
     private readonly CsvFile _file;
@@ -105,6 +108,6 @@ internal readonly record struct CsvRow(int Line, string[] Cells)
     /// <summary>The number of cells, without the empty ones at the end.</summary>
     public int Width => Cells.AsSpan().LastIndexOfAnyExcept("") + 1;
 
-    /// <summary>Cells after the end of the row are empty.</summary>
+    /// <summary>Returns a cell, or an empty string after the end of the row.</summary>
     public string this[int column] => column < Cells.Length ? Cells[column] : "";
 }

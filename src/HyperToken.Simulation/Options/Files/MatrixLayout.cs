@@ -42,7 +42,7 @@ internal static class MatrixLayout
         return mayBeIds ? (names, true) : (null, false);
     }
 
-    /// <summary>Columns after an empty cell hold notes.</summary>
+    /// <summary>Returns the column names up to the first empty one. Later columns hold notes.</summary>
     private static string[] NamesIn(string[] first) => [.. first.Skip(1).TakeWhile(name => name.Length > 0)];
 
     private static int ColumnOf(string[] row, string[] names) =>

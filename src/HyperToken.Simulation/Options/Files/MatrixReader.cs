@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HyperToken.Simulation.Options.Files;
 
-/// <summary>Reads a table of round trips into one-way latencies, and keeps nothing else of its rows.</summary>
+/// <summary>Converts a CSV matrix of round trips between places (regions or hosts) to one-way latencies, row by row.</summary>
 internal sealed class MatrixReader
 {
     private const int ShortestMicros = 1_000;

@@ -1,6 +1,6 @@
 namespace HyperToken.Simulation.Options.Files;
 
-/// <summary>Latencies from a table of round trips in ms between places.</summary>
+/// <summary>Latencies from a table of round trips in ms between places (regions or hosts).</summary>
 internal sealed record MeasuredLatency : LatencyOptions
 {
     public const string Prefix = "file:";

@@ -78,7 +78,7 @@ public sealed partial class SimulationSetting
     /// <summary>Returns the value as the text that would set it.</summary>
     public string Get(SimulationOptions options) => _get(options);
 
-    /// <summary>Checks the value by itself.</summary>
+    /// <summary>Checks this setting's value, without regard to other settings.</summary>
     /// <exception cref="SimulationOptionsException">The value is out of range.</exception>
     public void Check(SimulationOptions options)
     {

@@ -6,8 +6,9 @@ using HyperToken.Simulation.Results;
 namespace HyperToken.Simulation.Reports.Plots;
 
 /// <summary>
-/// Groups results for plots. The horizontal axis shows the swept setting with the most values, or else the size of the network. Results
-/// that differ only by their random seed make one point, and those that differ only by the setting on the axis make one line.
+/// Groups results for plots. The horizontal axis shows the numeric setting that is tried with the most values, or else the size of the
+/// network. Results that differ only by their random seed make one point, and those that differ only by the setting on the axis make one
+/// line.
 /// </summary>
 internal sealed class PlotData
 {
@@ -31,7 +32,7 @@ internal sealed class PlotData
         _hasNetworks = results.Select(FigureText.Network).Distinct().Skip(1).Any();
         _hasSizes = results.Select(result => result.Peers).Distinct().Skip(1).Any();
 
-        // Large networks are built warm by default, so one line may mix warm and protocol builds.
+        // Large networks get generated routing tables by default. So builds get separate lines only if they differ at the same size.
         _hasBuilds = results.GroupBy(result => result.Peers).Any(size => size.Select(result => result.Build).Distinct().Skip(1).Any());
         Lines =
             [.. results.GroupBy(NameOf).Select(line => new PlotLine(line.Key, [.. line.GroupBy(PositionOf).OrderBy(point => point.Key)]))];

@@ -2,10 +2,10 @@ using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports.Plots;
 
-/// <summary>Draws the plots of a batch.</summary>
+/// <summary>Draws the plots of a batch of simulations.</summary>
 public static class ResultPlots
 {
-    /// <summary>The number of times at which distributions are averaged.</summary>
+    /// <summary>The number of steps on the time axis at which latency distributions are averaged.</summary>
     private const int Times = 250;
 
     /// <summary>Draws every plot that there are figures for.</summary>

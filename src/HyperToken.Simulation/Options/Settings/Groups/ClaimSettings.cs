@@ -5,7 +5,7 @@ namespace HyperToken.Simulation.Options.Settings.Groups;
 /// <summary>The settings for claims before the broadcasts.</summary>
 internal static class ClaimSettings
 {
-    /// <summary>The maximum number of hostile peers around a key.</summary>
+    /// <summary>The maximum number of hostile peers with ids next to the key of a claim.</summary>
     public const int MaxHostile = 200;
 
     public static IEnumerable<SimulationSetting> Make(SettingFactory make) =>
