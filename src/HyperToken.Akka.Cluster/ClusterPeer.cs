@@ -108,7 +108,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         var direct = port is null ? null : new DirectLinks(system);
         var peer = await system.HyperToken().StartPeerAsync(options with
         {
-            Address = MemberAddress.Join(options.Address, node.Provider.DefaultAddress),
+            Address = MemberAddress.Format(options.Address, node.Provider.DefaultAddress),
             Dialler = (authentication, settings) => new RemoteDialler(node, authentication, settings, direct),
             DelaysAcks = true,
             Cluster = new AkkaCluster(system),

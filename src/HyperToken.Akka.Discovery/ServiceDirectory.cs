@@ -147,18 +147,18 @@ public sealed class ServiceDirectory : IExtension
     {
         if (page > 0)
         {
-            if (await TryFindAsync(Keys.MarkOf(service, page), stop).ConfigureAwait(false) is not { Answers: > 0 } mark)
+            if (await TryFindAsync(Keys.PageMarkKeyOf(service, page), stop).ConfigureAwait(false) is not { Answers: > 0 } mark)
                 return [null];
             if (mark.Claims.Count == 0)
                 return [];
         }
 
-        return await Task.WhenAll(ServiceKeys.SlotsIn(page).Select(slot => FindInAsync(Keys.SlotOf(service, slot), stop)))
+        return await Task.WhenAll(ServiceKeys.SlotsIn(page).Select(slot => FindInSlotAsync(Keys.SlotOf(service, slot), stop)))
             .ConfigureAwait(false);
     }
 
     /// <summary>Finds the instances in a slot that have not left. Returns null if no peer responds in time.</summary>
-    private async Task<ServiceDiscovery.ResolvedTarget[]?> FindInAsync(byte[] slot, CancellationToken stop)
+    private async Task<ServiceDiscovery.ResolvedTarget[]?> FindInSlotAsync(byte[] slot, CancellationToken stop)
     {
         if (await TryFindAsync(slot, stop).ConfigureAwait(false) is not { Answers: > 0 } answer)
             return null;

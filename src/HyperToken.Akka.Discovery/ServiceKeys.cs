@@ -66,7 +66,7 @@ internal sealed class ServiceKeys
     public static IEnumerable<int> SlotsIn(int page) => Enumerable.Range(page * Slots, Slots);
 
     /// <summary>Returns the key of a page's mark: an empty claim that shows that the page is in use.</summary>
-    public byte[] MarkOf(Lookup service, int page) => Hash(writer =>
+    public byte[] PageMarkKeyOf(Lookup service, int page) => Hash(writer =>
     {
         writer.Write("mark");
         writer.Write(SlotOf(service, page * Slots));

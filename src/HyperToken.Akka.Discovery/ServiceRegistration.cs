@@ -117,7 +117,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
                 _mustMove = result.Refusal == ClaimOutcome.Conflict
                     || result.Claims.Any(other => other.Author.CompareTo(_author.Id) < 0 && _directory.Keys.Open(other) is not null);
                 if (result is not { Keepers: 0, Refusal: ClaimOutcome.Conflict })
-                    return ProblemOf(result) ?? await MarkAsync(_slot.Page, deadline.Token).ConfigureAwait(false);
+                    return ProblemOf(result) ?? await MarkPageInUseAsync(_slot.Page, deadline.Token).ConfigureAwait(false);
 
                 // Two other instances claimed the slot first.
                 _slot = null;
@@ -147,12 +147,12 @@ public sealed class ServiceRegistration : IAsyncDisposable
     }
 
     /// <summary>Marks a page as in use, so that lookups read it. Returns the reason if that fails.</summary>
-    private async Task<string?> MarkAsync(int page, CancellationToken stop)
+    private async Task<string?> MarkPageInUseAsync(int page, CancellationToken stop)
     {
         if (page == 0)
             return null;
 
-        var mark = _directory.Keys.MarkOf(_service, page);
+        var mark = _directory.Keys.PageMarkKeyOf(_service, page);
         using var author = _directory.Keys.CreateAuthorOf(mark);
         return ProblemOf(
             await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop)

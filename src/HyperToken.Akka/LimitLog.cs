@@ -27,7 +27,7 @@ internal sealed class LimitLog
     }
 
     /// <summary>Warns that several peers use the same key, at most once a minute.</summary>
-    public void WarnOfTwin(string message) => WarnOf(nameof(WarnOfTwin), message);
+    public void WarnOfDuplicateKey(string message) => WarnOf(nameof(WarnOfDuplicateKey), message);
 
     /// <summary>Logs a warning that is not about a limit, at most once a minute for each kind of warning.</summary>
     /// <param name="topic">The key under which the warning is rate-limited.</param>

@@ -42,7 +42,7 @@ public sealed class SubscriptionCommandTests
 
     [Theory]
     [InlineData("failed", "'failed' needs the name of a subscription or a group.")]
-    [InlineData("show -n billing -i all", "The id is 'all'; allowed: the first or the last of its 16 hexadecimal digits.")]
+    [InlineData("show -n billing -i all", "The id is 'all'; allowed: a prefix or suffix of its 16 hexadecimal digits.")]
     [InlineData("failed -n bil\u001bling", "No subscription or group is named 'bil·ling'. 'hypertoken subscriptions' lists them.")]
     public async Task Looking_should_need_no_permission_and_explain_a_wrong_argument(string line, string expected)
     {

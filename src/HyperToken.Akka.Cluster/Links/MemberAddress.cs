@@ -12,7 +12,7 @@ namespace HyperToken.Clustering.Links;
 internal static class MemberAddress
 {
     /// <exception cref="ArgumentException">The public address is invalid.</exception>
-    public static string Join(string? forOthers, Address node) =>
+    public static string Format(string? forOthers, Address node) =>
         forOthers is null ? node.ToString() : $"{PeerAddress.Require(forOthers, nameof(forOthers))}#{node}";
 
     /// <summary>Returns the node in a peer's address, or null if the peer is in no cluster.</summary>

@@ -13,7 +13,7 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
     public override int Identifier => 7411;
 
     /// <summary>The serialized length of a <see cref="Consumed"/> that acknowledges several segments.</summary>
-    private const int SumBytes = sizeof(long) + sizeof(int);
+    private const int BatchedAckBytes = sizeof(long) + sizeof(int);
 
     /// <summary>Registers the serializer with an actor system, so that the application need not configure it.</summary>
     public static void Register(ActorSystem system) =>
@@ -55,7 +55,8 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
         "D" => new DirectPort((ushort)Read(bytes)),
         "S" => new Segment(Checked(bytes)),
         "T" =>
-            new Consumed((int)Read(bytes), bytes.Length < SumBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),
+            new Consumed(
+                (int)Read(bytes), bytes.Length < BatchedAckBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),
         "B" => new Beat(Read(bytes)),
         "E" => new Ended(Read(bytes)),
         "C" => Cut.Instance,

@@ -43,7 +43,7 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
             using var sql = new Statements(connection);
             Open(connection, follows);
             var entries = new EntryTable(sql, row => warn($"The log file {_path} has a damaged row ({row}), which is left out."));
-            var lastId = ShowKept(entries, stop);
+            var lastId = ShowRetained(entries, stop);
             while (follows)
             {
                 await Task.Delay(PollInterval, stop).ConfigureAwait(false);
@@ -84,7 +84,7 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
     /// Passes on the rows that exist now, and returns the id of the last one. Skips later rows, or a busy peer could keep this call from
     /// returning.
     /// </summary>
-    private long ShowKept(EntryTable entries, CancellationToken stop)
+    private long ShowRetained(EntryTable entries, CancellationToken stop)
     {
         var lastId = entries.ReadLastId();
         foreach (var row in entries.OldestFirst(stream => entries.LastBefore(stream, _since).Number).Where(row => row.Id <= lastId))

@@ -139,7 +139,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     private void OnCloseFrame(LinkCloseReason reason)
     {
         if (reason == LinkCloseReason.Twin && _link.IsRemoteKnown)
-            _limits.WarnOfTwin(
+            _limits.WarnOfDuplicateKey(
                 $"{_link.Remote} is connected to another peer that runs with this peer's key, and refuses this one. "
                 + "Give each peer a key file of its own.");
 

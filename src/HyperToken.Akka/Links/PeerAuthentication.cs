@@ -179,7 +179,8 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     private DialException Failure(IByteChannel channel, HandshakeError error, bool isTwin) => isTwin
         ? new DialException(
             $"{channel.RemoteName} runs with the same key as this peer, so others take the two for one. "
-            + $"Give each peer a key file of its own.") { IsTwin = true }
+            + $"Give each peer a key file of its own.")
+        { IsTwin = true }
         : new DialException($"{channel.RemoteName}: {Describe(error)}") { IsSelf = error == HandshakeError.Self };
 
     private string Describe(HandshakeError error) => error switch

@@ -157,7 +157,7 @@ internal sealed class PeerLinks(
                 next.Close(LinkCloseReason.Surplus);
                 break;
             case SecondLink.Verdict.DuplicateIdentity:
-                limits.WarnOfTwin(
+                limits.WarnOfDuplicateKey(
                     $"{next.Remote} and {current.Remote} run with the same key. The second is refused; "
                     + "give each peer a key file of its own.");
                 next.Close(LinkCloseReason.Twin);

@@ -71,7 +71,7 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     private void LogRefusal(string remoteName, Exception failure)
     {
         if (failure is DialException { IsTwin: true })
-            peer.Extension.Limits.WarnOfTwin(failure.Message);
+            peer.Extension.Limits.WarnOfDuplicateKey(failure.Message);
         else if (failure is DialException { NeedsOperator: true })
             peer.Extension.Limits.WarnOf(nameof(LogRefusal), failure.Message);
         else

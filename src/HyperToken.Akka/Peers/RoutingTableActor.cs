@@ -20,7 +20,8 @@ internal sealed class RoutingTableActor : UntypedActor, IWithTimers
                 blueprint.Self.Id,
                 blueprint.Settings.Peer.Kademlia,
                 blueprint.Clock.Now,
-                mode: blueprint.Memory.Self.Mode) { OwnAddress = blueprint.Self.Address };
+                mode: blueprint.Memory.Self.Mode)
+            { OwnAddress = blueprint.Self.Address };
         _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock, Links = links };
     }
 

@@ -42,8 +42,8 @@ internal sealed class BroadcastAdmission : IAdmission
 
         var message = _messages.Compose(publication.Type, publication.PayloadToKeep(), target: null, _blueprint.Clock.Now);
         publication.Message = message;
-        if (publication.Echo is OwnObjectBroadcast echo)
-            _blueprint.Memory.Topics!.DeliverLocally(echo);
+        if (publication.SignalForTopics is OwnObjectBroadcast ownObject)
+            _blueprint.Memory.Topics!.DeliverLocally(ownObject);
 
         publication.Succeed(message, sentTo);
         return true;

@@ -24,7 +24,7 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// <summary>
     /// The signal that the topics get once the message is published, in order with the broadcasts that arrive from other peers.
     /// </summary>
-    public NodeSignal? Echo { get; set; }
+    public NodeSignal? SignalForTopics { get; set; }
 
     /// <summary>
     /// How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.

@@ -71,7 +71,7 @@ internal sealed class Publisher(
         {
             peer.Buffer(publication.Message!);
             Trace(publication.Message!);
-            if (publication.Echo is null)
+            if (publication.SignalForTopics is null)
                 blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Message!.Payload);
         }
     }
@@ -175,8 +175,8 @@ internal sealed class Publisher(
             throw;
         }
 
-        if (publication.Echo is { } echo)
-            _parts.SendToTopics(echo);
+        if (publication.SignalForTopics is { } signalForTopics)
+            _parts.SendToTopics(signalForTopics);
         else if (publication.ClientId is null)
             blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Payload);
     }

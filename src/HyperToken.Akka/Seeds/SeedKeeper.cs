@@ -316,7 +316,7 @@ public sealed class SeedKeeper : IAsyncDisposable
             _reporter.OnFailed(failure.Message, retryAt - _clock.Now);
     }
 
-    private bool HasNoOtherPeer(string address) => _ownAddresses.Contains(address) || _failedMembers.IsVacant(address);
+    private bool HasNoOtherPeer(string address) => _ownAddresses.Contains(address) || _failedMembers.RunsNoPeer(address);
 
     /// <summary>Makes the peer the first of its network until it finds another. A peer that nobody can dial has to wait instead.</summary>
     private void BeginAlone()

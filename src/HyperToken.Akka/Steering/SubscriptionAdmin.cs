@@ -15,19 +15,20 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     /// <param name="reader">Deserializes the objects of failed messages, or null to leave them as bytes.</param>
     public SubscriptionAdmin(HyperTokenPeer peer, TopicReader? reader) => (_peer, _reader) = (peer, reader);
 
-    public async Task<IReadOnlyList<SubscriptionStatus>> ListAsync() => (await SurveyAsync().ConfigureAwait(false)).Subscriptions;
+    public async Task<IReadOnlyList<SubscriptionStatus>> ListAsync() =>
+        (await ListWithSilentNodesAsync().ConfigureAwait(false)).Subscriptions;
 
     public async Task<IReadOnlyList<FailedDelivery>> FailedAsync(SubscriptionId subscription) =>
         [.. (await AskAsync<FailedMessage[]>(new ListFailedMessages(NameOf(subscription))).ConfigureAwait(false))
             .Select(message => FailedDelivery.Of(message, _reader))];
 
-    public Task RetryAsync(SubscriptionId subscription, string messageId) => SteerAsync(subscription, IdOf(messageId), isRetry: true);
+    public Task RetryAsync(SubscriptionId subscription, string messageId) => RetryOrSkipAsync(subscription, IdOf(messageId), isRetry: true);
 
-    public Task<int> RetryParkedAsync(SubscriptionId subscription) => SteerAsync(subscription, id: null, isRetry: true);
+    public Task<int> RetryParkedAsync(SubscriptionId subscription) => RetryOrSkipAsync(subscription, id: null, isRetry: true);
 
-    public Task SkipAsync(SubscriptionId subscription, string messageId) => SteerAsync(subscription, IdOf(messageId), isRetry: false);
+    public Task SkipAsync(SubscriptionId subscription, string messageId) => RetryOrSkipAsync(subscription, IdOf(messageId), isRetry: false);
 
-    public Task<int> SkipParkedAsync(SubscriptionId subscription) => SteerAsync(subscription, id: null, isRetry: false);
+    public Task<int> SkipParkedAsync(SubscriptionId subscription) => RetryOrSkipAsync(subscription, id: null, isRetry: false);
 
     public Task RewindAsync(SubscriptionId subscription, DateTimeOffset time) =>
         AskAsync<object>(new RewindSubscription(NameOf(subscription), _peer.Extension.Clock.WallClock.GetUtcNow() - time));
@@ -35,7 +36,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     public Task DeleteAsync(SubscriptionId subscription) => AskAsync<object>(new DeleteSubscription(NameOf(subscription)));
 
     /// <summary>Lists the subscriptions, and the cluster members that have not responded.</summary>
-    public async Task<(IReadOnlyList<SubscriptionStatus> Subscriptions, IReadOnlyList<string> Unheard)> SurveyAsync()
+    public async Task<(IReadOnlyList<SubscriptionStatus> Subscriptions, IReadOnlyList<string> Unheard)> ListWithSilentNodesAsync()
     {
         var result = await AskAsync<SurveyResult>(new SurveySubscriptions()).ConfigureAwait(false);
         var subscriptions = result.Subscriptions.Select(SubscriptionStatus.Of)
@@ -60,7 +61,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
         };
     }
 
-    private Task<int> SteerAsync(SubscriptionId subscription, ulong? id, bool isRetry) =>
+    private Task<int> RetryOrSkipAsync(SubscriptionId subscription, ulong? id, bool isRetry) =>
         AskAsync<int>(new SteerMessages(NameOf(subscription), id, isRetry));
 
     /// <summary>

@@ -29,7 +29,7 @@ internal sealed class TopicHost : ComponentHost
     private readonly SlowSubscribers _slow;
     private readonly PublishQueue _queue;
     private readonly PublishQueue _broadcasts;
-    private readonly TaskCompletionSource _overflowed = new();
+    private readonly TaskCompletionSource _tooManyNodes = new();
     private readonly bool _hasFile;
     private readonly bool _hasSelectiveTopics;
     private readonly AdmittedObjects _admitted;
@@ -72,7 +72,7 @@ internal sealed class TopicHost : ComponentHost
         host.Outbox.Add(NodePart.Peer, peer);
         var actor = ComponentActor.Start(host, extension.System, $"topics-{self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
         var writer = new TopicWriter((ExtendedActorSystem)extension.System);
-        var handle = new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._overflowed.Task)
+        var handle = new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._tooManyNodes.Task)
         {
             Feeders = host._feeders,
             Slow = host._slow,
@@ -142,7 +142,7 @@ internal sealed class TopicHost : ComponentHost
         _topics.HasPendingObjects = _admitted.Count + _queue.Count > 0;
         base.Advance(now);
         if (_topics.HasOverflowed)
-            _overflowed.TrySetResult();
+            _tooManyNodes.TrySetResult();
         if (_topics.HasLeft)
             _queue.Close("The peer has left its network, so nobody would get the message.");
         else if (_queue.IsPaused && _topics.KnowsListeners)
@@ -208,7 +208,7 @@ internal sealed class TopicHost : ComponentHost
 
     private void Broadcast(Publication publication, BroadcastObject broadcast)
     {
-        publication.Echo = broadcast.Receipt;
+        publication.SignalForTopics = broadcast.Receipt;
         _broadcasts.Add(publication, isAlreadyAccepted: true);
     }
 

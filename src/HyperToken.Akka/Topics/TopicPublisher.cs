@@ -37,7 +37,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         return answers.First.IsCompleted
             ? await answers.First.ConfigureAwait(false)
             : throw new AskTimeoutException(
-                $"No subscriber of '{topic}' has answered with a {typeof(T).Name} within {limit.TotalSeconds} s.{answers.Remarks}");
+                $"No subscriber of '{topic}' has answered with a {typeof(T).Name} within {limit.TotalSeconds} s.{answers.TimeoutDetails}");
     }
 
     public async Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit) =>
@@ -55,7 +55,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     public Task<int> RouteAsync(
         TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false, RoutePart? part = null)
     {
-        if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && part is null && handle.Overflowed.IsCompleted)
+        if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && part is null && handle.TooManyNodes.IsCompleted)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, peer.Id);
@@ -75,7 +75,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         for (var i = 0; i < patterns.Count; i++)
         {
             if (TopicPattern.Matches(patterns[i], topic))
-                return !handle.Overflowed.IsCompleted;
+                return !handle.TooManyNodes.IsCompleted;
         }
 
         return false;
@@ -92,7 +92,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         var isSelective = IsSelective(topic);
         var broadcast = publicationOf(handle.Writer.Write(topic, message, sender, isSelective));
         (broadcast.WaitsIndefinitely, broadcast.OwnsPayload) = (isSelective, true);
-        broadcast.Echo = isSelective
+        broadcast.SignalForTopics = isSelective
             ? null
             : new OwnObjectBroadcast(topic, new HostRef(new OwnObject(topic, message, sender, broadcast.Payload)));
         return isSelective ? RouteFirstAsync() : peer.Sender.PublishAsync(broadcast);

@@ -15,8 +15,8 @@ namespace HyperToken.Topics;
 /// <param name="Queue">Queues the objects that go only to the nodes with subscribers.</param>
 /// <param name="Reader">Deserializes objects.</param>
 /// <param name="Writer">Serializes objects.</param>
-/// <param name="Overflowed">Completes when the network has too many nodes to send objects only to those with subscribers.</param>
-internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
+/// <param name="TooManyNodes">Completes when the network has too many nodes to send objects only to those with subscribers.</param>
+internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task TooManyNodes)
     : IInternalMessage
 {
     private readonly SubscribedTopics _subscribed = new();
@@ -47,10 +47,10 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     /// <summary>
     /// Hands this node's subscribers an object before its publish call completes, so that the caller's next request cannot overtake it.
     /// </summary>
-    public void DeliverLocally(OwnObjectBroadcast echo)
+    public void DeliverLocally(OwnObjectBroadcast ownObject)
     {
-        if (_subscribed.MayInclude(echo.Topic))
-            Actor.Tell(new NodeMessage(echo), ActorRefs.NoSender);
+        if (_subscribed.MayInclude(ownObject.Topic))
+            Actor.Tell(new NodeMessage(ownObject), ActorRefs.NoSender);
     }
 
     public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);

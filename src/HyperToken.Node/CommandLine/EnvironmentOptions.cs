@@ -27,7 +27,8 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     /// The variables that only supply defaults and do not count as given options. A container image can therefore set a listening address
     /// and still run with <c>--leaf</c>, which forbids <c>--listen</c>.
     /// </summary>
-    private static readonly string[] Defaults = [EndpointOption.Variable, NetworkOptions.AdvertiseVariable, AskOptions.TokenVariable];
+    private static readonly string[] Defaults =
+        [EndpointOption.Variable, NetworkOptions.AdvertiseVariable, AdminRequestOptions.TokenVariable];
 
     private readonly SortedDictionary<string, string> _variables = new(
         environment.Keys.Cast<string>()

@@ -71,8 +71,8 @@ internal sealed class AdminCaller : IDisposable
                 + "Name the address that the process was given with --admin.";
         }
 
-        if (_settings.Ability is { } ability && response.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound)
-            return $"{_settings.Endpoint} cannot {ability}: it is an older version, or does not offer that. Ask another node.";
+        if (_settings.ActionDescription is { } action && response.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound)
+            return $"{_settings.Endpoint} cannot {action}: it is an older version, or does not offer that. Ask another node.";
         if (_settings.IsCommand && response.StatusCode == HttpStatusCode.MethodNotAllowed)
             return $"{_settings.Endpoint} cannot {_settings.Query}: it is an older version, or not a peer or relay of this program. "
                 + "Restart it instead.";

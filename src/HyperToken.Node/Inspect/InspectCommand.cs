@@ -27,7 +27,7 @@ internal sealed class InspectCommand
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private readonly AskOptions _ask = new();
+    private readonly AdminRequestOptions _ask = new();
 
     private InspectCommand()
     {

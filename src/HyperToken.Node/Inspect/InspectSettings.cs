@@ -28,7 +28,7 @@ internal sealed record InspectSettings
     /// Describes the request for the error "ENDPOINT cannot …", which is shown if the process does not support the request. If null, the
     /// process's own error is shown.
     /// </summary>
-    public string? Ability { get; init; }
+    public string? ActionDescription { get; init; }
 
     /// <summary>Whether the request changes the state of the process, and is therefore sent as a POST.</summary>
     public bool IsCommand { get; init; }

@@ -52,7 +52,7 @@ internal static class StatusCommand
 
     public static Command Create()
     {
-        var (ask, url) = (new AskOptions(), AskOptions.Url());
+        var (ask, url) = (new AdminRequestOptions(), AdminRequestOptions.Url());
         var clients =
             new Option<bool>("--clients") { Description = "Show the busiest 100 clients of this relay instead, and the largest rooms" };
         var command = new Command("status", "Shows the whole network: every process, its role, its load and what it has lost.");

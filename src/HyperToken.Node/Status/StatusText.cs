@@ -35,7 +35,9 @@ internal static class StatusText
 
         yield return "";
         var nodes = Table([Columns, .. network.Nodes.Select(Row)], textColumns: 3);
-        foreach (var line in nodes.Concat(Topics(network.Nodes)).Concat(Subscriptions(network.Nodes)).Concat(Unattended(network.Nodes)))
+        foreach (var line in nodes.Concat(Topics(network.Nodes))
+            .Concat(Subscriptions(network.Nodes))
+            .Concat(SubscriptionsWithoutSubscriber(network.Nodes)))
             yield return line;
 
         string[] notes =
@@ -71,9 +73,11 @@ internal static class StatusText
     private static IEnumerable<string> Absent(NetworkView network)
     {
         foreach (var left in network.Left)
-            yield return $"left: {left.Name} ({left.Id[..8]}) shut down gracefully {Span(TimeSpan.FromSeconds(left.Seconds))} ago";
+            yield return $"left: {left.Name} ({left.Id[..8]}) shut down gracefully "
+                + $"{FormatDuration(TimeSpan.FromSeconds(left.Seconds))} ago";
         foreach (var missing in network.Missing)
-            yield return $"missing: {missing.Name} ({missing.Id[..8]}) answered {Span(TimeSpan.FromSeconds(missing.Seconds))} ago, and "
+            yield return $"missing: {missing.Name} ({missing.Id[..8]}) answered "
+                + $"{FormatDuration(TimeSpan.FromSeconds(missing.Seconds))} ago, and "
                 + $"does not now";
         if (network.Missing.Count > 0)
             yield return "Restart what has crashed. If the missing still run, the network is partitioned: "
@@ -90,11 +94,11 @@ internal static class StatusText
         return groups.Count < 2 && nodes.All(node => node.Secrets.Count < 2)
             ? []
             : groups.Select(names => $"secrets {names.Key}: " + names.Count() switch
-        {
-            var all when all == nodes.Count => "all",
-            > MaxNames and var count => $"{string.Join(", ", names.Take(MaxNames))} and {count - MaxNames} more",
-            _ => string.Join(", ", names),
-        });
+            {
+                var all when all == nodes.Count => "all",
+                > MaxNames and var count => $"{string.Join(", ", names.Take(MaxNames))} and {count - MaxNames} more",
+                _ => string.Join(", ", names),
+            });
     }
 
     /// <param name="rows">The names of the columns, and the rows.</param>
@@ -147,7 +151,7 @@ internal static class StatusText
             : ["", .. Table([SubscriptionColumns, .. rows], textColumns: 4), .. failures, .. cursorWarnings, .. omissions];
     }
 
-    private static IEnumerable<string> Unattended(IReadOnlyList<NodeView> nodes)
+    private static IEnumerable<string> SubscriptionsWithoutSubscriber(IReadOnlyList<NodeView> nodes)
     {
         string[][] rows = [.. nodes.SelectMany(node => node.Unattended).OrderByDescending(each => each.DelayMs).Select(Row)];
         string[] omission = nodes.Any(node => node.UnattendedCount > node.Unattended.Count)
@@ -176,7 +180,7 @@ internal static class StatusText
         Printable.Of(node.Name),
         Printable.Of(node.IsRelay ? $"{node.Role}, relay" : node.Role),
         Printable.Of(node.Version),
-        Span(TimeSpan.FromMilliseconds(node.UptimeMs)),
+        FormatDuration(TimeSpan.FromMilliseconds(node.UptimeMs)),
         node.Hops == 0 ? "asked" : Text($"{node.AnswerMs:0} ms, {node.Hops}"),
         node.IsRelay ? Text($"{node.Clients}") : Figure.None,
         Text($"{node.Links}"),
@@ -193,7 +197,7 @@ internal static class StatusText
     [
         Printable.Of(client.Id),
         Printable.Of(client.Address),
-        Span(TimeSpan.FromMilliseconds(client.ConnectedMs)),
+        FormatDuration(TimeSpan.FromMilliseconds(client.ConnectedMs)),
         Text($"{client.ReceivedPerSecond:0.0}"),
         Figure.Bytes(client.ReceivedBytes),
         Text($"{client.SentPerSecond:0.0}"),
@@ -209,7 +213,7 @@ internal static class StatusText
         Text($"{room.Members}"),
         Text($"{room.Here}"),
         Figure.Bytes(room.StateCharacters),
-        room.KeepStateMs > 0 ? Span(TimeSpan.FromMilliseconds(room.KeepStateMs)) : Figure.None,
+        room.KeepStateMs > 0 ? FormatDuration(TimeSpan.FromMilliseconds(room.KeepStateMs)) : Figure.None,
     ];
 
     private static string Encryption(NodeView node) => node.Encryption.Count switch
@@ -231,7 +235,7 @@ internal static class StatusText
             _ => Printable.Of(subscription.State),
         },
         Text($"{subscription.Behind}"),
-        Span(TimeSpan.FromMilliseconds(subscription.DelayMs)),
+        FormatDuration(TimeSpan.FromMilliseconds(subscription.DelayMs)),
         Text($"{subscription.Unconfirmed}"),
         Text($"{subscription.Gaps}"),
         Text($"{subscription.Failing}"),
@@ -243,12 +247,12 @@ internal static class StatusText
         Printable.Of(subscription.Name),
         Printable.Of(subscription.Topic ?? Figure.None),
         Text($"{subscription.Behind}"),
-        Span(TimeSpan.FromMilliseconds(subscription.DelayMs)),
+        FormatDuration(TimeSpan.FromMilliseconds(subscription.DelayMs)),
         Text($"{subscription.Failing}"),
         Text($"{subscription.Parked}"),
     ];
 
-    private static string Span(TimeSpan span) => span switch
+    private static string FormatDuration(TimeSpan span) => span switch
     {
         { TotalMinutes: < 1 } => Text($"{span.TotalSeconds:0} s"),
         { TotalHours: < 1 } => Text($"{span.TotalMinutes:0} min"),

@@ -21,7 +21,7 @@ internal sealed class SubscriptionsCommand
         new("--topic") { Description = "Select only the subscriptions to this topic or pattern", HelpName = "TOPIC" };
     private readonly Option<string?> _node =
         new("--node") { Description = "Select only the subscriptions on this node", HelpName = "NODE" };
-    private readonly AskOptions _requestOptions = new();
+    private readonly AdminRequestOptions _requestOptions = new();
 
     private SubscriptionsCommand()
     {
@@ -69,7 +69,7 @@ internal sealed class SubscriptionsCommand
             Argument = command.Verb.Name,
             Parameters = [.. command.Parameters],
             IsCommand = command.Verb.IsChange,
-            Ability = "steer subscriptions",
+            ActionDescription = "manage subscriptions",
         };
     }
 

@@ -70,7 +70,7 @@ internal sealed class OriginOrder<TItem>
         var stream = StreamOf(origin, incarnation, sequence, now, next);
         stream.LastReceivedAt = now;
         if (!stream.HasBegun && incarnation == stream.Incarnation)
-            Settle(stream, sequence, now);
+            ChooseStart(stream, sequence, now);
 
         if (incarnation < stream.Incarnation || sequence < stream.Next)
         {
@@ -98,7 +98,7 @@ internal sealed class OriginOrder<TItem>
     public void ExpectFromStart(in PeerId origin, ulong incarnation, Instant now, Action<TItem> next)
     {
         if (!_streams.ContainsKey(origin))
-            Settle(StreamOf(origin, incarnation, sequence: 1, now, next), sequence: 1, now);
+            ChooseStart(StreamOf(origin, incarnation, sequence: 1, now, next), sequence: 1, now);
     }
 
     /// <summary>Whether the item of a message that has arrived still waits for an earlier one.</summary>
@@ -162,7 +162,7 @@ internal sealed class OriginOrder<TItem>
     /// <summary>
     /// Decides where a new origin's messages begin. Sequence number 1 begins at once. Any other new lowest number restarts the settle time.
     /// </summary>
-    private void Settle(Stream stream, ulong sequence, Instant now)
+    private void ChooseStart(Stream stream, ulong sequence, Instant now)
     {
         if (sequence == 1)
             (stream.Next, stream.First) = (sequence, (stream.Incarnation, sequence));

@@ -100,7 +100,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
         _counters.Locates++;
         var begun = new LocateSearch(leaf, turn.Now);
         if (StoredRecord(leaf, turn.Now) is { } stored)
-            begun.Consider(stored.Record, stored.Located);
+            begun.AdoptRecord(stored.Record, stored.Located);
 
         LookUp(begun, LocateReplicas.LookupWidth, turn);
         return begun;
@@ -120,7 +120,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
                 if (!TryRead(record, now, out var located))
                     return Reject(isFault: false);
 
-                search.Consider(record, located);
+                search.AdoptRecord(record, located);
                 return true;
             case RecordVerdict.Unsigned:
                 return Reject(isFault: false);

@@ -42,7 +42,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         || (record.IsSigned && !Record.IsSigned)
         || (record.IsSigned == Record.IsSigned && record.Sequence > Record.Sequence);
 
-    public void Consider(SignedRecord record, LocateRecord located) =>
+    public void AdoptRecord(SignedRecord record, LocateRecord located) =>
         (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
 
     /// <summary>

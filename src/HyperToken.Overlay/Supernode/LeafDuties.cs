@@ -14,15 +14,15 @@ internal sealed class LeafDuties(
     private readonly Election _election = new();
     private Candidacy? _candidacy;
     private Instant? _leavingSince;
-    private HashSet<PeerId>? _voters;
-    private Instant _votersDue = Instant.Never;
+    private HashSet<PeerId>? _expectedLeaves;
+    private Instant _expectedLeavesDeadline = Instant.Never;
     private bool _isJoinReported;
 
     /// <summary>The supernodes that the peer relies on.</summary>
     public ChosenSupernodes Supernodes { get; } = new(settings, random);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(Supernodes.NextDeadline, _votersDue, _candidacy?.Until ?? Instant.Never);
+    public Instant NextDeadline => Instant.EarliestOf(Supernodes.NextDeadline, _expectedLeavesDeadline, _candidacy?.Until ?? Instant.Never);
 
     /// <summary>Ends the supernodes' vote on this peer's promotion, if its deadline has passed.</summary>
     public void Advance(Turn turn)
@@ -42,12 +42,15 @@ internal sealed class LeafDuties(
         Supernodes.Fill(directory, turn);
         Supernodes.Balance(directory, turn);
 
-        _election.SetOrphaned(Supernodes.Count == 0 && directory.Count == 0 && own.Phase is RolePhase.Leaf or RolePhase.Applying, turn.Now);
-        if (_election.OrphanedAt is not { } orphanedAt)
+        _election.SetWithoutSupernode(
+            Supernodes.Count == 0 && directory.Count == 0 && own.Phase is RolePhase.Leaf or RolePhase.Applying, turn.Now);
+        if (_election.WithoutSupernodeSince is not { } withoutSupernodeSince)
             return;
 
         RegisterWith(directory.Fallbacks, turn);
-        if (own.Self.IsDialable && turn.Now - orphanedAt >= settings.ElectionDelay && BestRival(turn.Now).Contact.Id == own.Self.Id)
+        if (own.Self.IsDialable
+            && turn.Now - withoutSupernodeSince >= settings.ElectionDelay
+            && BestRival(turn.Now).Contact.Id == own.Self.Id)
             EnterMesh(turn.Output);
     }
 
@@ -184,9 +187,9 @@ internal sealed class LeafDuties(
         foreach (var supernode in Supernodes.ToContacts())
             turn.Send(supernode, announce);
 
-        _voters = _isJoinReported ? null : [.. _election.Rivals.Concat(directory.BootstrapPeers).Select(contact => contact.Id)];
-        _votersDue = _isJoinReported ? Instant.Never : turn.Now + settings.HeartbeatInterval;
-        _election.SetOrphaned(false, Instant.Zero);
+        _expectedLeaves = _isJoinReported ? null : [.. _election.Rivals.Concat(directory.BootstrapPeers).Select(contact => contact.Id)];
+        _expectedLeavesDeadline = _isJoinReported ? Instant.Never : turn.Now + settings.HeartbeatInterval;
+        _election.SetWithoutSupernode(false, Instant.Zero);
         Supernodes.DetachAll(turn.Output);
         own.HasChanged = true;
     }
@@ -198,10 +201,11 @@ internal sealed class LeafDuties(
     /// <remarks>The role has to be published first, because the application may send a request at once.</remarks>
     public void ReportJoin(LeafSet leaves, Turn turn)
     {
-        var isElected = _voters is not null
-            && (turn.Now >= _votersDue || _voters.IsSubsetOf(leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact.Id)));
+        var isElected = _expectedLeaves is not null
+            && (turn.Now >= _expectedLeavesDeadline
+                || _expectedLeaves.IsSubsetOf(leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact.Id)));
         if (isElected)
-            (_voters, _votersDue) = (null, Instant.Never);
+            (_expectedLeaves, _expectedLeavesDeadline) = (null, Instant.Never);
         if (_isJoinReported || !(isElected || Supernodes.HasPrimary))
             return;
 

@@ -48,7 +48,7 @@ internal sealed class RoomAuthorizer(RelayMemory memory, HttpContext http, Func<
             var enters = access.MayEnter;
             return new RoomPermit(request.Code, enters, enters && access.MayPublish, enters && access.MayWrite)
             {
-                KeepState = access.KeepState is { } time ? Room.Finite(time) : null,
+                KeepState = access.KeepState is { } time ? Room.ClampInfinite(time) : null,
             };
         }
         catch (Exception failure)

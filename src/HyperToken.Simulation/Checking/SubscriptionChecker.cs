@@ -225,10 +225,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             _recent.Dequeue();
 
         _peakMessagesPerLease = Math.Max(_peakMessagesPerLease, _recent.Count);
-        var isFirstHand = !_exemptions.HasRestartedWithoutCursor && (process.File is null
+        var hasLatestCursor = !_exemptions.HasRestartedWithoutCursor && (process.File is null
             ? history.Processes.TrueForAll(each => each.File is null)
             : _runs.TrueForAll(run => run.Process.File == process.File));
-        if (isFirstHand && _needlessMarks > _peakMessagesPerLease + (2 * new LogSettings().SubscriberWindow * _firstReceiptOf.Count))
+        if (hasLatestCursor && _needlessMarks > _peakMessagesPerLease + (2 * new LogSettings().SubscriberWindow * _firstReceiptOf.Count))
             history.RecordViolation(FewMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
     }
 

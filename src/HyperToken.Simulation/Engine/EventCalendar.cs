@@ -4,7 +4,7 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Engine;
 
 /// <summary>
-/// The events from the peers of one <see cref="Worker"/> to those of another, grouped by time window. The sending worker writes while it
+/// The events from the peers of one <c>Worker</c> to those of another, grouped by time window. The sending worker writes while it
 /// processes a window. The receiver takes its events between two windows, when all workers are paused.
 /// </summary>
 internal sealed class EventCalendar

@@ -1,7 +1,7 @@
 namespace HyperToken.Simulation.Engine;
 
 /// <summary>
-/// Sorts the events of a window (one time step of the <see cref="EventLoop"/>) by receiver, then by time, sender and sequence number.
+/// Sorts the events of a window (one time step of the <c>EventLoop</c>) by receiver, then by time, sender and sequence number.
 /// Handling all events of one peer together keeps it in the CPU cache. Receivers cannot influence each other within a window.
 /// </summary>
 internal sealed class WindowOrder

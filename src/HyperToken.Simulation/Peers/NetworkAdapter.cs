@@ -31,7 +31,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     public void Attach(LocalPeer peer)
     {
         _peer = peer;
-        _links = world.LimitsLinks ? new PeerLinks() : null;
+        _links = world.TracksLinks ? new PeerLinks() : null;
     }
 
     /// <summary>Disconnects a peer that has crashed. Its neighbours notice when it restarts, or when their keep-alive times out.</summary>

@@ -103,7 +103,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
         if (_peer is null)
         {
-            Watch(item);
+            NotifyObserver(item);
             return false;
         }
 
@@ -115,7 +115,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         else
             _network.OnLinkEvent(item);
 
-        Watch(item);
+        NotifyObserver(item);
         return true;
     }
 
@@ -336,7 +336,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         _peer!.BroadcastPacked(DeliveryLog.TypeOf(number), _world.PayloadOf(number), now);
     }
 
-    private void Watch(in SimulatedEvent item)
+    private void NotifyObserver(in SimulatedEvent item)
     {
         if (_world.Observer is { } watch && item.Content is BroadcastFrame frame)
             watch.Arrived(Index, frame, IsUp, item.Time);

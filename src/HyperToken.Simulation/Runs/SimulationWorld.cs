@@ -84,7 +84,7 @@ internal sealed class SimulationWorld
     public CommandScheduler Commands { get; }
 
     /// <summary>Whether each link has to be tracked.</summary>
-    public bool LimitsLinks => Options.DialCost || Options.MaxLinks is not null;
+    public bool TracksLinks => Options.DialCost || Options.MaxLinks is not null;
 
     public DeliveryLog? Deliveries { get; set; }
 

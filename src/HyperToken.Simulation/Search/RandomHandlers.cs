@@ -14,7 +14,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<Publication, Reaction> _poisoned = [];
-    private readonly Dictionary<SimulatedProcess, bool> _isOld = [];
+    private readonly Dictionary<SimulatedProcess, bool> _runsOldRelease = [];
     private readonly int _failurePercent = dice.OneOf(0, 2, 2, 10);
     private readonly int _rewindPercent = dice.OneOf(0, 0, 20);
     private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
@@ -41,7 +41,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
             Rules = keys == 0 && dice.Chance(50) ? null : rules,
             KeyOf = keys == 0 ? null : message => (int)(message.Number % (ulong)keys),
             CanRead = (message, process) =>
-                AreFixed || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !IsOld(process),
+                AreFixed || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !RunsOldRelease(process),
             React = React,
         };
     }
@@ -66,7 +66,8 @@ internal sealed class RandomHandlers(Service service, Dice dice)
         ScheduleOperatorActions();
     });
 
-    private bool IsOld(SimulatedProcess process) => _isOld.TryGetValue(process, out var isOld) ? isOld : _isOld[process] = dice.Chance(50);
+    private bool RunsOldRelease(SimulatedProcess process) =>
+        _runsOldRelease.TryGetValue(process, out var isOld) ? isOld : _runsOldRelease[process] = dice.Chance(50);
 
     /// <summary>
     /// Decides the outcome of an attempt. A poison message causes the same failure on every attempt. Other messages fail at random.

@@ -94,16 +94,16 @@ internal sealed class RandomService
         {
             var ago = _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue);
             if (node == Service.Nodes[^1] || _dice.Chance(50))
-                node.Subscribe(SubscriptionKind.Named, _topic, ago, _handlers.Draw()).HandlingTime = Work();
+                node.Subscribe(SubscriptionKind.Named, _topic, ago, _handlers.Draw()).HandlingTime = DrawHandlingTime();
             if (_dice.Chance(groupPercent))
-                node.Subscribe(SubscriptionKind.Group, _topic, handler: ofGroup).HandlingTime = Work();
+                node.Subscribe(SubscriptionKind.Group, _topic, handler: ofGroup).HandlingTime = DrawHandlingTime();
             if (_topic.Length > 0 && _dice.Chance(30))
                 node.Subscribe(SubscriptionKind.Plain, _topic);
         }
 
         _handlers.ScheduleOperatorActions();
 
-        TimeSpan Work() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 1, 80, 80, 400));
+        TimeSpan DrawHandlingTime() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 1, 80, 80, 400));
     }
 
     private void KeepPublishing(ServiceNode node, double maxPause, int largePercent) => Service.After(_dice.UpTo(maxPause), () =>

@@ -35,10 +35,11 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
     /// <summary>Broadcasts a message directly through the peer, without a topic.</summary>
     /// <param name="bytes">The length of the payload.</param>
     /// <param name="copies">The number of log files that must store the message, if more than the node's own.</param>
-    public void Broadcast(int bytes, int copies = 0) => Call(topic: "", bytes, message => Send(message, "event", new byte[bytes], copies));
+    public void Broadcast(int bytes, int copies = 0) =>
+        RecordAndPublish(topic: "", bytes, message => Send(message, "event", new byte[bytes], copies));
 
     /// <summary>Publishes an object to the topic.</summary>
-    public void Publish(int bytes) => Call(Service.Topic, bytes, message =>
+    public void Publish(int bytes) => RecordAndPublish(Service.Topic, bytes, message =>
     {
         Parts.StartTopics();
         if (service.IsSelective)
@@ -126,9 +127,9 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
                     service.WriteTrace(process.History, warning.Message);
 
                 break;
-            case CursorResolved sought:
-                service.WriteTrace(process.History, sought);
-                Subscribers.GetValueOrDefault(sought.Key)?.OnCursorSought(sought.Origin);
+            case CursorResolved resolved:
+                service.WriteTrace(process.History, resolved);
+                Subscribers.GetValueOrDefault(resolved.Key)?.OnCursorResolved(resolved.Origin);
                 break;
         }
     }
@@ -178,7 +179,7 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
     }
 
     /// <summary>Records a new message in the history and publishes it, unless the process has begun to stop.</summary>
-    private void Call(string topic, int bytes, Action<Publication> publish) => process.Do(() =>
+    private void RecordAndPublish(string topic, int bytes, Action<Publication> publish) => process.Do(() =>
     {
         if (process.History.StoppingAt != Instant.Never)
             return;

@@ -71,8 +71,8 @@ internal sealed class SubscriberInstance : IWorkerOutput
             case DeliveryWithdrawn withdrawn:
                 _worker.Withdraw(new HostRef(withdrawn.Delivery));
                 break;
-            case RetryRequested hurried:
-                _worker.RetryNow(new HostRef(hurried.Delivery));
+            case RetryRequested retry:
+                _worker.RetryNow(new HostRef(retry.Delivery));
                 break;
             case SubscriptionStopping:
                 _worker.Stop();
@@ -85,7 +85,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
         RunPendingJobs();
     }
 
-    public void OnCursorSought(SubscriptionOrigin origin)
+    public void OnCursorResolved(SubscriptionOrigin origin)
     {
         if (origin is SubscriptionOrigin.New or SubscriptionOrigin.NewOrLost)
             _checker.OnStartedWithoutCursor(_process.History, _service.Now, hasWarned: origin == SubscriptionOrigin.NewOrLost);
@@ -139,10 +139,10 @@ internal sealed class SubscriberInstance : IWorkerOutput
     {
     }
 
-    void IWorkerOutput.OnCapacityChanged(int room)
+    void IWorkerOutput.OnCapacityChanged(int capacity)
     {
         if (Key.IsGroup)
-            _process.Parts.Signal(new SetCapacity(_registration, room));
+            _process.Parts.Signal(new SetCapacity(_registration, capacity));
     }
 
     private Job JobOf(MessageDelivered delivered)

@@ -222,7 +222,8 @@ public sealed class HyperTokenSettingsTests
     }
 
     [Theory]
-    [InlineData("hypertoken.stratgy = naive", "hypertoken.stratgy is not a setting; allowed: allowed-peers, ask-timeout, auto, broadcast, ")]
+    [InlineData(
+        "hypertoken.stratgy = naive", "hypertoken.stratgy is not a setting; allowed: allowed-peers, ask-timeout, auto, broadcast, ")]
     [InlineData("hypertoken.brodcast { fan-out = 2 }", "hypertoken.brodcast is not a setting; allowed: allowed-peers, ")]
     [InlineData(
         "hypertoken { route { timeout = 1 s, ttl = 5 } }",

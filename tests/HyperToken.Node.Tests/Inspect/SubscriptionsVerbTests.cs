@@ -177,7 +177,7 @@ public sealed class SubscriptionsVerbTests : IAsyncLifetime
         await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), [.. queries]);
 
         foreach (var words in (string[][])[["list"], ["delete", "billing"]])
-            Assert.Contains("cannot steer subscriptions", (await Verb.RunAsync(["subscriptions", $"{server.Address}", .. words])).Error);
+            Assert.Contains("cannot manage subscriptions", (await Verb.RunAsync(["subscriptions", $"{server.Address}", .. words])).Error);
     }
 
     [Theory]

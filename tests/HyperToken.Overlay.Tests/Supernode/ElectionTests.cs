@@ -34,12 +34,12 @@ public sealed class ElectionTests
     [Fact]
     public void The_time_without_a_supernode_should_count_from_its_beginning()
     {
-        _election.SetOrphaned(true, new Instant(5));
-        _election.SetOrphaned(true, new Instant(9));
-        Assert.Equal(new Instant(5), _election.OrphanedAt);
+        _election.SetWithoutSupernode(true, new Instant(5));
+        _election.SetWithoutSupernode(true, new Instant(9));
+        Assert.Equal(new Instant(5), _election.WithoutSupernodeSince);
         _election.AddRival(new Rival(Ids.Peer(1), 0.9f), new Instant(9));
-        _election.SetOrphaned(false, new Instant(10));
-        Assert.Null(_election.OrphanedAt);
+        _election.SetWithoutSupernode(false, new Instant(10));
+        Assert.Null(_election.WithoutSupernodeSince);
         Assert.Empty(_election.Rivals);
     }
 

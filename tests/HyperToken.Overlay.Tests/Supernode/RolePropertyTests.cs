@@ -37,7 +37,10 @@ public sealed class RolePropertyTests
             outcome, primary, standby, size, [.. others], hasRival ? new Rival(RoleRig.Other(rival), score) : null);
 
     private static readonly Gen<Frame> Frames = Gen.Frequency(
-        (4, from isPrimary in Coins from score in Scores from isEligible in Coins select (Frame)new RegisterFrame(
+        (4, from isPrimary in Coins
+            from score in Scores
+            from isEligible in Coins
+            select (Frame)new RegisterFrame(
             isPrimary, score, isEligible)),
         (6, Registered),
         (2, from who in Whos

@@ -147,10 +147,13 @@ public sealed class TopicRouterTests
     public void A_silent_node_should_hold_up_publishers_only_for_seconds_and_cost_bounded_memory()
     {
         var defaults = new PeerSettings();
-        var network = new RouterNetwork { Settings = defaults with
+        var network = new RouterNetwork
         {
-            Broadcast = defaults.Broadcast with { Repair = defaults.Broadcast.Repair with { MaxBytes = 1 << 20 } },
-        } };
+            Settings = defaults with
+            {
+                Broadcast = defaults.Broadcast with { Repair = defaults.Broadcast.Repair with { MaxBytes = 1 << 20 } },
+            }
+        };
         var nodes = network.Start(2);
         nodes[1].Register(Topic, "tea");
         network.Run(1);

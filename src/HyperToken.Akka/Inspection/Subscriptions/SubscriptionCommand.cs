@@ -31,7 +31,7 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
     {
         _ when Name.Length == 0 && Verb != SubscriptionVerb.List => $"'{Verb.Name}' needs the name of a subscription or a group.",
         SubscriptionVerb.Id when !IsForAll && (Value.Length is 0 or > IdLength || !Value.All(char.IsAsciiHexDigit)) =>
-            $"The id is '{Value}'; allowed: the first or the last of its {IdLength} hexadecimal digits" +
+            $"The id is '{Value}'; allowed: a prefix or suffix of its {IdLength} hexadecimal digits" +
             (Verb.IsChange ? ", or 'all' for all parked messages." : "."),
         SubscriptionVerb.Since when PastTime.TryParse(Value, now) is null => $"The time is '{Value}'; allowed: {PastTime.Allowed}.",
 

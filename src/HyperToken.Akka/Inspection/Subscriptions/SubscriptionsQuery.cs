@@ -35,7 +35,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
 
         try
         {
-            var (all, silentNodes) = await _admin.SurveyAsync().ConfigureAwait(false);
+            var (all, silentNodes) = await _admin.ListWithSilentNodesAsync().ConfigureAwait(false);
             if (command.Verb != SubscriptionVerb.List)
                 return await RunOnAsync(SubscriptionChoice.Choose(all, silentNodes, command), command, now, stop).ConfigureAwait(false);
 

@@ -39,7 +39,7 @@ internal sealed class ResponseCollector<T> : MinimalActorRef
     public Task<IReadOnlyList<T>> All { get; }
 
     /// <summary>Describes lost responses and responses of other types, for the message of a time-out.</summary>
-    public string Remarks =>
+    public string TimeoutDetails =>
         (_other is { } other ? $" One has answered {other}." : "") + (_inbox.LossReason is { } loss ? $" An answer is lost: {loss}" : "");
 
     protected override void TellInternal(object message, IActorRef sender)

@@ -41,13 +41,13 @@ internal sealed class LookupCommand : ISlashCommand
         var start = Stopwatch.GetTimestamp();
         var lookups = await pairs.SelectAsync(MaxConcurrentLookups, pair => MeasureAsync(pair.From, pair.Target), stop);
         var took = Stopwatch.GetElapsedTime(start);
-        var live = await ServersAsync(network, stop);
+        var live = await RoutablePeersAsync(network, stop);
         var recall = pairs.Zip(lookups, (pair, lookup) => RecallOf(lookup.Result, pair.From.Id, live, network.K)).Average();
         return LookupEvent.Of(lookups, took) with { Recall = Math.Round(recall, 4) };
     }
 
     /// <summary>The peers that a lookup can return. Leaves are in no routing table.</summary>
-    private static async Task<PeerId[]> ServersAsync(UpNetwork network, CancellationToken stop)
+    private static async Task<PeerId[]> RoutablePeersAsync(UpNetwork network, CancellationToken stop)
     {
         if (!network.HasRoles)
             return [.. network.Live.Select(peer => peer.Id)];

@@ -38,7 +38,7 @@ internal sealed class RepairExchange : IPeerFeature
     private Instant _nextLatestDigestAt = Instant.Never;
     private Instant _nextFullDigestAt = Instant.Never;
     private Instant _nextReconnectDigestAt = Instant.Never;
-    private DigestResponseLimiter? _answered;
+    private DigestResponseLimiter? _responseLimiter;
     private int _round;
     private bool _hasMissed;
 
@@ -301,8 +301,8 @@ internal sealed class RepairExchange : IPeerFeature
     {
         // Ignore the start of the span, because messages may have arrived in a different order here.
         var span = TimeSpan.FromMilliseconds(digest.SpanMillis) - _settings.DigestInterval;
-        _answered ??= new DigestResponseLimiter(_settings.DigestInterval);
-        if (span <= TimeSpan.Zero || !_answered.MayRespond(from, turn.Now))
+        _responseLimiter ??= new DigestResponseLimiter(_settings.DigestInterval);
+        if (span <= TimeSpan.Zero || !_responseLimiter.MayRespond(from, turn.Now))
             return;
 
         if (from.Mode == ContactMode.Leaf)
@@ -318,7 +318,7 @@ internal sealed class RepairExchange : IPeerFeature
         if (!_comparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFullDigest, turn.Now, _memory.RecipientOf(from)))
             return;
 
-        _answered.RecordResponse(from, turn.Now);
+        _responseLimiter.RecordResponse(from, turn.Now);
         if (isFullDigest && (_readers?.Find(from.Id) is not { } reader || turn.Now - reader.StartedAt >= _settings.ReturnInterval))
             SendNextPart(BeginFullDigest(from, turn.Now), wantsReply: false, turn);
         else if (BuildLatestDigest(from, turn.Now) is { } latest)
@@ -335,7 +335,7 @@ internal sealed class RepairExchange : IPeerFeature
         if (lacking.Count == 0)
             return;
 
-        _answered!.RecordResponse(leaf, turn.Now);
+        _responseLimiter!.RecordResponse(leaf, turn.Now);
         Send(leaf, new DigestFrame(_digests.Build(_memory.Window, lacking, turn.Now), WantsReply: false), turn.Output);
     }
 

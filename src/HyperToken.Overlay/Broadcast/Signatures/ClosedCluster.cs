@@ -16,7 +16,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
     private const int MaxMembers = 1024;
 
     private readonly HashSet<PeerId> _members = [];
-    private bool _hasWarnedAll;
+    private bool _hasRequestedSigning;
     private bool _hasLog;
 
     public MessageSigner Signer => signer;
@@ -60,7 +60,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
 
         // Other members may have no link to an outside peer that receives their messages through this peer.
         if (!isMember)
-            WarnMembersOnce(self, turn);
+            RequestSigningOnce(self, turn);
         else if (_hasLog || turn.Neighbours.Linked.Any(each => !Includes(each.Id)))
             turn.Send(neighbour, new HelloFrame(self));
     }
@@ -69,8 +69,8 @@ internal sealed class ClosedCluster(MessageSigner signer)
     public void OnLogStarted(Contact self, Turn turn)
     {
         _hasLog = MustSign = true;
-        _hasWarnedAll = false;
-        WarnMembersOnce(self, turn);
+        _hasRequestedSigning = false;
+        RequestSigningOnce(self, turn);
     }
 
     /// <summary>
@@ -80,12 +80,12 @@ internal sealed class ClosedCluster(MessageSigner signer)
     public void OnSigningRequested() => MustSign = true;
 
     /// <summary>Asks all linked members to sign. The request is a second <see cref="HelloFrame"/> on the link.</summary>
-    private void WarnMembersOnce(Contact self, Turn turn)
+    private void RequestSigningOnce(Contact self, Turn turn)
     {
-        if (_hasWarnedAll)
+        if (_hasRequestedSigning)
             return;
 
-        _hasWarnedAll = true;
+        _hasRequestedSigning = true;
         foreach (var member in turn.Neighbours.Linked.Where(each => Includes(each.Id)))
             turn.Send(member, new HelloFrame(self));
     }

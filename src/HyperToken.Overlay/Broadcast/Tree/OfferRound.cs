@@ -118,7 +118,7 @@ internal sealed class OfferRound
         Want,
 
         /// <summary>It has the message but serves only a part of the subtree.</summary>
-        HaveLess,
+        ServesPart,
 
         /// <summary>It cannot be reached.</summary>
         Unreachable,

@@ -19,7 +19,7 @@ internal sealed class Substitutes
     /// Returns the contact in the subtree that was offered the message least often, and not in the current <see cref="OfferRound"/>.
     /// <see cref="Trust"/> breaks ties. Null if all have been asked <paramref name="maxTries"/> times.
     /// </summary>
-    public Contact? Inside(SubtreeTask task, ReadOnlySpan<TableEntry> entries, int maxTries)
+    public Contact? FindInSubtree(SubtreeTask task, ReadOnlySpan<TableEntry> entries, int maxTries)
     {
         Contact? least = null;
         var leastRank = int.MaxValue;
@@ -46,7 +46,7 @@ internal sealed class Substitutes
     /// Returns the nearest delegate of another subtree that has acknowledged the message. It knows other peers in this subtree.
     /// Null if there is none, if one was asked before, or if this peer already knows all peers of the subtree.
     /// </summary>
-    public static Contact? Outside(SubtreeTask task)
+    public static Contact? FindSiblingDelegate(SubtreeTask task)
     {
         if (task.IsComplete || task.Offers!.HasAskedSibling)
             return null;

@@ -105,7 +105,7 @@ internal sealed class SubtreeFailover
             Exclude(task, from, turn);
         else if (task.Delegate is null || task.Delegate.Id == from.Id)
             Send(task, from, turn);
-        else if (offers.Count(OfferRound.Response.Want, task.Delegate) >= 2 && offers.First(OfferRound.Response.HaveLess) is null)
+        else if (offers.Count(OfferRound.Response.Want, task.Delegate) >= 2 && offers.First(OfferRound.Response.ServesPart) is null)
             Send(task, offers.First(OfferRound.Response.Want)!, turn);
         else if (offers.Pending == 0)
             EndRound(task, turn);
@@ -122,9 +122,9 @@ internal sealed class SubtreeFailover
     }
 
     /// <summary>Handles a contact that has an offered message but serves only a part of the subtree.</summary>
-    public void OnHaveLess(SubtreeTask task, Contact from, Turn turn)
+    public void OnServesPart(SubtreeTask task, Contact from, Turn turn)
     {
-        if (TryRecordResponse(task, from, OfferRound.Response.HaveLess, turn) && task.Offers!.Pending == 0)
+        if (TryRecordResponse(task, from, OfferRound.Response.ServesPart, turn) && task.Offers!.Pending == 0)
             EndRound(task, turn);
     }
 
@@ -253,7 +253,7 @@ internal sealed class SubtreeFailover
     {
         var entries = ContactsIn(task, turn.Neighbours.Table);
         var asked = 0;
-        while (asked < count && _substitutes.Inside(task, entries, maxTries) is { } contact)
+        while (asked < count && _substitutes.FindInSubtree(task, entries, maxTries) is { } contact)
         {
             SendOffer(task, contact, turn);
             asked++;
@@ -329,7 +329,7 @@ internal sealed class SubtreeFailover
 
         if (offers.First(OfferRound.Response.Want) is { } wants)
             Send(task, wants, turn);
-        else if (offers.First(OfferRound.Response.HaveLess) is { } has)
+        else if (offers.First(OfferRound.Response.ServesPart) is { } has)
             AskToServe(task, has, turn);
         else
             NextRound(task, turn);
@@ -351,11 +351,11 @@ internal sealed class SubtreeFailover
         BeginRound(task, turn);
         if (OfferToOthers(task, _settings.Offers + 1, maxTries: 1, turn))
             WaitForRound(task, turn);
-        else if (task.Offers!.All.Length > _settings.Offers && Substitutes.Outside(task) is { } child)
+        else if (task.Offers!.All.Length > _settings.Offers && Substitutes.FindSiblingDelegate(task) is { } child)
             AskSibling(task, child, turn);
         else if (OfferToOthers(task, _settings.Offers + 1, task.IsComplete ? TriesInComplete : Tries, turn))
             WaitForRound(task, turn);
-        else if (Substitutes.Outside(task) is { } anyChild)
+        else if (Substitutes.FindSiblingDelegate(task) is { } anyChild)
             AskSibling(task, anyChild, turn);
         else
             GiveUp(task);

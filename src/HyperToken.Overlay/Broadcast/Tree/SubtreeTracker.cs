@@ -73,7 +73,7 @@ internal sealed class SubtreeTracker(
         }
         else if (have.Served < task.Height && !task.IsRepairOffer)
         {
-            failover.OnHaveLess(task, from, turn);
+            failover.OnServesPart(task, from, turn);
             ReportIfClosed(task, turn);
         }
         else

@@ -22,9 +22,9 @@ internal sealed class HeadExchange(
 
     public void Advance()
     {
-        foreach (var peer in partners.All.Where(each => each.IsLinked && each.SurveyAt <= context.Now))
+        foreach (var peer in partners.All.Where(each => each.IsLinked && each.NextListingAt <= context.Now))
         {
-            peer.SurveyedVersion = peer.IsSurveyed ? peer.SurveyedVersion : 0;
+            peer.ListedVersion = peer.HasListedStreams ? peer.ListedVersion : 0;
             Ask(peer, pagesLeft: 2 * StreamCatalog.MaxStreams / LogFrame.MaxItems);
         }
     }
@@ -83,24 +83,24 @@ internal sealed class HeadExchange(
 
     private void Ask(LogPeer peer, int pagesLeft)
     {
-        peer.SurveyAt = Instant.Never;
-        var request = new ListHeads { After = peer.SurveyedVersion, HasFile = hasFile, Node = context.Settings.NodeName };
+        peer.NextListingAt = Instant.Never;
+        var request = new ListHeads { After = peer.ListedVersion, HasFile = hasFile, Node = context.Settings.NodeName };
         requests.Ask(peer, new LogMessage { ListHeads = request }, answer =>
         {
-            peer.SurveyAt = answer is null ? context.Now : context.Now + Interval;
+            peer.NextListingAt = answer is null ? context.Now : context.Now + Interval;
             if (answer?.Heads is { } list)
                 OnHeads(peer, list);
 
             if (answer?.Heads?.HasMore == true && pagesLeft > 0)
                 Ask(peer, pagesLeft - 1);
             else
-                peer.IsSurveyed |= answer is not null;
+                peer.HasListedStreams |= answer is not null;
         });
     }
 
     private void OnHeads(LogPeer from, HeadList list)
     {
-        from.SurveyedVersion = list.Version;
+        from.ListedVersion = list.Version;
         SetHasFile(from, list.HasFile);
         foreach (var head in list.Heads)
             MergeHead(head);
@@ -133,9 +133,10 @@ internal sealed class HeadExchange(
             return true;
         }
 
-        var since = Instant.Max(requester.Named?.FirstAt ?? context.Now, context.Now + (-2 * Interval));
-        requester.Named = (name, since, context.Now);
-        return partners.Known.Any(other => other != requester && other.Named is { } named && named.Name == name && named.LastAt > since);
+        var since = Instant.Max(requester.ReportedName?.FirstAt ?? context.Now, context.Now + (-2 * Interval));
+        requester.ReportedName = (name, since, context.Now);
+        return partners.Known.Any(other =>
+            other != requester && other.ReportedName is { } named && named.Name == name && named.LastAt > since);
     }
 
     private void WarnOfDuplicateName()

@@ -43,13 +43,13 @@ internal sealed class LogPartners(LogContext context)
 
     /// <summary>Whether this peer has links, but only to versions without a log.</summary>
     public bool IsOnlyLog =>
-        IsSurveyed && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, SupportsLog: false });
+        HaveListedStreams && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, SupportsLog: false });
 
     /// <summary>Whether the partners are known, and each has listed its streams or timed out.</summary>
-    public bool IsSurveyed => !IsStale
+    public bool HaveListedStreams => !IsStale
         && (context.IsMember ? _members is not null : _directory is not null)
         && _unlinked.All(member => context.Now - member.WantedSince > LogRequests.Timeout)
-        && All.All(peer => peer.IsSurveyed || peer.SilentSince + LogRequests.Timeout < context.Now);
+        && All.All(peer => peer.HasListedStreams || peer.SilentSince + LogRequests.Timeout < context.Now);
 
     /// <summary>The other members of the cluster, without those that are known to run no peer.</summary>
     public IEnumerable<string> MembersWithPeers =>
@@ -64,7 +64,7 @@ internal sealed class LogPartners(LogContext context)
     public LogPeer? Find(PeerId id) => _peers.GetValueOrDefault(id);
 
     /// <summary>Whether a peer is a new partner that is about to list its streams.</summary>
-    public bool AwaitsHeadsOf(PeerId id) => Find(id) is { IsSurveyed: false, IsSilent: false } peer && All.Contains(peer);
+    public bool AwaitsHeadsOf(PeerId id) => Find(id) is { HasListedStreams: false, IsSilent: false } peer && All.Contains(peer);
 
     /// <summary>Whether another process has taken a member's address.</summary>
     public bool HasSuccessor(LogPeer peer) =>
@@ -87,7 +87,7 @@ internal sealed class LogPartners(LogContext context)
 
         var peer = Get(contact);
         (peer.Contact, peer.Node, peer.Abilities, peer.IsLinked, peer.SilentSince) = (contact, node, abilities, true, Instant.Never);
-        (peer.IsSurveyed, peer.SurveyAt, IsStale) = (false, Instant.Zero, true);
+        (peer.HasListedStreams, peer.NextListingAt, IsStale) = (false, Instant.Zero, true);
     }
 
     public void OnLinkClosed(PeerId id)
@@ -124,7 +124,7 @@ internal sealed class LogPartners(LogContext context)
     public void OnReferral(Contact contact)
     {
         if (contact.Id == context.Self.Id
-            || Find(contact.Id) is { HasFile: true } or { IsSurveyed: true }
+            || Find(contact.Id) is { HasFile: true } or { HasListedStreams: true }
             || Known.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxFiles)
             return;
         if (Find(contact.Id) is not null || (contact.IsDialable && (!context.Self.IsSigned || contact.Verify())))
@@ -233,15 +233,15 @@ internal sealed class LogPeer(Contact contact)
     public bool IsSilent => SilentSince != Instant.Never;
 
     /// <summary>Whether it has listed all its streams since its link opened.</summary>
-    public bool IsSurveyed { get; set; }
+    public bool HasListedStreams { get; set; }
 
     /// <summary>The <see cref="LogStream.Version"/> up to which the peer has listed its streams.</summary>
-    public ulong SurveyedVersion { get; set; }
+    public ulong ListedVersion { get; set; }
 
-    public Instant SurveyAt { get; set; }
+    public Instant NextListingAt { get; set; }
 
     /// <summary>The peer's node name, and the first and last time that the peer sent it.</summary>
-    public (string Name, Instant FirstAt, Instant LastAt)? Named { get; set; }
+    public (string Name, Instant FirstAt, Instant LastAt)? ReportedName { get; set; }
 
     /// <summary>How often the page size for this peer was halved because of slow responses.</summary>
     public int PageHalvings { get; set; }

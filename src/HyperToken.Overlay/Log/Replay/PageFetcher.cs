@@ -25,7 +25,7 @@ internal sealed class PageFetcher(
 
         var left = SourcesOf(hole.Stream).Except(hole.LackingPeers).ToArray();
         if (left.Where(peer => !peer.IsSilent).MinBy(peer => !peer.HasFile) is not { } next)
-            return !partners.IsSurveyed || left.Any(peer => context.Now - peer.SilentSince < context.Settings.GapTimeout);
+            return !partners.HaveListedStreams || left.Any(peer => context.Now - peer.SilentSince < context.Settings.GapTimeout);
 
         if (!_reading.ContainsKey(next))
             Ask(next, hole, partialEntry: null);

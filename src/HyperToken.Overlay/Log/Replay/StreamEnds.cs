@@ -78,7 +78,7 @@ internal sealed class StreamEnds
     public void Advance()
     {
         // A publisher that this log cannot reach may still be running, and another log may know of its end.
-        var isConnected = _partners.IsSurveyed && (_context.IsMember
+        var isConnected = _partners.HaveListedStreams && (_context.IsMember
             ? !_partners.LacksMembers && _partners.All.All(peer => !peer.IsSilent)
             : _partners.All.Any(peer => !peer.IsSilent));
         _connectedSince = isConnected ? Instant.Min(_connectedSince, _context.Now) : Instant.Never;

@@ -32,7 +32,7 @@ internal sealed class UnattendedSubscriptionMonitor(
 
     public void Advance()
     {
-        if (context.Now < _nextCheckAt || !partners.IsSurveyed)
+        if (context.Now < _nextCheckAt || !partners.HaveListedStreams)
             return;
 
         _nextCheckAt = context.Now + Interval;

@@ -50,7 +50,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// <summary>Whether a subscription has enough responses to begin, with or without a cursor.</summary>
     public bool MayBegin(CursorSearch search)
     {
-        if (!partners.IsSurveyed || (search.Since == Instant.Never && !kept.TryOffer(search)))
+        if (!partners.HaveListedStreams || (search.Since == Instant.Never && !kept.TryOffer(search)))
             return false;
 
         // A new cursor would skip the old cursor's backlog, so wait longer before concluding that there is no cursor.

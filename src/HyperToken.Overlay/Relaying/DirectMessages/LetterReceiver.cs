@@ -16,7 +16,7 @@ internal sealed class LetterReceiver(
     private readonly HashSet<RemoteRelay> _early = [];
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(_early, relay => relay.Early.NextDeadline);
+    public Instant NextDeadline => Instant.EarliestOf(_early, relay => relay.EarlyLetters.NextDeadline);
 
     /// <summary>Processes a message from a peer that is not a relay.</summary>
     public void Receive(PeerLetter letter, PeerId from) =>
@@ -32,20 +32,20 @@ internal sealed class LetterReceiver(
         if (letters.WantsRoster)
             presence.PublishRosterSoon(now);
 
-        relay.Early.Add(letters, now + settings.OrderPatience);
+        relay.EarlyLetters.Add(letters, now + settings.OrderPatience);
         DeliverReady(relay, now);
     }
 
     /// <summary>Delivers those letters of a relay that need not wait for a presence update any longer.</summary>
     public void DeliverReady(RemoteRelay relay, Instant now)
     {
-        while (relay.Early.Next(relay.Version, now) is { } letters)
+        while (relay.EarlyLetters.Next(relay.Version, now) is { } letters)
         {
             foreach (var letter in letters.Letters_)
                 Dispatch(letter, relay);
         }
 
-        if (relay.Early.NextDeadline == Instant.Never)
+        if (relay.EarlyLetters.NextDeadline == Instant.Never)
             _early.Remove(relay);
         else
             _early.Add(relay);
@@ -54,7 +54,7 @@ internal sealed class LetterReceiver(
     /// <summary>Delivers the letters whose wait has timed out.</summary>
     public void Advance(Instant now)
     {
-        foreach (var relay in _early.Where(relay => relay.Early.NextDeadline <= now).ToArray())
+        foreach (var relay in _early.Where(relay => relay.EarlyLetters.NextDeadline <= now).ToArray())
             DeliverReady(relay, now);
     }
 

@@ -38,7 +38,7 @@ internal sealed class RemoteRelay
     public RosterDraft? Draft { get; set; }
 
     /// <summary>Direct messages that wait for a presence update about their senders.</summary>
-    public EarlyLetters Early { get; } = new();
+    public EarlyLetters EarlyLetters { get; } = new();
 
     /// <summary>The sequence number of the last batch of direct messages from the remote relay, to detect duplicates.</summary>
     public ulong LastBatchSequence { get; set; }

@@ -31,7 +31,7 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     public Instant LeavesAt { get; set; } = Instant.Never;
 
     /// <summary>Converts the member for a snapshot that another relay fetches.</summary>
-    public ClientState ToCopy(string room) => new() { Id = address, Room = room, Module = moduleVersion, Member = state };
+    public ClientState ToSnapshot(string room) => new() { Id = address, Room = room, Module = moduleVersion, Member = state };
 
     public static long BytesOf(string me) => 3L * me.Length;
 

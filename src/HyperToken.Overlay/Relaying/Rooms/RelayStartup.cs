@@ -27,7 +27,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     public bool IsSynchronizing { get; private set; }
 
     /// <summary>Whether the relay knows which clients are in which room. Snapshots of rooms are useless before that.</summary>
-    public bool MayCopy { get; private set; } = true;
+    public bool MayFetchSnapshots { get; private set; } = true;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
@@ -38,7 +38,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         if (!hasNetwork)
             return;
 
-        (IsSynchronizing, MayCopy, NextDeadline) = (true, false, now);
+        (IsSynchronizing, MayFetchSnapshots, NextDeadline) = (true, false, now);
         posts.Defer();
     }
 
@@ -51,12 +51,12 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         if (!isAlone && _discoveryEndsAt == Instant.Never)
             _discoveryEndsAt = now + (1.25 * settings.HeartbeatInterval);
 
-        MayCopy |= now >= _discoveryEndsAt && relays.All.All(relay => relay.IsUpToDate);
+        MayFetchSnapshots |= now >= _discoveryEndsAt && relays.All.All(relay => relay.IsUpToDate);
         NextDeadline = now + PollInterval;
-        if (!(MayCopy && sync.IsIdle) && now - _startedAt < (_discoveryEndsAt == Instant.Never ? AloneTimeout : SyncTimeout))
+        if (!(MayFetchSnapshots && sync.IsIdle) && now - _startedAt < (_discoveryEndsAt == Instant.Never ? AloneTimeout : SyncTimeout))
             return false;
 
-        (IsSynchronizing, MayCopy, NextDeadline) = (false, true, Instant.Never);
+        (IsSynchronizing, MayFetchSnapshots, NextDeadline) = (false, true, Instant.Never);
         posts.Release(now);
         return true;
     }

@@ -80,7 +80,7 @@ internal sealed class Room
     public static TimeSpan TimeOf(ulong milliseconds) => TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
 
     /// <summary>Maps .NET's infinite time span to the maximum. It is -1 ms, and would otherwise retain nothing.</summary>
-    public static TimeSpan Finite(TimeSpan time) => time == TimeSpan.FromMilliseconds(-1) ? TimeOf(MaxKeepMilliseconds) : time;
+    public static TimeSpan ClampInfinite(TimeSpan time) => time == TimeSpan.FromMilliseconds(-1) ? TimeOf(MaxKeepMilliseconds) : time;
 
     /// <summary>Retains the state for at least this long after the last member has left.</summary>
     /// <returns>False if the memory budget does not allow it.</returns>

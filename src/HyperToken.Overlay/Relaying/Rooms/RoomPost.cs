@@ -64,7 +64,7 @@ internal sealed class RoomPost
     public bool IsAfter(IReadOnlyDictionary<ulong, ulong> places) => Place.Position > places.GetValueOrDefault(Place.Stream);
 
     /// <summary>Returns the post for another relay's history.</summary>
-    public RoomBroadcast ToCopy(string room) => new()
+    public RoomBroadcast ToSnapshot(string room) => new()
     {
         Room = room,
         Author = Author,

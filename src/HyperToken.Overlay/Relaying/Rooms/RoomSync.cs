@@ -32,7 +32,8 @@ internal sealed class RoomSync(
     private Instant _nextAt;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => queue.Inbox.Count > 0 ? Instant.Zero : queue.IsIdle || !start.MayCopy ? Instant.Never : _nextAt;
+    public Instant NextDeadline =>
+        queue.Inbox.Count > 0 ? Instant.Zero : queue.IsIdle || !start.MayFetchSnapshots ? Instant.Never : _nextAt;
 
     private int PageBytes => Math.Min(MaxPageBytes, settings.MaxPayloadBytes / 2);
 
@@ -42,7 +43,7 @@ internal sealed class RoomSync(
         while (queue.Inbox.TryDequeue(out var letter))
             OnMessage(letter.From, letter.Message, turn);
 
-        if (turn.Now < _nextAt || !start.MayCopy)
+        if (turn.Now < _nextAt || !start.MayFetchSnapshots)
             return;
         if (queue.Source is { } silent)
             queue.Schedule(silent);
@@ -98,8 +99,8 @@ internal sealed class RoomSync(
 
         var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => RoomSnapshots.Of(room, PageBytes, now));
         var wanted = request.WantsHistory ? all : [];
-        var posts = wanted.SelectMany(room => room.History.Posts.Select(post => StripIfTooLong(post.ToCopy(room.Code))).ToArray());
-        var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToCopy(room.Code)).ToArray());
+        var posts = wanted.SelectMany(room => room.History.Posts.Select(post => StripIfTooLong(post.ToSnapshot(room.Code))).ToArray());
+        var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToSnapshot(room.Code)).ToArray());
         var pages = Pagination.Split(members.Where(Fits), PageBytes).Select(page => new SyncPage { Members = { page } })
             .Concat(Pagination.Split(states.Where(Fits), PageBytes).Select(page => new SyncPage { States = { page } }))
             .Concat(Pagination.Split(posts, PageBytes).Select(page => new SyncPage { Posts = { page } }));

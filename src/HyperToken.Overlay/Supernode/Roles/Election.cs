@@ -16,22 +16,22 @@ internal sealed class Election
     private const int MaxRivals = 64;
 
     /// <summary>The time since which this peer knows no supernode, or null if it knows one.</summary>
-    public Instant? OrphanedAt { get; private set; }
+    public Instant? WithoutSupernodeSince { get; private set; }
 
     /// <summary>All known peers that know no supernode either.</summary>
     public IEnumerable<Contact> Rivals => _rivals.Values.Select(rival => rival.Rival.Contact);
 
     /// <summary>Records whether this peer knows a supernode.</summary>
-    public void SetOrphaned(bool isOrphan, Instant now)
+    public void SetWithoutSupernode(bool isWithoutSupernode, Instant now)
     {
-        if (!isOrphan)
+        if (!isWithoutSupernode)
         {
-            OrphanedAt = null;
+            WithoutSupernodeSince = null;
             _rivals.Clear();
         }
         else
         {
-            OrphanedAt ??= now;
+            WithoutSupernodeSince ??= now;
         }
     }
 

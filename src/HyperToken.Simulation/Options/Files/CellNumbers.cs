@@ -45,7 +45,7 @@ internal sealed partial class CellNumbers
 
     /// <summary>Parses a cell. Returns null if it is not a number.</summary>
     public double? Read(string cell) =>
-        Parse(Unclear().IsMatch(cell) && cell[^4] is var mark && IsThousandsSeparator(mark) ? Without(mark, cell) : cell);
+        Parse(AmbiguousNumber().IsMatch(cell) && cell[^4] is var mark && IsThousandsSeparator(mark) ? Without(mark, cell) : cell);
 
     /// <summary>
     /// Returns a time in <paramref name="unit"/>, which is also the default for a cell without a unit. Returns null if the cell is not a
@@ -88,14 +88,14 @@ internal sealed partial class CellNumbers
             return;
 
         var mark = number[last];
-        if (Unclear().IsMatch(number))
+        if (AmbiguousNumber().IsMatch(number))
             _firstAmbiguous.TryAdd(mark, (number, line));
         else if (Parse(number) is not null)
             _decimalMarks.Add(number.AsSpan().Count(mark) == 1 ? mark : OtherThan(mark));
     }
 
     [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$")]
-    private static partial Regex Unclear();
+    private static partial Regex AmbiguousNumber();
 
     [GeneratedRegex(@"^[1-9][0-9]{0,2}(?<mark>[.,'\u2019\p{Zs}])[0-9]{3}(\k<mark>[0-9]{3})*((?!\k<mark>)[.,][0-9]+)?$")]
     private static partial Regex Grouped();

@@ -30,7 +30,7 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
     {
         try
         {
-            var file = WithContent();
+            var file = WithSizeAndHash();
             if (Loaded.FirstOrDefault(each => each.Value == file).Key is TTable known)
                 return known;
 
@@ -73,7 +73,7 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
     /// <summary>Reads the lines. Strips byte-order marks from each, because concatenated files have them in the middle.</summary>
     private IEnumerable<string> AllLines() => File.ReadLines(Path, SavedText.Utf8).Select(line => line.TrimStart('\uFEFF'));
 
-    private CsvFile WithContent()
+    private CsvFile WithSizeAndHash()
     {
         // The file is read several times, so reject pipes, which have no length.
         using var content = new FileInfo(Path).Length > 0 ? File.OpenRead(Path) : null;

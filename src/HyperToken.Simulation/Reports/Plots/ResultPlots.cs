@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Reports.Plots;
 public static class ResultPlots
 {
     /// <summary>The number of steps on the time axis at which latency distributions are averaged.</summary>
-    private const int Times = 250;
+    private const int TimeSteps = 250;
 
     /// <summary>Draws every plot that there are figures for.</summary>
     /// <param name="results">The results. Partial ones are left out.</param>
@@ -127,9 +127,9 @@ public static class ResultPlots
         var last = seeds.Max(seed => seed.LatencyCdf![^1].Milliseconds);
         return
         [
-            .. Enumerable.Range(0, Times + 1)
-                .Select(step => step * longest / Times)
-                .TakeWhile(time => time <= last + (longest / Times))
+            .. Enumerable.Range(0, TimeSteps + 1)
+                .Select(step => step * longest / TimeSteps)
+                .TakeWhile(time => time <= last + (longest / TimeSteps))
                 .Select(time => new PlotPoint(time, 100 * seeds.Average(seed => ShareWithin(seed.LatencyCdf!, time)))),
         ];
     }

@@ -19,7 +19,7 @@ public sealed class OfferRoundTests
         Assert.Equal(1, _round.RecordResponse(Contacts[1], OfferRound.Response.Want));
         Assert.Equal(2, _round.Pending);
         Assert.Equal(Contacts[1], _round.First(OfferRound.Response.Want));
-        Assert.Null(_round.First(OfferRound.Response.HaveLess));
+        Assert.Null(_round.First(OfferRound.Response.ServesPart));
     }
 
     [Fact]
@@ -27,13 +27,13 @@ public sealed class OfferRoundTests
     {
         Ask(0, 1);
         Assert.Equal(0, _round.RecordResponse(Contacts[3], OfferRound.Response.Want));
-        _round.RecordResponse(Contacts[0], OfferRound.Response.HaveLess);
+        _round.RecordResponse(Contacts[0], OfferRound.Response.ServesPart);
         Assert.Equal(0, _round.RecordResponse(Contacts[0], OfferRound.Response.Want));
 
         _round.Begin(new Instant(5));
         Assert.Equal(0, _round.RecordResponse(Contacts[1], OfferRound.Response.Want));
         Assert.Equal((0, new Instant(5)), (_round.Pending, _round.Since));
-        Assert.Null(_round.First(OfferRound.Response.HaveLess));
+        Assert.Null(_round.First(OfferRound.Response.ServesPart));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class OfferRoundTests
 
         Assert.Equal(2, _round.Count(OfferRound.Response.Want, except: Contacts[0]));
         Assert.Equal(3, _round.Count(OfferRound.Response.Want, except: null));
-        Assert.Equal(0, _round.Count(OfferRound.Response.HaveLess, except: null));
+        Assert.Equal(0, _round.Count(OfferRound.Response.ServesPart, except: null));
     }
 
     [Fact]

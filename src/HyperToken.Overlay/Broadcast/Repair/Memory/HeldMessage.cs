@@ -50,7 +50,7 @@ public sealed class HeldMessage
     /// <inheritdoc cref="Envelope.Range"/>
     internal SequenceRange Range => _envelope.Range;
 
-    internal EnvelopeIds Names => _envelope.Ids;
+    internal EnvelopeIds Ids => _envelope.Ids;
 
     /// <inheritdoc cref="Envelope.Length"/>
     internal int Length => _envelope.Length;

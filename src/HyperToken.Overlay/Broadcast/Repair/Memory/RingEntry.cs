@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal readonly struct RingEntry(HeldMessage message)
 {
-    private readonly EnvelopeIds _names = message.Names;
+    private readonly EnvelopeIds _ids = message.Ids;
     private readonly ushort _arrivalAgeTenths = message.ArrivalAgeTenths;
     private readonly bool _isForAll = message.Form == MessageForm.Whole;
 
@@ -19,14 +19,14 @@ internal readonly struct RingEntry(HeldMessage message)
 
     public Instant ReceivedAt { get; } = message.ReceivedAt;
 
-    public MessageId Id => _names.Id;
+    public MessageId Id => _ids.Id;
 
-    public StreamId Stream => _names.Stream;
+    public StreamId Stream => _ids.Stream;
 
-    public SequenceRange Range => _names.Range;
+    public SequenceRange Range => _ids.Range;
 
     /// <inheritdoc cref="EnvelopeIds.RangeAsArray"/>
-    public SequenceRange[] RangeAsArray => _names.RangeAsArray;
+    public SequenceRange[] RangeAsArray => _ids.RangeAsArray;
 
     /// <inheritdoc cref="HeldMessage.IsFor"/>
     public bool IsFor(Recipient contact) => _isForAll || Message.IsFor(contact);

@@ -4,18 +4,18 @@ namespace HyperToken.Simulation.Options.Settings.Forms;
 internal static class LargeBroadcastsText
 {
     private static readonly NumberRange Sizes = new(1, SimulationOptions.MaxSize) { IsByteCount = true };
-    private static readonly NumberRange Distances = new(2, 100_000);
+    private static readonly NumberRange Intervals = new(2, 100_000);
 
-    public static readonly string Allowed = $"SIZE@N with SIZE {Sizes} and N {Distances}; or none";
+    public static readonly string Allowed = $"SIZE@N with SIZE {Sizes} and N {Intervals}; or none";
 
     public static LargeBroadcastOptions? Read(string text) =>
         text.Split('@') is [var size, var every]
         && Sizes.ReadWhole(size) is { } bytes
-        && Distances.ReadWhole(every) is { } distance
+        && Intervals.ReadWhole(every) is { } distance
             ? new LargeBroadcastOptions((int)bytes, (int)distance)
             : null;
 
     public static string Write(LargeBroadcastOptions large) => $"{NumberText.Write(large.Size)}@{NumberText.Write(large.Every)}";
 
-    public static bool IsAllowed(LargeBroadcastOptions large) => Sizes.Contains(large.Size) && Distances.Contains(large.Every);
+    public static bool IsAllowed(LargeBroadcastOptions large) => Sizes.Contains(large.Size) && Intervals.Contains(large.Every);
 }

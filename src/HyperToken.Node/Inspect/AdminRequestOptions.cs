@@ -5,7 +5,7 @@ using HyperToken.Node.CommandLine;
 namespace HyperToken.Node.Inspect;
 
 /// <summary>The options of the verbs that ask an admin endpoint, such as <c>inspect</c> and <c>status</c>.</summary>
-internal sealed class AskOptions
+internal sealed class AdminRequestOptions
 {
     /// <summary>The environment variable with the admin token. Unlike a command line, other users of the machine cannot see it.</summary>
     public const string TokenVariable = "HYPERTOKEN_ADMIN_TOKEN";
