@@ -15,7 +15,7 @@ const SIGNED = "hypertoken:signed";
 /** A signature is valid for ten minutes, so that a message cannot be replayed much later. */
 const SIGNATURE_LIFETIME = 600_000;
 const MAX_SEEN = 10_000;
-const MAX_ID = 100;
+const MAX_ID_LENGTH = 100;
 const MAX_CHECKS = 10_000;
 const MAX_PENDING = 10_000;
 
@@ -218,7 +218,7 @@ export class HyperToken extends Client {
     const matchesContext = type === message.type && (message.isBroadcast ? to === this.room : this.#ids.has(to));
 
     // Signed fields are still untrusted. Converting an object to a string may throw, and long ids would fill the memory.
-    const isWellFormed = typeof at === "number" && typeof id === "string" && id.length <= MAX_ID;
+    const isWellFormed = typeof at === "number" && typeof id === "string" && id.length <= MAX_ID_LENGTH;
     if (!matchesContext || !isWellFormed || !(Math.abs(Date.now() - at) < SIGNATURE_LIFETIME) || this.#pendingChecks >= MAX_CHECKS)
       return null;
 

@@ -38,7 +38,7 @@ internal sealed class BroadcastReceiver
     /// <summary>Handles a broadcast. The message is null if the broadcast has no object for subscribers.</summary>
     public void Receive(EnvelopeBody broadcast, TopicMessage? message)
     {
-        // Serializers may hand out the content itself, so the subscribers that get it in order need a copy.
+        // A deserializer may return the buffer itself, so unordered subscribers get a copy: ordered ones need the original.
         if (_subscribers.HasUnorderedSubscribers && message is not null)
             Deliver(message with { Content = message.Content.ToArray() }, isAtOnce: true);
 
