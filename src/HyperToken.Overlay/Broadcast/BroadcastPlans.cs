@@ -123,7 +123,9 @@ internal sealed class EpidemicPlan : IBroadcastPlan
     }
 }
 
-/// <summary>Flooding: forwards each new message over every link except the one it came from. It reaches every connected peer.</summary>
+/// <summary>
+/// Flooding: forwards each new message over every link except those to its sender and its origin. It reaches every connected peer.
+/// </summary>
 internal sealed class NaivePlan : IBroadcastPlan
 {
     public BroadcastPlan Plan => BroadcastPlan.Naive;

@@ -57,6 +57,7 @@ internal sealed class BroadcastPublisher(
     {
         counters.Published++;
 
+        // A contact counts once for each chunk that it gets, so cap the sum at the number of contacts.
         if (large.TrySplit(body, plan, reachLimit, turn))
             return Math.Min(PublishChunks(turn), Math.Max(1, turn.Neighbours.Table.Count));
 
@@ -125,9 +126,10 @@ internal sealed class BroadcastPublisher(
     }
 
     /// <summary>
-    /// Returns how long a pack that is not full waits for more messages, counted from the previous pack. In a cluster, a pack waits only
-    /// under overload. Elsewhere, each pack costs every peer a signature check and a hop, which causes no back-pressure on this peer's
-    /// links. So Nagle's algorithm (RFC 896) applies: messages are batched until the previous pack is acknowledged.
+    /// Returns how long a pack that is not full waits for more messages, counted from the previous pack. If callers wait for the log file,
+    /// <c>CommitGroup</c> applies. Otherwise, a pack in a cluster waits only under overload. Outside a cluster, each pack costs every peer
+    /// a signature check and a hop, which causes no back-pressure on this peer's links. So Nagle's algorithm (RFC 896) applies: messages
+    /// are batched until the previous pack is acknowledged, up to a time limit.
     /// </summary>
     private TimeSpan BatchDelay(SendBuffer buffer)
     {

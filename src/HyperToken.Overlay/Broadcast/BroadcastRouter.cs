@@ -184,6 +184,7 @@ public sealed class BroadcastRouter : IPeerFeature
             case HaveFrame have when turn.Neighbours.IsLeaf && _memory.Find(have.Id) is null:
                 Receiver.OnAnnounced(from, have.Id, turn.Now);
                 break;
+            // A former supernode, now a leaf, declines to forward the message.
             case HaveFrame { Served: 0 } have when from.Mode == ContactMode.Leaf:
                 _uplink.OnSendFailed(from, have.Id, turn.Now);
                 _subtrees.OnDelegateIsLeaf(from, have.Id, turn);

@@ -26,8 +26,8 @@ internal sealed class Forwarder(
 
     /// <summary>
     /// Returns whether this peer has to acknowledge a broadcast and forward it to a subtree. A payload sent to a leaf goes no further, and
-    /// its sender takes care of retries. A former supernode answers that it serves nobody, so that the sender can choose another peer at
-    /// once.
+    /// its sender takes care of retries. If this peer is a former supernode, it responds here that it serves nobody, so that the sender can
+    /// choose another peer at once.
     /// </summary>
     public static bool AcceptOrDecline(Contact from, in HopHeader header, Turn turn)
     {

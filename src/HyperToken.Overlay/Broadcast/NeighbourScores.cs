@@ -39,7 +39,7 @@ internal sealed class NeighbourScores(bool isEnabled = true)
     public double Of(in PeerId neighbour, Instant now) =>
         _histories is not null && _histories.TryGetValue(neighbour, out var history) ? history.At(now).Score : 1;
 
-    /// <summary>Whether a neighbour's faults outweigh its successes, so that this peer should not rely on it.</summary>
+    /// <summary>Whether a neighbour's faults outweigh its successes plus <c>Credit</c>, so that this peer should not rely on it.</summary>
     public bool IsDistrusted(in PeerId neighbour, Instant now) => Of(neighbour, now) < 0.5;
 
     /// <summary>Records that a neighbour did what it had promised.</summary>

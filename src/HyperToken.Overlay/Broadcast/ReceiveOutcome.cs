@@ -10,10 +10,10 @@ public enum ReceiveOutcome
     /// <summary>The message was received before, or published by this peer.</summary>
     Duplicate,
 
-    /// <summary>The envelope is unreadable or does not match the id in the header, which is the sender's fault.</summary>
+    /// <summary>The sender is at fault: the envelope is unreadable, forged or too long, or does not match the id in the header.</summary>
     Malformed,
 
-    /// <summary>The message was new and came by repair. It was delivered but not forwarded.</summary>
+    /// <summary>The message was new and came by repair. It was delivered, and forwarded only to this peer's leaves.</summary>
     Repaired,
 
     /// <summary>

@@ -67,7 +67,7 @@ internal sealed class ActiveStrategy
             Change(wanted, networkSize: 0, turn);
     }
 
-    /// <summary>Starts the supernode role because a leaf that cannot be dialled depends on this peer.</summary>
+    /// <summary>Sets <c>HasRole</c>, because a leaf that cannot be dialled depends on this peer.</summary>
     /// <returns>Whether the peer now has to start its supernode role.</returns>
     public bool TryStartRole() => !HasRole && (HasRole = true);
 
@@ -120,7 +120,8 @@ internal sealed class MeshLinks
     public MeshLinks(int limit) => _limit = limit;
 
     /// <summary>
-    /// Answers with every peer that this one is linked to or knows, so that a newcomer learns the whole mesh from one query.
+    /// Answers with the closest servers among both the links and the routing table, so that a newcomer can learn the whole mesh from one
+    /// query.
     /// </summary>
     public static FindNodeReplyFrame ReplyTo(Contact from, FindNodeFrame find, PeerNeighbours neighbours) =>
         new(find.Request,

@@ -33,7 +33,7 @@ public enum FrameVerdict
     /// <summary>The frame contained a broadcast that was new.</summary>
     NewPayload,
 
-    /// <summary>The frame contained a broadcast that was received before.</summary>
+    /// <summary>The frame contained a broadcast that was received before, or was rejected through no fault of the sender.</summary>
     DuplicatePayload,
 
     /// <summary>The content was invalid. The host must close the link.</summary>

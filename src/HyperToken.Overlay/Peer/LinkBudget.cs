@@ -63,7 +63,7 @@ public static class LinkBudget
 /// <summary>
 /// Chooses the links to close because they were unused for long. A closed link does not count as a failure of the contact, and is reopened
 /// when needed. Links between leaves and supernodes stay open. So do all links under the naive (full mesh) strategy, which broadcasts only
-/// over open links.
+/// over open links, and before a strategy is chosen.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class IdleLinks

@@ -2,7 +2,7 @@ using HyperToken.Overlay.Broadcast.Repair;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>A peer's counters since it started. Every reason for dropping something has its own counter.</summary>
+/// <summary>A peer's counters since it started.</summary>
 public sealed class PeerCounters
 {
     /// <summary>Valid frames received.</summary>
@@ -91,7 +91,7 @@ public sealed class PeerCounters
     /// <summary>Broadcasts sent again on request. They are included in <see cref="PayloadsSent"/>.</summary>
     public long Served { get; internal set; }
 
-    /// <summary>Requested broadcasts not sent again because of the limits per second.</summary>
+    /// <summary>Requested broadcasts not sent again because of the limits per second, or because they were gone or forged.</summary>
     public long ServesRefused { get; internal set; }
 
     /// <summary>Broadcasts with a plan that this version does not support.</summary>
@@ -121,7 +121,9 @@ public sealed class PeerCounters
     /// <summary>Direct messages passed on for other peers.</summary>
     public long RoutesRelayed { get; internal set; }
 
-    /// <summary>Direct messages refused because too many were in flight.</summary>
+    /// <summary>
+    /// Direct messages refused because too many were in flight, the same message already was, or their time to live was spent.
+    /// </summary>
     public long RoutesRefused { get; internal set; }
 
     /// <summary>Responses that match no pending request.</summary>

@@ -120,6 +120,7 @@ internal sealed class PeerDispatcher(
                 when _strategy.HasRole:
                 turn.Signal(new RoleFrameReceived(from, frame));
                 break;
+            // A second hello on an open link is a cluster member's request to sign.
             case HelloFrame:
                 _signatures?.Cluster?.OnSigningRequested();
                 break;

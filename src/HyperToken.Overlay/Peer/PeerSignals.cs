@@ -25,11 +25,11 @@ public sealed record ContactSeen(Contact Contact) : PeerSignal;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContactsSeen(IReadOnlyList<Contact> Contacts) : PeerSignal;
 
-/// <summary>A contact did not answer in time or, if <paramref name="Refused"/> is true, is certainly gone.</summary>
+/// <summary>A contact did not answer in time or, if <paramref name="Refused"/> is true, is certainly gone or has become a leaf.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContactFailed(Contact Contact, bool Refused) : PeerSignal;
 
-/// <summary>A contact did not answer a broadcast frame, so the routing table should ping it.</summary>
+/// <summary>A contact did not answer a broadcast frame or a lookup's query, so the routing table should ping it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContactSuspected(Contact Contact) : PeerSignal;
 

@@ -159,7 +159,7 @@ internal sealed class ChosenSupernodes
 
     /// <summary>
     /// Balances the load among the leaf's supernodes. From time to time, a standby with a lower distance-weighted load becomes the primary:
-    /// the larger the difference, the more likely. A new standby that is also much nearer is promoted at once. A standby is occasionally
+    /// the larger the difference, the more likely. A new standby that is also clearly nearer is promoted at once. A standby is occasionally
     /// exchanged for another supernode, so that new supernodes get leaves.
     /// </summary>
     public void Balance(SupernodeDirectory directory, Turn turn)
@@ -314,7 +314,10 @@ internal sealed class ChosenSupernodes
             _primary = null;
     }
 
-    /// <summary>Chooses a new primary: the standby with the fewest leaves, or another supernode if all are full.</summary>
+    /// <summary>
+    /// Chooses a new primary: the standby with the fewest primary leaves, preferably in this leaf's region, or another supernode if all are
+    /// full.
+    /// </summary>
     private void ChoosePrimary(SupernodeDirectory directory, Turn turn)
     {
         if (HasPrimary || _all.Exists(attachment => attachment.WantsPrimary))

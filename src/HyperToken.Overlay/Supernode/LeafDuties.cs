@@ -86,6 +86,7 @@ internal sealed class LeafDuties(
         var wasAttached = Supernodes.Count;
         own.HasChanged |= Supernodes.OnRegistered(from, response, directory, turn);
         Supernodes.Fill(directory, turn);
+        // Exchange digests with a new supernode, as after a reconnection: this leaf may have missed messages.
         if (Supernodes.Count > wasAttached && _isJoinReported)
             turn.Signal(new ContactReturned(from));
     }
@@ -99,6 +100,7 @@ internal sealed class LeafDuties(
         if (announce.Role != PeerRole.Supernode)
         {
             directory.Remove(from.Id);
+            // The peer is alive, but only supernodes belong in the routing table.
             turn.Signal(new ContactFailed(from, Refused: true));
             return;
         }
@@ -257,7 +259,10 @@ internal sealed class LeafDuties(
     /// </summary>
     private Rival BestRival(Instant now) => _election.Best(own.Rival, now + (-3 * settings.HeartbeatInterval));
 
-    /// <summary>Records a supernode that another peer has named. If it would fit into the routing table, it is pinged first.</summary>
+    /// <summary>
+    /// Records a supernode that another peer has named. If this peer is a supernode too, it pings an unknown one that fits into the routing
+    /// table, so that the response adds it there.
+    /// </summary>
     private void RecordSupernode(SupernodeLoad load, Turn turn)
     {
         var (table, id) = (neighbours.Table, load.Contact.Id);

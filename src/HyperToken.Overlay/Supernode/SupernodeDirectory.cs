@@ -61,9 +61,7 @@ internal sealed class SupernodeDirectory
         _former.RemoveAll(former => former.Id == load.Contact.Id);
     }
 
-    /// <summary>
-    /// Records a load that another peer has reported. The supernode's score and its estimate of the number of supernodes are kept.
-    /// </summary>
+    /// <summary>Records only a supernode's load. The supernode's score and its estimate of the number of supernodes are kept.</summary>
     public void UpdateLoad(SupernodeLoad load, Instant now)
     {
         _known.TryGetValue(load.Contact.Id, out var known);

@@ -204,8 +204,8 @@ internal sealed class SupernodeDuties(
     }
 
     /// <summary>
-    /// Sends this peer's load to some supernodes and, from time to time, to a bootstrap peer. A bootstrap peer that is not a supernode
-    /// responds with the supernodes it knows, which reconnects the halves of a network after a partition.
+    /// Sends this peer's load to some supernodes and to a random bootstrap peer, unless that peer is in the routing table. A bootstrap peer
+    /// that is not a supernode responds with the supernodes it knows, which reconnects the halves of a network after a partition.
     /// </summary>
     private void Gossip(IPeerOutput output)
     {

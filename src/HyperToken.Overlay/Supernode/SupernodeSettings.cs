@@ -23,12 +23,14 @@ public sealed record SupernodeSettings
     /// <summary>The interval at which a peer evaluates its role: above zero, 60 s by default.</summary>
     public TimeSpan EvaluationInterval { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The time after which a supernode with a low score may become a leaf again: at least 0, 300 s by default.</summary>
+    /// <summary>
+    /// The time after which a supernode that is surplus, too slow or has a low score may become a leaf again: at least 0, 300 s by default.
+    /// </summary>
     public TimeSpan GracePeriod { get; init; } = TimeSpan.FromSeconds(300);
 
     /// <summary>
     /// The interval of heartbeats between a leaf and its supernodes: above zero, 5 s by default. A silent primary (the supernode that sends
-    /// the leaf its messages) is replaced within this time.
+    /// the leaf its messages) is normally replaced within this time of its first unanswered request.
     /// </summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -25,7 +25,7 @@ internal sealed class PeerDeparture
         AwaitingAcknowledgements,
     }
 
-    /// <summary>The time at which the peer leaves in any case.</summary>
+    /// <summary>The time at which the peer leaves in any case. The start of the hand-over may postpone it once.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>

@@ -7,7 +7,8 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 
 /// <summary>
 /// Splits this peer's large messages into chunks, and reassembles the messages of other peers. Version 0.1 does not support chunks. A peer
-/// with such a contact sends its large messages whole, and keeps a whole copy of each large message that it receives.
+/// with such a contact sends its large messages whole, and keeps a whole copy of each large message that it receives. Both apply only to
+/// messages that fit into one frame.
 /// </summary>
 internal sealed class LargeMessages
 {

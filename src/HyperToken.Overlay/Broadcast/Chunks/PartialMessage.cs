@@ -30,13 +30,13 @@ internal sealed class PartialMessage
     /// <summary>The stream of the chunks.</summary>
     public StreamId Stream => StreamId.Of(_first.Origin, _first.Incarnation);
 
-    /// <summary>The number of the last chunk in that stream.</summary>
+    /// <summary>The number of the last data chunk in that stream.</summary>
     public ulong LastSequence => FirstSequence + (ulong)Header.Count - 1;
 
     /// <summary>The number of missing chunks.</summary>
     public int Missing { get; private set; }
 
-    /// <summary>Whether most of the chunks have arrived.</summary>
+    /// <summary>Whether at least half of the chunks have arrived.</summary>
     public bool IsHalfComplete => 2 * Missing <= Header.Count;
 
     public Instant FirstAt { get; }
@@ -63,7 +63,7 @@ internal sealed class PartialMessage
     public bool Includes(EnvelopeBody chunk) =>
         chunk.Chunk!.IsOfSameMessage(Header) && chunk.Sequence - (ulong)chunk.Chunk.Index == FirstSequence;
 
-    /// <summary>Whether a sequence number belongs to one of this message's chunks.</summary>
+    /// <summary>Whether a sequence number belongs to one of this message's data chunks.</summary>
     public bool Has(in StreamId stream, ulong sequence) => sequence >= FirstSequence && sequence <= LastSequence && stream == Stream;
 
     public void Add(EnvelopeBody chunk, Instant now, bool isRepair = false)

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
 /// <summary>
-/// Reassembles large messages. If a message stalls after most of its chunks have arrived, this class requests the rest from a contact.
+/// Reassembles large messages. If a message stalls after half of its chunks have arrived, this class requests the rest from a contact.
 /// Chunks spread along different trees, so a contact that one tree missed was most likely reached by the other trees.
 /// </summary>
 internal sealed class PartialMessages

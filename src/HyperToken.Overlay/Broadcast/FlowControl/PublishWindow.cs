@@ -44,8 +44,8 @@ internal sealed class PublishWindow
     }
 
     /// <summary>
-    /// An acknowledgement is late if it exceeds the minimum delay by this much. A quarter of a second is normal on a busy machine, and a
-    /// smaller window would not shorten it.
+    /// An acknowledgement is late if it exceeds the minimum delay by this much. The default is generous: an extra 250 ms is normal on a
+    /// busy machine, and a smaller window would not shorten it.
     /// </summary>
     public TimeSpan Slack { private get; init; } = TimeSpan.FromMilliseconds(500);
 

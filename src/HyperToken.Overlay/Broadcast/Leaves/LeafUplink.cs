@@ -49,7 +49,7 @@ internal sealed class LeafUplink
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>The number of messages that no supernode has acknowledged.</summary>
+    /// <summary>The number of messages that await a supernode's acknowledgement or its count of reached peers.</summary>
     public int Count { get; private set; }
 
     /// <summary>
@@ -140,7 +140,7 @@ internal sealed class LeafUplink
     }
 
     /// <summary>
-    /// Removes and returns the messages that no supernode has acknowledged. The peer is no longer a leaf and publishes them
+    /// Removes and returns all waiting messages, even those that only await a count. The peer is no longer a leaf and publishes them
     /// itself.
     /// </summary>
     /// <returns>The messages, each with the time left for reporting how many peers it reached.</returns>
@@ -209,8 +209,8 @@ internal sealed class LeafUplink
     private static Instant Earlier(Instant time, Instant? limit) => limit is { } known ? Instant.Min(time, known) : time;
 
     /// <summary>
-    /// Ends the wait for the number of reached peers. If no supernode has acknowledged the message yet, delivery continues
-    /// without counting.
+    /// Ends the wait for the number of reached peers. If no supernode has acknowledged the message yet, delivery continues without
+    /// counting, unless its attempts or its time have run out.
     /// </summary>
     private void EndReachWait(PendingMessage pending, Turn turn)
     {

@@ -18,7 +18,7 @@ internal sealed class DigestComparer
     /// <summary>Younger messages do not count as missing, because they may still be in flight to the sender.</summary>
     private static readonly TimeSpan MinAge = TimeSpan.FromSeconds(2);
 
-    // The first and last entry of each stream in the current digest.
+    // The range of each stream's entries in the current digest. The end is exclusive.
     private readonly Dictionary<StreamId, (int First, int End)> _entriesByStream = [];
 
     /// <summary>Whether a digest lacks a message that arrived here some seconds ago.</summary>

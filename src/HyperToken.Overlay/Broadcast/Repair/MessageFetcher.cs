@@ -61,7 +61,9 @@ internal sealed class MessageFetcher
     /// </summary>
     private int PackFactor => Math.Min(MaxPackFactor, _memory.Count / _memory.Window.Count);
 
-    /// <summary>Fetches the messages that a digest lists and this peer lacks. The digest is kept until all of them have arrived.</summary>
+    /// <summary>
+    /// Fetches the messages that a digest lists and this peer lacks. The digest is kept until they have arrived or fetching stalls.
+    /// </summary>
     public void OnDigest(Contact from, DigestFrame digest, Turn turn)
     {
         var missing = RequestMissing(from, digest, turn.Now, turn);
@@ -100,6 +102,7 @@ internal sealed class MessageFetcher
             return;
 
         var (pending, lowWatermark) = (_memory.PendingFetches.Count, BatchSize / 4);
+        // Fetch when nothing is pending, or when the envelope that has just arrived took the count down to the watermark or below.
         if (pending == 0 || (pending <= lowWatermark && _memory.Count > 0 && pending + _memory.Window[^1].Count > lowWatermark))
             FetchMore(turn);
     }

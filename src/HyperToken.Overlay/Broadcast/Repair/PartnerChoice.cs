@@ -18,20 +18,20 @@ internal static class PartnerChoice
     /// </summary>
     private const int NearContacts = 20;
 
-    // Give up after this many suspects, and skip this turn.
+    // Give up after this many suspects, and choose no contact.
     private const int Tries = 8;
 
     public static Contact? Any(PeerNeighbours neighbours, RandomSource random) =>
         neighbours.Table.Count > 0 ? Draw(neighbours.Table, neighbours.Table.Count, random) : AnyLinked(neighbours, random);
 
-    /// <summary>Returns the closest contact on the first turn, the second closest on the next, and so on, round-robin.</summary>
+    /// <summary>Returns the closest contact in round 0, the second closest in round 1, and so on, wrapping around.</summary>
     public static Contact? Near(PeerNeighbours neighbours, int turn, RandomSource random)
     {
         var table = neighbours.Table;
         if (table.Count == 0)
             return AnyLinked(neighbours, random);
 
-        // Sort only as many as this turn needs.
+        // Sort only as many as this round needs.
         var closest = new Closest();
         var found = table.Closest(table.Self, closest[..Math.Min(turn + 1, NearContacts)], skipSuspects: true);
         return found == 0 ? null : closest[turn % found];

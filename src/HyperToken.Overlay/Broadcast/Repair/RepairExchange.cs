@@ -228,7 +228,7 @@ internal sealed class RepairExchange : IPeerFeature
     }
 
     /// <summary>
-    /// Sends a digest of the latest messages to the closest contacts in turn, and every other time to a random contact too.
+    /// Sends a digest of the latest messages to one of the closest contacts in rotation, and every other time to a random contact too.
     /// </summary>
     private void SendLatest(Turn turn)
     {
@@ -311,7 +311,8 @@ internal sealed class RepairExchange : IPeerFeature
             return;
         }
 
-        // Repaired messages reach two peers at very different times, so compare only the newer half of the window.
+        // Repaired messages reach two peers at very different times, so compare a digest of the latest messages only over the newer half of
+        // ActiveFor.
         var isFullDigest = span > _settings.ActiveFor;
         if (!isFullDigest && span > _settings.ActiveFor / 2)
             span = _settings.ActiveFor / 2;

@@ -73,7 +73,8 @@ public sealed record RepairSettings
     public int MaxDigestMessages { get; init; } = 1024;
 
     /// <summary>
-    /// The maximum number of messages requested from one neighbour at once, at least 1. In total, twice as many may be pending.
+    /// The maximum number of messages requested from one neighbour at once, at least 1. In total, twice as many may be pending. If messages
+    /// travel in packs, both limits grow up to eightfold.
     /// </summary>
     public int MaxFetchMessages { get; init; } = 256;
 
@@ -90,8 +91,8 @@ public sealed record RepairSettings
     public int MaxFetches { get; init; } = 64;
 
     /// <summary>
-    /// The maximum number of messages sent again to one neighbour per second, at least 1. Further requests are rejected and
-    /// counted.
+    /// The maximum number of packs and single messages sent again to one neighbour per second, at least 1. Further requests are rejected
+    /// and counted.
     /// </summary>
     public int MaxServed { get; init; } = 2000;
 
@@ -101,7 +102,7 @@ public sealed record RepairSettings
     /// </summary>
     public long MaxServedBytes { get; init; } = 8L << 20;
 
-    /// <summary>The maximum number of messages sent again to all neighbours per second, at least 1.</summary>
+    /// <summary>The maximum number of packs and single messages sent again to all neighbours per second, at least 1.</summary>
     public int MaxServedTotal { get; init; } = 10_000;
 
     /// <summary>

@@ -35,8 +35,8 @@ internal sealed class ResendBudget
     }
 
     /// <summary>
-    /// Takes one message from the budget of a neighbour. Returns false if the budget is spent. The first message in each second
-    /// is always allowed.
+    /// Takes one message from the budget of a neighbour. Returns false if the budget is spent. The neighbour's limit and the total limit
+    /// each allow their first message in a second, whatever its size.
     /// </summary>
     public bool TrySend(in PeerId neighbour, int bytes)
     {

@@ -60,7 +60,7 @@ internal sealed record MessageProof(
         body.Origin.Write(bytes.AsSpan(OriginAt));
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(IncarnationAt), body.Incarnation);
 
-        // Each attempt to send a chunk to a single peer has a new sequence number.
+        // Each attempt to send a chunk to a single peer has a new sequence number, so the signature must not cover it.
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(FirstAt), body.Target is null ? body.Sequence - (ulong)chunk.Index : 0);
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(MessageAt), chunk.Message);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(CreatedAt), body.CreatedMicros);

@@ -4,9 +4,9 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Chooses the delegate for a subtree: the nearest trusted (responsive) contact by round trip. Contacts that forward a lot count as much
-/// farther away. Otherwise the peers that are close to many, or known to many, would do all the work. Contacts with recent faults count as
-/// farther away still.
+/// Chooses the delegate for a subtree: the nearest by round trip in a random sample of trusted (responsive) contacts. Contacts that forward
+/// a lot count as much farther away. Otherwise the peers that are close to many, or known to many, would do all the work. Contacts with
+/// recent faults count as farther away still.
 /// </summary>
 internal static class DelegateChoice
 {
@@ -16,9 +16,7 @@ internal static class DelegateChoice
     /// </summary>
     private const float MinLoad = 1;
 
-    /// <summary>
-    /// A contact with one recent fault counts as about a hundred times as far away, so it is chosen only if all others have more.
-    /// </summary>
+    /// <summary>A contact with one recent fault counts as about a hundred times as far away, so it is rarely chosen.</summary>
     private const double FaultWeight = 12;
 
     /// <summary>A contact in another region counts as this many times as far away: round trips alone do not tell zones apart.</summary>

@@ -75,7 +75,7 @@ internal sealed class OfferRound
             _recipients[index] = _recipients[index] with { Tries = byte.MaxValue, Response = Response.Unreachable };
     }
 
-    /// <summary>Counts the contacts, without the delegate, that gave this response.</summary>
+    /// <summary>Counts the contacts that gave this response, apart from <paramref name="except"/>.</summary>
     public int Count(Response response, Contact? except)
     {
         var count = 0;

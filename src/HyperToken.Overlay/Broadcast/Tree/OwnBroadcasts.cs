@@ -15,7 +15,9 @@ internal sealed class OwnBroadcasts
         _chunks = chunks;
     }
 
-    /// <summary>The number of messages with unserved subtrees: subtrees that still await a delegate's acknowledgement.</summary>
+    /// <summary>
+    /// The number of messages with unserved subtrees: subtrees that still await a delegate's acknowledgement or its count of reached peers.
+    /// </summary>
     public int Unacknowledged { get; private set; }
 
     /// <summary>The number of envelopes that occupy the <see cref="PublishWindow"/>.</summary>
@@ -63,7 +65,7 @@ internal sealed class OwnBroadcasts
         if (expected == 0)
             (message.IsOwnAwaited, Awaited) = (false, (Awaited.Envelopes - 1, Awaited.Bytes - message.Held.Length));
 
-        // Half of the subtrees are enough for the window, so that a few slow peers make no difference to it.
+        // A majority of the subtrees is enough for the window, so that a few slow peers make no difference to it.
         if (!message.IsOwnInFlight || 2 * expected >= message.Subtrees.Count)
             return;
 

@@ -28,7 +28,7 @@ internal sealed class ResponseTimeouts
     /// <summary>Added to loads before they are compared, so that a difference of a few payloads hardly counts.</summary>
     private const float LoadOffset = 10;
 
-    /// <summary>The upper limit of the time-out, however slow the responses are.</summary>
+    /// <summary>How far slow responses can raise the time-out if the configured maximum is lower.</summary>
     private static readonly TimeSpan TimeoutCeiling = TimeSpan.FromSeconds(10);
 
     private const int LateMicros = 50_000;

@@ -54,7 +54,7 @@ internal sealed class SubtreeFailover
         Send(task, chosen, turn);
     }
 
-    /// <summary>Offers a large message to the delegate of a new subtree before sending it.</summary>
+    /// <summary>Offers a message to the delegate of a new subtree first, because it is large or may be a duplicate.</summary>
     public void BeginWithOffer(SubtreeTask task, Contact chosen, Turn turn)
     {
         Add(task);
@@ -82,7 +82,7 @@ internal sealed class SubtreeFailover
         _timers.Set(task, turn.Now + ProbeInterval);
     }
 
-    /// <summary>Marks a subtree as served.</summary>
+    /// <summary>Marks a subtree as served. A subtree that is given up ends in the same phase.</summary>
     public void Close(SubtreeTask task)
     {
         if (!task.IsOpen)
@@ -94,7 +94,10 @@ internal sealed class SubtreeFailover
         Open--;
     }
 
-    /// <summary>Handles a contact that needs an offered message.</summary>
+    /// <summary>
+    /// Handles a contact that needs an offered message. If two contacts besides the delegate need it and none has it, the delegate has most
+    /// likely not forwarded it, and is replaced at once.
+    /// </summary>
     public void OnWant(SubtreeTask task, Contact from, Turn turn)
     {
         if (!TryRecordResponse(task, from, OfferRound.Response.Want, turn))
@@ -280,6 +283,7 @@ internal sealed class SubtreeFailover
             return false;
 
         var tries = offers.RecordResponse(from, answer);
+        // Measure only if the response can belong to no earlier frame, and opening a link cannot have delayed it.
         if (tries == 1 && task.Delegate?.Id != from.Id && _settings.DialRoundTrips == 0)
             RecordRoundTrip(from, turn.Now - offers.Since, turn);
 
@@ -288,7 +292,7 @@ internal sealed class SubtreeFailover
 
     private void WaitForRound(SubtreeTask task, Turn turn)
     {
-        // The delegate has already had its time-out, so the round does not wait for it again.
+        // The delegate has already had its time-out, so the round waits for it only if no other contact was asked.
         var longest = TimeSpan.Zero;
         foreach (ref readonly var asked in task.Offers!.All)
         {

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// The delivery of one message to one subtree, from the first frame until the subtree is given up or served. It is served once a peer has
-/// acknowledged that it forwards the message there.
+/// acknowledged that it forwards the message there and, if the origin wants it, has reported how many peers it reached.
 /// </summary>
 internal sealed class SubtreeTask
 {
@@ -72,7 +72,7 @@ internal sealed class SubtreeTask
 
     public Instant Deadline { get; set; }
 
-    /// <summary>The offers (of the message's id) made after the delegate was silent, or null.</summary>
+    /// <summary>The offers (of the message's id) made before the payload or after the delegate was silent, or null.</summary>
     public OfferRound? Offers { get; set; }
 
     /// <summary>The number of peers reached in the subtree so far, if the origin wants that count (an "acknowledged broadcast").</summary>
@@ -96,16 +96,16 @@ internal enum SubtreePhase : byte
     /// <summary>The payload was sent to the delegate and is not acknowledged yet.</summary>
     Sent = 0,
 
-    /// <summary>Several contacts were offered the message, and one of them may take over.</summary>
+    /// <summary>One or more contacts were offered the message, and one of them may take over.</summary>
     Offered,
 
     /// <summary>A peer that has the message was asked to serve the subtree and has not acknowledged yet.</summary>
     AskedToServe,
 
-    /// <summary>Acknowledged broadcast: the delegate has acknowledged but not yet reported that its subtree is served.</summary>
+    /// <summary>The delegate has acknowledged, but has yet to report the count of reached peers that the origin wants.</summary>
     Awaited,
 
-    /// <summary>Nothing is left to do.</summary>
+    /// <summary>The subtree is served or given up.</summary>
     Served,
 }
 

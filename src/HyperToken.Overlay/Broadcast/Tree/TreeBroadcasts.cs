@@ -110,15 +110,15 @@ internal sealed class TreeBroadcasts
         if (!header.WantsReach)
             return;
 
-        // Keep the message even if nothing is left to serve, because the acknowledgement may get lost.
+        // Keep the forwarding state even if nothing is left to serve, because the acknowledgement may get lost.
         var message = TreeMessage.Of(held, header.Next());
         message.Reach = new ReachTally(from, header.Height) { IsReported = message.Open == 0 };
         Acknowledge(from, header.Id, header.Height, message.Open == 0 ? 1u + held.Leaves : null, turn);
     }
 
     /// <summary>
-    /// Handles a duplicate payload. If its height is larger than the part already served, the remaining buckets get offers, which carry
-    /// only the message's id.
+    /// Handles a duplicate payload. If its height is larger than the part already served, the remaining buckets mostly get offers, which
+    /// carry only the message's id.
     /// </summary>
     public void OnDuplicatePayload(HeldMessage held, Contact from, in HopHeader header, Turn turn)
     {
@@ -152,7 +152,8 @@ internal sealed class TreeBroadcasts
             return;
         }
 
-        // A repeated offer from a parent that waits for the count: either the count or the request to keep waiting was lost.
+        // A parent that waits for the count of reached peers sends offers as liveness checks. It gets the count if that is known, and
+        // otherwise an acknowledgement that keeps it waiting.
         if (ReachTally.Find(held, from, offer.Height) is not { } message)
             turn.Send(from, new HaveFrame(offer.Id, held.ServedHeight));
         else if (ReachTally.ReportedCount(message) is { } sum)
@@ -162,7 +163,7 @@ internal sealed class TreeBroadcasts
     }
 
     /// <summary>
-    /// Serves a subtree for another peer that found nobody there. It only makes offers, because most of the subtree may be served
+    /// Serves a subtree for another peer that found nobody there. It mostly makes offers, because most of the subtree may be served
     /// already.
     /// </summary>
     public void OnServe(Contact from, ServeFrame serve, Turn turn)

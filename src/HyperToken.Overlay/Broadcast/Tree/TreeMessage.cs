@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// A message that this peer is forwarding, with its subtrees. A subtree is "open" or "unserved" until a delegate acknowledges it or this
-/// peer gives it up.
+/// peer gives it up. If the origin wants the count of reached peers, an acknowledged subtree stays open until its count arrives.
 /// </summary>
 internal sealed class TreeMessage
 {
@@ -66,7 +66,9 @@ internal sealed class TreeMessage
         return message;
     }
 
-    /// <summary>Returns the open subtree of this height that a contact serves or lies in, or null.</summary>
+    /// <summary>
+    /// Returns the open subtree of this height that a contact serves or lies in, or null. One that it was asked to serve is preferred.
+    /// </summary>
     /// <param name="from">The contact that sent the frame.</param>
     /// <param name="height">The height in the frame.</param>
     /// <param name="isServe">Whether the frame may answer a request to serve a subtree, which need not contain the contact.</param>

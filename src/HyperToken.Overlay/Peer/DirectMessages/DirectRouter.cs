@@ -10,8 +10,8 @@ namespace HyperToken.Overlay.Peer;
 /// Delivers a message to one peer. The message goes straight to the target if it is known, otherwise to the closest known contact, which
 /// does the same. Each hop is strictly closer to the target than the one before, so a message never loops. The outcome travels back along
 /// the same path. If a hop cannot be reached, the next closest contact takes its place. If the target is a leaf with a
-/// <see cref="LocateRecord"/>, the closest peer hands the message to the supernodes that the record names. If nobody knows the target, the
-/// sender tries once more later, because the target may just be joining.
+/// <see cref="LocateRecord"/>, the closest peer hands the message to the supernodes that the record names. If nobody knows the target and
+/// locate records are in use, the sender tries once more later, because the target may just be joining.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectRouter : IPeerFeature
@@ -149,8 +149,8 @@ public sealed class DirectRouter : IPeerFeature
     }
 
     /// <summary>
-    /// Processes an outcome on its way back. Only the contact that the message was sent to last may report a failure. Earlier
-    /// ones that were slow to answer may still report a delivery.
+    /// Processes an outcome on its way back. Only the contact that the message was sent to last may report a failure. Earlier ones may
+    /// still report a delivery if a supernode of the target has timed out.
     /// </summary>
     private void OnResult(Contact from, RouteResultFrame frame, Turn turn)
     {
@@ -203,8 +203,8 @@ public sealed class DirectRouter : IPeerFeature
     private Route? Find(MessageId id) => _routes?.Find(id);
 
     /// <summary>
-    /// Encodes a message, and signs it at once if no other message is in flight. A sender that awaits each delivery would otherwise also
-    /// wait for a batch to fill.
+    /// Encodes a message, and signs it at once if no other message of this peer is in flight. A sender that awaits each delivery would
+    /// otherwise also wait for a batch to fill.
     /// </summary>
     private Envelope Seal(EnvelopeBody body, Turn turn) =>
         Signer?.Seal(body, mayWait: OwnCount > 0, turn.Now, turn.Output) ?? Envelope.Seal(body);
@@ -244,8 +244,8 @@ public sealed class DirectRouter : IPeerFeature
     }
 
     /// <summary>
-    /// Chooses the next hop: the target if it is known, otherwise the closest contact that is closer to the target than this
-    /// peer. Contacts with an open link are preferred.
+    /// Chooses the next hop: the target if it is known, otherwise the closest contact that is closer to the target than this peer. Contacts
+    /// with an open link are preferred. A leaf sends only to its supernodes, and a handed-over message goes only to its target.
     /// </summary>
     private Contact? NextHop(Route route, PeerNeighbours neighbours)
     {

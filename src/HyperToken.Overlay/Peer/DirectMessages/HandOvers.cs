@@ -39,7 +39,7 @@ internal sealed class HandOvers
         route.From is { } from && !IsLeaf(from, neighbours) && route.Frame.Target.CompareDistance(from.Id, _self) < 0;
 
     /// <summary>Sends a message that cannot get closer by id to its target's next supernode, or searches for the supernodes.</summary>
-    /// <returns>False if there is no supernode left to try.</returns>
+    /// <returns>False if there is no supernode left to try or to wait for.</returns>
     public bool TryNext(Route route, Turn turn)
     {
         Forget(route);

@@ -60,6 +60,7 @@ internal sealed class LargeMessage
     /// <returns>The outcome of the whole message, or null if it is still in flight.</returns>
     public SendOutcome? OnAttemptEnded(Attempt attempt, SendOutcome outcome, Instant now)
     {
+        // A time-out counts as a very late acknowledgement, which shrinks the window.
         if (outcome is SendOutcome.Delivered or SendOutcome.TimedOut)
             _window.OnAcknowledged(attempt.SentAt, now, InFlight);
 

@@ -20,7 +20,7 @@ internal sealed class ProbeSet
 
     public bool HasCapacity => (_byContact?.Count ?? 0) < _settings.MaxPings;
 
-    /// <summary>The time-out of the oldest ping. If that ping was answered meanwhile, the host wakes up once in vain.</summary>
+    /// <summary>The time-out of the oldest ping. Answered pings do not count.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public bool Contains(in PeerId contact) => _byContact?.ContainsKey(contact) == true;
@@ -144,7 +144,7 @@ internal sealed class RoundOfProbes
         }
     }
 
-    /// <summary>Records that a contact answered or is being pinged already.</summary>
+    /// <summary>Records that a contact answered or could not be pinged.</summary>
     public void Done(in PeerId contact) => _open.Remove(contact);
 
     /// <summary>

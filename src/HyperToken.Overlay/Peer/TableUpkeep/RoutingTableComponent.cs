@@ -270,7 +270,7 @@ public sealed class RoutingTableComponent
     }
 
     /// <summary>
-    /// Suspects a contact that did not answer a broadcast frame. The frame may simply have been lost, so only unanswered pings
+    /// Suspects a contact that did not answer a broadcast frame or a query. The frame may simply have been lost, so only unanswered pings
     /// can evict the contact.
     /// </summary>
     private void OnSuspected(Contact contact, Instant now, IPeerOutput output)
@@ -315,7 +315,9 @@ public sealed class RoutingTableComponent
         _suspects.Add(contact);
     }
 
-    /// <summary>Pings the least recently seen contact of one bucket. Each call takes the next bucket.</summary>
+    /// <summary>
+    /// Pings the least recently seen contact of one bucket, unless it was seen recently. Each call takes the next bucket.
+    /// </summary>
     private void ProbeStale(Instant now, IPeerOutput output)
     {
         var depths = PeerId.Bits - _table.LowestBucket;

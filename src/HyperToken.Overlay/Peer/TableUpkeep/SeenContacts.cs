@@ -5,9 +5,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Collects the senders of valid frames, so that a busy link costs the routing table one signal in five seconds instead of one per
-/// frame. Contacts that are new to the table are reported immediately, unless their bucket is full. If there are very many, only a sample
-/// is reported.
+/// Collects the senders of valid frames, so that a busy link costs the routing table one signal in five seconds instead of one per frame.
+/// Suspects are reported immediately, and so are new contacts unless their bucket is full. If there are very many, only a sample is
+/// reported.
 /// </summary>
 internal sealed class SeenContacts
 {

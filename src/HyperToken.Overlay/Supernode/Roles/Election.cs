@@ -43,7 +43,7 @@ internal sealed class Election
             _rivals.Remove(_rivals.Values.Select(known => known.Rival).MaxBy(Rank)!.Contact.Id);
     }
 
-    /// <summary>Removes a peer that is gone.</summary>
+    /// <summary>Removes a peer that is gone or has become a supernode.</summary>
     public void Remove(in PeerId id) => _rivals.Remove(id);
 
     /// <summary>Returns the best peer, which may be this one.</summary>

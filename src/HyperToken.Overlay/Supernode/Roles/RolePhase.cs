@@ -16,7 +16,8 @@ internal enum RolePhase
     Supernode,
 
     /// <summary>
-    /// There are too many supernodes. The peer accepts no new leaves, and becomes a leaf once it has supernodes of its own.
+    /// There are too many supernodes, or this one is too weak. The peer accepts no new leaves, and becomes a leaf once it has supernodes of
+    /// its own.
     /// </summary>
     SteppingDown,
 }

@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Supernode;
 /// averages that with the estimates of other supernodes. It also averages their numbers of leaves.
 /// </summary>
 /// <param name="Supernodes">The estimated number of supernodes, at least 1.</param>
-/// <param name="Leaves">The average number of leaves per supernode.</param>
+/// <param name="Leaves">The average number of primary leaves per supernode.</param>
 internal readonly record struct SupernodeCensus(double Supernodes, double Leaves)
 {
     /// <summary>The estimated number of peers, leaves included, at least 1.</summary>

@@ -34,7 +34,7 @@ public sealed class HeldMessage
     /// <summary>The time at which this peer received or published the message.</summary>
     public Instant ReceivedAt { get; }
 
-    /// <summary>Whether the message is whole, a part of a large one, or a copy of one.</summary>
+    /// <summary>Whether the message is whole, a chunk or a reassembled copy, and the state of its signature.</summary>
     /// <remarks>
     /// The form <see cref="MessageForm.Whole"/> must be final, because <see cref="RingEntry"/> caches that all contacts may get the
     /// message.
@@ -146,7 +146,7 @@ public sealed class HeldMessage
         return age < 1 ? (byte)0 : (byte)Math.Min(HopHeader.MaxAge, Math.Floor(age) + 1);
     }
 
-    /// <summary>Returns the message's known age: the time since it arrived here, plus its age on arrival if it came by repair.</summary>
+    /// <summary>Returns the message's known age: the time since it arrived here, plus its age on arrival.</summary>
     internal TimeSpan AgeAt(Instant now) => now - ReceivedAt + FromTenths(ArrivalAgeTenths);
 
     internal static TimeSpan FromTenths(ushort tenths) => new(tenths * TicksPerTenth);

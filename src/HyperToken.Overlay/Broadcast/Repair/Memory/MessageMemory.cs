@@ -117,7 +117,8 @@ public sealed class MessageMemory
     public void Begin(Instant now) => StartedAt ??= now;
 
     /// <summary>
-    /// Returns copies of the kept messages in order of arrival, with large messages reassembled. Another thread may read the copies.
+    /// Returns copies of the kept messages in order of arrival, followed by this peer's unsent ones. Large messages are reassembled.
+    /// Another thread may read the copies.
     /// </summary>
     public IReadOnlyList<Envelope> Recent() =>
     [
@@ -287,7 +288,8 @@ public sealed class MessageMemory
     }
 
     /// <summary>
-    /// Starts a <see cref="MessageArchive"/>. Peers that share their envelopes within a process are better off without one.
+    /// Starts a <see cref="MessageArchive"/> if no message was kept yet: it must see every message. Peers that share their envelopes within
+    /// a process are better off without one.
     /// </summary>
     internal void UseArchive() => _archive ??= _window.RemovedCount + _window.Count == 0 ? new MessageArchive(_window) : null;
 

@@ -21,10 +21,10 @@ internal sealed class MessageRing
 
     public int Count { get; private set; }
 
-    /// <summary>The number of messages removed so far. Adding it to an index gives a position that stays valid after removals.</summary>
+    /// <summary>The number of messages removed so far. Adding it to an index gives a number that stays valid after removals.</summary>
     public long RemovedCount { get; private set; }
 
-    /// <summary>Returns a message by its position, where 0 is the oldest.</summary>
+    /// <summary>Returns a message by its index, where 0 is the oldest.</summary>
     public HeldMessage this[int index] => EntryAt(index).Message;
 
     public ref readonly RingEntry EntryAt(int index) => ref _ring[(_oldest + index) & (_ring.Length - 1)];
@@ -71,7 +71,7 @@ internal sealed class MessageRing
         return message;
     }
 
-    /// <summary>Returns the position of the first message that arrived at or after a time, or the count if there is none.</summary>
+    /// <summary>Returns the index of the first message that arrived at or after a time, or the count if there is none.</summary>
     public int FirstSince(Instant time)
     {
         var (low, high) = (0, Count);
