@@ -27,8 +27,8 @@ internal sealed class AdaptiveTimeout
     }
 
     /// <summary>
-    /// Records that a request timed out. The time-out grows, because the real response time must be longer. It stays the same if other
-    /// responses have arrived meanwhile: then one peer is unresponsive, but the network is not slow.
+    /// Records that a request timed out. The time-out grows, because the real response time must be longer. It stays the same if a response
+    /// has arrived since the previous time-out: then one peer is unresponsive, but the network is not slow.
     /// </summary>
     public void RecordTimeout()
     {

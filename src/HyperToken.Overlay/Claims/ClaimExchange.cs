@@ -151,8 +151,8 @@ internal sealed class ClaimExchange : IPeerFeature
             return;
         }
 
-        // Keepers store both claims, so that later searches for the key find the conflict. A keeper that cannot store them announces the
-        // conflict when it receives the same claims again.
+        // Keepers store both claims, so that later searches for the key find the conflict. The conflict counts as broadcast only if both
+        // are stored. So a keeper that cannot store them now announces the conflict when it receives the same claims again.
         var key = first.Key;
         if (_store.Find(key, DateOf(turn.Now)).Count > 0 || IsKeeperOf(key, turn.Neighbours))
             Keep([first, second], broadcast.Origin, turn);
@@ -188,7 +188,7 @@ internal sealed class ClaimExchange : IPeerFeature
 
     public DateTimeOffset DateOf(Instant now) => now.ToDate(TimeOrigin);
 
-    /// <summary>Schedules a search for new keepers, because the contacts or this peer's role have changed.</summary>
+    /// <summary>Schedules a check for new keepers among the neighbours, because the contacts or this peer's role have changed.</summary>
     private void OnNeighboursChanged(Instant now)
     {
         if (_store.Count > 0)
@@ -196,8 +196,8 @@ internal sealed class ClaimExchange : IPeerFeature
     }
 
     /// <summary>
-    /// Whether a claim counts as evidence of a conflict. An expired claim has released its key, and no keeper accepts a claim beyond the
-    /// maximum lifetime.
+    /// Whether a claim counts as evidence of a conflict. The key of an expired claim may be claimed anew, and no keeper accepts a claim
+    /// beyond the maximum lifetime.
     /// </summary>
     private bool IsCurrent(Claim claim, Instant now)
     {
@@ -259,7 +259,7 @@ internal sealed class ClaimExchange : IPeerFeature
             output.Signal(new KeptClaimsChanged(key, claims));
     }
 
-    /// <summary>Stores the claims fetched from another keeper. Returns false if one is forged.</summary>
+    /// <summary>Stores the claims fetched from another keeper. Returns false if one is forged, or if their keys differ.</summary>
     private bool OnFetched(Contact from, IReadOnlyList<Claim> claims, Turn turn)
     {
         if (!_fetcher.OnResponse(from.Id, turn))

@@ -39,7 +39,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     /// <summary>The number of peers that the current lookup looks for.</summary>
     public int Width { get; set; } = ClaimResult.MaxKeepers;
 
-    /// <summary>The number of peers that were asked in lookups. The keepers are among them.</summary>
+    /// <summary>The number of peers that the largest lookup has queried. The keepers are among them.</summary>
     public int Contacts { get; set; }
 
     /// <summary>
@@ -89,7 +89,9 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
             Deadline = Instant.Min(Deadline, turn.Now + StragglerTimeout);
     }
 
-    /// <summary>Processes a keeper's response. Returns false if a claim is forged, which is the keeper's fault.</summary>
+    /// <summary>
+    /// Processes a keeper's response. Returns false if a claim is forged or has another key, which is the keeper's fault.
+    /// </summary>
     /// <param name="from">The keeper.</param>
     /// <param name="outcome">Whether the keeper has stored the claim, or why not.</param>
     /// <param name="kept">The claims that the keeper has.</param>
@@ -104,7 +106,8 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
             if (other.Key != Key)
                 return false;
 
-            // Two claims prove the conflict, so a third is not verified. If keepers report different expiry dates, the latest counts.
+            // Two claims prove the conflict, so a third is not verified. If keepers report different expiry dates, the latest counts, but
+            // the claim that this search stores is never replaced.
             var same = _claims.FindIndex(other.HasSameStatement);
             if (same < 0 ? _claims.Count == 2 : _claims[same] == Claim || _claims[same].UntilSeconds >= other.UntilSeconds)
                 continue;

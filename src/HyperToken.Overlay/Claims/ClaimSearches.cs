@@ -82,6 +82,8 @@ internal sealed class ClaimSearches(
         var radius = search.Claim is null ? range.SearchRadius : range.Radius;
         var closer = capable.Count(contact => search.Key.CompareDistance(contact.Id, self) < 0);
         var isKeeper = !turn.Neighbours.IsLeaf && IsKeeper(self, closer);
+
+        // The list lacks this peer. If this peer is a keeper, each farther contact has one more keeper ahead of it.
         Contact[] keepers = [.. capable.Where((contact, index) => IsKeeper(contact.Id, index + (isKeeper && index >= closer ? 1 : 0)))];
         search.Await([.. keepers.Select(contact => contact.Id), .. isKeeper ? [self] : (PeerId[])[]], turn.Now);
         if (isKeeper)

@@ -158,6 +158,8 @@ internal sealed class ClaimStore
         Claim[] others = [.. before.Where(other => !other.HasSameStatement(claim) && other.Until - date > ExpiryTolerance)];
         if (others.Length == 2)
             return ClaimOutcome.Conflict;
+
+        // An author's limits apply only to new keys, so that they never block a renewal or hide a conflict.
         if (before is [] && IsAuthorAtLimit(claim))
             return ClaimOutcome.Busy;
 

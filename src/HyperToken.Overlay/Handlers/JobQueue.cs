@@ -16,6 +16,8 @@ internal sealed class JobQueue<TJob>
     /// <summary>The jobs that wait at or behind a barrier. See <see cref="QueuedJob.UnknownKey"/>.</summary>
     private readonly Queue<TJob> _fromBarrier = [];
     private long _added;
+
+    /// <summary>The number of unfinished jobs that have left <c>_fromBarrier</c>.</summary>
     private int _admitted;
     private bool _isBarrierAdmitted;
 
@@ -155,6 +157,8 @@ internal enum JobState
 
     /// <summary>Behind another job with its key.</summary>
     InLane,
+
+    /// <summary>Waiting for its retry delay to end.</summary>
     Paused,
     Ready,
     Taken,

@@ -39,7 +39,7 @@ internal enum OutcomeKind
     /// <summary>The message is handed back, and the subscriber may have handled it.</summary>
     Abandoned,
 
-    /// <summary>An attempt has failed, and another one follows after the pause. A late confirmation still counts.</summary>
+    /// <summary>An attempt has failed, and another one follows after the retry delay. A late confirmation still counts.</summary>
     Failed,
 
     /// <summary>An attempt has failed, and no other follows until an operator asks for one.</summary>

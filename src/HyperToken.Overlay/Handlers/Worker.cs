@@ -45,10 +45,13 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     public bool IsStopping { get; private set; }
 
-    /// <summary>The number of a group's messages that the subscriber can hold at once.</summary>
+    /// <summary>The number of messages that a group's dispatcher may assign to the subscriber at once.</summary>
     public int Capacity { get; private set; } = 1;
 
-    /// <summary>Whether a subscriber that waits should call <see cref="Take"/>.</summary>
+    /// <summary>
+    /// Whether a waiting subscriber should call <see cref="Take"/>. If the worker is stuck, it should do so even without a ready message,
+    /// because that call ends the state.
+    /// </summary>
     public bool HasWork => HasCapacity && (_queue.HasReady || _isStuck);
 
     private bool HasCapacity => _counts.Running < rules.MaxRunning && _counts.Open < rules.MaxUnconfirmed;
@@ -215,7 +218,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         RestartTimeout(attempt, now);
         Cancel(attempt);
 
-        // A failure would let another member, or the next message with its ordering key, run concurrently with this attempt.
+        // Such an attempt fails only once its handler returns. An earlier failure would let another member, or the next message with its
+        // ordering key, run concurrently with it.
         var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.Key is not null && attempt.Number >= rules.MaxAttempts);
         if (!attempt.IsRunning || !wouldFreeKey)
             FailOverdue(attempt, now);

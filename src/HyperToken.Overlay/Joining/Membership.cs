@@ -32,6 +32,8 @@ internal sealed class Membership
     private Activity _activity;
     private ProbesFinished? _probed;
     private Instant _refreshDue = Instant.Never;
+
+    /// <summary>The earliest time for the next join attempt or refresh.</summary>
     private Instant _nextTry = Instant.Never;
     private int _changes;
     private int _skipped;
@@ -232,7 +234,7 @@ internal sealed class Membership
             if (next.Bucket >= 0)
                 turn.Signal(new BucketTouched(next.Bucket));
 
-            // A peer with few contacts queries its bootstrap peers too.
+            // A negative bucket means the lookup of this peer's own id. A peer with few contacts sends it to its bootstrap peers too.
             var extra = next.Bucket < 0 && turn.Neighbours.Table.Count < _settings.Kademlia.K ? _bootstrapPeers : [];
             _lookups.StartTableFill(next.Target, next.Width, turn.Neighbours.Table, extra, turn.Output);
         }
@@ -260,7 +262,8 @@ internal sealed class Membership
 
     private void OnJoinAttemptEnded(TableFill fill, Turn turn)
     {
-        // If most contacts were silent, the network or this machine is overloaded, and a later attempt will do better.
+        // If most contacts were silent, the network or this machine is overloaded, and a later attempt will do better. After a few
+        // attempts, any response is enough.
         _attempts++;
         _isJoinDue = !fill.IsReliable && !(fill.WasAnswered && _attempts >= AttemptsToReport);
         if (_isJoinDue && _nextTry < turn.Now)

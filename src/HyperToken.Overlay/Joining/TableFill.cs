@@ -61,8 +61,8 @@ internal sealed class TableFill
     public bool IsDone => _step == Step.Done && _pending == 0;
 
     /// <summary>
-    /// Returns the next lookup to start, or null if <paramref name="parallelism"/> lookups are running or others have to end
-    /// first.
+    /// Returns the next lookup to start, or null if the fill is done, <paramref name="parallelism"/> lookups are running, or others have to
+    /// end first. The bucket is -1 for a self-lookup, which looks up the peer's own id.
     /// </summary>
     public (PeerId Target, int Width, int Bucket)? Next(NeighbourSnapshot table, int parallelism)
     {

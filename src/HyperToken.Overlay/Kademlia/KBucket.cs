@@ -39,7 +39,7 @@ internal sealed class KBucket
     /// <summary>The time at which a contact last entered the bucket or a lookup last refreshed it.</summary>
     public Instant Touched { get; set; }
 
-    /// <summary>Whether the bucket has changed since <see cref="View"/> was last called.</summary>
+    /// <summary>Whether the last <see cref="View"/> is out of date. Changes to the last-seen times and order alone do not count.</summary>
     public bool HasChanged => _view is null;
 
     public ReadOnlySpan<TableEntry> Entries => _entries.AsSpan(0, _count);
@@ -48,8 +48,8 @@ internal sealed class KBucket
     public ReadOnlySpan<TableEntry> Waiting => _replacements.AsSpan(0, _replacementCount);
 
     /// <summary>
-    /// Returns the contacts in an array that never changes. Until the bucket changes, it is the same array. A full bucket
-    /// shares its own array and copies it on the next write.
+    /// Returns the contacts in an array that never changes. Until the bucket changes, it is the same array. If the bucket's own array has
+    /// no free slot, the bucket shares it, and copies it on the next write.
     /// </summary>
     public TableEntry[] View() => _view ??= _count == _entries.Length ? _entries : Entries.ToArray();
 
@@ -75,8 +75,8 @@ internal sealed class KBucket
     }
 
     /// <summary>
-    /// Counts a failure. After <paramref name="maxFailures"/> failures the contact is evicted and one from the replacement
-    /// cache takes its place.
+    /// Counts a failure. After <paramref name="maxFailures"/> failures or one refused connection, the contact is evicted and one from the
+    /// replacement cache takes its place.
     /// </summary>
     public FailedOutcome Failed(in PeerId self, in PeerId id, bool refused, int maxFailures, Instant now)
     {

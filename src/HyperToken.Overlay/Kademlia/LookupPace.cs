@@ -72,6 +72,7 @@ internal sealed record LookupPace(TimeSpan RetryAfter, TimeSpan FailAfter, ulong
         {
             foreach (ref readonly var entry in table.Bucket(bucket))
             {
+                // The negated comparison also holds while longest is null.
                 if (entry.RoundTrip is { } roundTrip && !(roundTrip <= longest))
                     longest = roundTrip;
             }

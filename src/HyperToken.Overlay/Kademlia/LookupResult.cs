@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Kademlia;
 
 /// <summary>The result of a lookup.</summary>
 /// <param name="Target">The id that was searched for.</param>
-/// <param name="Closest">The closest contacts that answered, closest first. There are at most k.</param>
+/// <param name="Closest">The closest contacts that answered, closest first. There are at most as many as requested, normally k.</param>
 /// <param name="Queries">The number of queries sent.</param>
 /// <param name="Rounds">
 /// The longest chain of responses that led to one of the closest contacts. It is 0 only if no contact answered.

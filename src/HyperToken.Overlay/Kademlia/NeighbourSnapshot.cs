@@ -29,7 +29,10 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <summary>The number of contacts in all buckets.</summary>
     public int Count { get; }
 
-    /// <summary>Whether no bucket is full. In that case the table most likely contains the whole network.</summary>
+    /// <summary>
+    /// Whether no bucket is full, and no contact was rejected for its subnet or domain. In that case the table most likely contains the
+    /// whole network.
+    /// </summary>
     public bool IsComplete
     {
         get

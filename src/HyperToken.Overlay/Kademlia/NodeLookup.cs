@@ -68,7 +68,10 @@ public sealed class NodeLookup
     /// <summary>The number of contacts that failed.</summary>
     public int Failures { get; private set; }
 
-    /// <summary>Whether the closest contacts have all answered, or the query limit is reached and no query is in flight.</summary>
+    /// <summary>
+    /// Whether the closest contacts and those on the lookup's paths have all answered, or the query limit is reached and no query is in
+    /// flight. A lookup that only reads claims does not wait for the last contacts that have timed out.
+    /// </summary>
     public bool IsComplete => (IsAtQueryLimit && _inFlight == 0)
         || FirstPending(static _ => true) < 0
         || (Pace is { WaitsForAll: false } && HasEnoughResponses());
@@ -90,7 +93,8 @@ public sealed class NodeLookup
     private bool IsAtQueryLimit => Queries >= _settings.MaxQueries;
 
     /// <summary>
-    /// Returns the next contact to query, unless α queries are in flight or all of the closest contacts have been queried.
+    /// Returns the next contact to query. Returns false if the limit of queries in flight (normally α) or of all queries is reached, or if
+    /// all of the closest contacts have been queried.
     /// </summary>
     public bool TryNext(Instant now, [NotNullWhen(true)] out Contact? contact)
     {
@@ -138,8 +142,8 @@ public sealed class NodeLookup
         return time;
     }
 
-    /// <summary>Records that a queried contact cannot be reached. Contacts that were not queried are ignored.</summary>
-    /// <returns>Whether the contact had been queried.</returns>
+    /// <summary>Records that a queried contact cannot be reached. Contacts without a pending query are ignored.</summary>
+    /// <returns>Whether a query to the contact was pending.</returns>
     public bool Failed(in PeerId id)
     {
         var index = _candidates.IndexOf(id);
@@ -283,6 +287,7 @@ public sealed class NodeLookup
         _candidates[index].State = state;
     }
 
+    /// <summary>Returns the earliest time-out. A retry that is still to be sent became due when a late response arrived.</summary>
     private Instant EarliestDeadline()
     {
         var earliest = Instant.Never;

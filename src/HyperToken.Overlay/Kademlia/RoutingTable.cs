@@ -224,7 +224,7 @@ public sealed class RoutingTable : IBucketsByDepth
         return _buckets[depth] ??= new KBucket(_snapshot.View(depth), _restoredAt);
     }
 
-    /// <summary>Returns the bucket for an id in a form that can be modified, or null if it is empty.</summary>
+    /// <summary>Returns the bucket for an id in a form that can be modified. Returns null instead of allocating an empty bucket.</summary>
     private KBucket? MutableBucketOf(in PeerId id)
     {
         var depth = DepthOf(id);

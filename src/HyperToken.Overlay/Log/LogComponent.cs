@@ -213,6 +213,8 @@ internal sealed class LogComponent : INodeComponent
         {
             (entry.IsUnchecked, entry.IsOwnUnsigned) = (form == MessageForm.Unchecked, form == MessageForm.OwnUnsigned);
             entry.IsVouchedFor = form is MessageForm.Unsigned or MessageForm.OwnUnsigned;
+
+            // With a file, every entry is written, so its signature cannot be deferred until another peer asks for the entry.
             if ((entry.IsVouchedFor || form is MessageForm.Whole or MessageForm.Unchecked) && (_file is null || MayPassOn(entry)))
                 OnBroadcast(entry);
             else if (form == MessageForm.Chunk && _chunks.Add(entry) is { } whole)
@@ -251,7 +253,8 @@ internal sealed class LogComponent : INodeComponent
 
     private void OnBroadcast(LogEntry entry)
     {
-        // The peer accepts unsigned messages in the name of publishers that it does not know, such as those from before its restart.
+        // The peer accepts unsigned messages in the name of publishers that it does not know, such as those from before its restart. The
+        // log may remember that the stream is signed, and then rejects them as forged.
         if (_context.ChecksSignatures && _catalog.Find(entry.Stream)?.IsSigned == true && !entry.IsSigned)
         {
             _context.Counters.Refused++;

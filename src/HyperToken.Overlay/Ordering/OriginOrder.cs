@@ -74,7 +74,7 @@ internal sealed class OriginOrder<TItem>
 
         if (incarnation < stream.Incarnation || sequence < stream.Next)
         {
-            // A new receiver gets nothing older than its first message, so that the order is never broken.
+            // A late message is passed on out of order. But a new receiver gets nothing older than its first message.
             if (!stream.BeginsLate || (stream.HasBegun && (incarnation, sequence).CompareTo(stream.First) >= 0))
                 next(item);
             else
@@ -138,7 +138,8 @@ internal sealed class OriginOrder<TItem>
                 if (!stream.HasBegun)
                     SkipGap(stream, next);
 
-                // The receiver was running before this incarnation, so it waits for the first messages as for any other gap.
+                // The receiver was running before this incarnation. So, with a settle time, it waits for the first messages as for any
+                // other gap.
                 FlushAll(stream, next);
                 stream.Incarnation = incarnation;
                 stream.Next = WaitsForEarlier ? 1 : sequence;

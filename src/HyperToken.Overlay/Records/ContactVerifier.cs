@@ -28,7 +28,7 @@ internal sealed class ContactVerifier
     }
 
     /// <summary>Removes unacceptable contacts from a frame.</summary>
-    /// <param name="from">The sender. Frames from peers of the same process are not checked.</param>
+    /// <param name="from">The sender. Frames from unsigned contacts, which are peers of the same process, are not checked.</param>
     /// <param name="frame">The frame as received.</param>
     /// <param name="now">The current time.</param>
     /// <returns>The filtered frame, or null if a contact in it is forged, which is the sender's fault.</returns>
@@ -40,6 +40,7 @@ internal sealed class ContactVerifier
         switch (frame)
         {
             case AnnounceFrame announce:
+                // An announcement describes its sender, so use the record that the link has verified.
                 return announce with { Contact = from };
             case FindNodeReplyFrame reply:
                 return Filter(from.Id, reply.Contacts, now) is { } contacts ? reply with { Contacts = contacts } : null;
@@ -91,7 +92,9 @@ internal sealed class ContactVerifier
     /// <param name="sender">The peer that sent the contact.</param>
     /// <param name="received">The contact it sent.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="accepted">The acceptable record of that peer. Null if the contact is unsigned or the sender's budget is spent.</param>
+    /// <param name="accepted">
+    /// The newest verified record of that peer. Null if none is cached, and the contact is unsigned or the sender's budget is spent.
+    /// </param>
     /// <returns>False if the contact is forged.</returns>
     private bool TryAccept(in PeerId sender, Contact received, Instant now, out Contact? accepted)
     {

@@ -129,6 +129,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
         }
     }
 
+    /// <summary>Counts a rejected record. Returns whether the response is still valid, which it is unless its sender is at fault.</summary>
     private bool Reject(bool isFault)
     {
         _counters.RecordsRejected++;

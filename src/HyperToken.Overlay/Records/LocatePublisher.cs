@@ -180,7 +180,9 @@ internal sealed class LocatePublisher
         _responseDeadline = Instant.Never;
     }
 
-    /// <summary>Stops publishing, because the peer is a supernode or has none. Records stored elsewhere expire by themselves.</summary>
+    /// <summary>
+    /// Stops publishing, because the peer is not a leaf or has no supernode. Records stored elsewhere expire by themselves.
+    /// </summary>
     private void Stop()
     {
         GiveUpWaiting();

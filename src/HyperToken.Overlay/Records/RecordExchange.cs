@@ -177,7 +177,9 @@ public enum StoreOutcome : byte
     /// <summary>Rejected: a different record with the same sequence number is stored.</summary>
     Conflict = 4,
 
-    /// <summary>Rejected: the store is full, and too few stored records are farther from this peer.</summary>
+    /// <summary>
+    /// Rejected: the store is full, and too few stored records are farther from this peer. Leaves reject all records this way.
+    /// </summary>
     Full = 5,
 
     /// <summary>Rejected: the record is longer than this peer accepts.</summary>

@@ -63,6 +63,7 @@ internal sealed class StrategySelector
     /// <param name="maxSize">The upper bound of the network's size, with the margin added.</param>
     private RoutingStrategy Next(double minSize, double maxSize)
     {
+        // Stable peers have vanished or appeared since the last choice. The size is not the cause, so no margin applies.
         if (_hasStableNodes == false ? Current == RoutingStrategy.Supernode : _isSecondChoice)
             return Choose(_size.Size);
 

@@ -101,7 +101,10 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     /// Sends an object only to the nodes that listen. Unless it is only for this node, call it while <see cref="KnowsListeners"/>
     /// and <see cref="HasCapacity"/> hold.
     /// </summary>
-    /// <returns>The number of nodes that get it, this one included, and its broadcast if the host has to pass one to the peer.</returns>
+    /// <returns>
+    /// The number of nodes that get it, and its broadcast if the host has to pass one to the peer. This node counts if it delivers or
+    /// broadcasts the object.
+    /// </returns>
     public (int Nodes, BroadcastObject? Broadcast) Route(RoutedObject routed, Instant now)
     {
         (_context.Now, _advanceAt) = (now, Instant.Zero);
@@ -175,6 +178,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         return !receivers.IsEmpty;
     }
 
+    /// <summary>Creates the signal for a broadcast. Receipts are cumulative, so only a few signals ask for one.</summary>
     private BroadcastObject BroadcastOf(ReadOnlyMemory<byte> payload) =>
         new(payload, ++_broadcasts.Sent % (MaxOpenBroadcasts / 4) == 0 ? new BroadcastsTaken(_broadcasts.Sent) : null);
 

@@ -72,7 +72,8 @@ public sealed class TopicInbox
     {
         _deliver = deliver;
 
-        // A peer's clock starts with its process, so the time of a broadcast is its publisher's uptime.
+        // A peer's clock starts with its process, so the time of a broadcast is its publisher's uptime. If that is less than the age of
+        // this inbox, the publisher started later, and all its messages will arrive.
         if (broadcast.CreatedMicros < now.Micros - StartedAt.Micros)
             _order.ExpectFromStart(broadcast.Origin, broadcast.Incarnation, now, _release);
 

@@ -200,6 +200,8 @@ internal sealed class TopicRouter : ISessionHandler
         _sessions.Advance();
         _outbox.Advance();
         Members.Advance();
+
+        // Every session begins with a sync, whose number is at least 1. Its response follows the other node's registrations.
         if (!IsReady)
             IsReady = _joinedAt != Instant.Never && _exchange.IsSynced(1)
                 && (!_expectsOthers || Nodes.Any() || _context.IsDueElseWake(_joinedAt + FirstSessionTimeout));

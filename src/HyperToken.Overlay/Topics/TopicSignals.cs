@@ -19,8 +19,8 @@ internal sealed record PacketArrived(PeerId From, SessionPacket Packet) : NodeSi
 internal sealed record SendPacket(PeerId To, SessionPacket Packet, HostRef Link) : NodeSignal;
 
 /// <summary>
-/// Broadcasts an object that otherwise goes only to nodes with subscribers, because logs or older peers need it. The peer sends the receipt
-/// when it has done so.
+/// Broadcasts an object that otherwise goes only to nodes with subscribers, because logs or older peers need it. The peer sends the
+/// receipt, if there is one, when it has done so.
 /// </summary>
 internal sealed record BroadcastObject(ReadOnlyMemory<byte> Payload, BroadcastsTaken? Receipt) : NodeSignal;
 

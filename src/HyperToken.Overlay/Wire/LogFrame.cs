@@ -78,5 +78,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     private static bool AreRanges(IReadOnlyList<ulong> bounds) => bounds.Count % 2 == 0
         && bounds.All(number => number is > 0 and <= long.MaxValue) && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);
 
+    /// <summary>
+    /// Only the highest bit makes a number invalid, so callers check several numbers at once by passing their bitwise OR.
+    /// </summary>
     private static bool IsValidPosition(ByteString stream, ulong number) => stream.Length == StreamId.Size && number <= long.MaxValue;
 }

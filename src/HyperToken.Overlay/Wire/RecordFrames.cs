@@ -136,6 +136,8 @@ internal static class RecordFrameCodec
     public static FindRecordReplyFrame? FromMessage(FindRecordReply message)
     {
         var record = message.Record is null ? null : TryRead(message.Record);
+
+        // The record is optional, but one that is present must be readable.
         if (record is null != message.Record is null)
             return null;
 

@@ -10,6 +10,7 @@ internal sealed class HandOverReceiver(
 
     public void OnOffer(LogPeer from, LogMessage request)
     {
+        // Accept offers only from members or, outside a cluster, from the peers of a private network.
         if (from.Node is null && (context.IsMember || !context.IsPrivate))
         {
             context.Counters.Refused++;
@@ -33,6 +34,8 @@ internal sealed class HandOverReceiver(
                 continue;
 
             _fetches.Remove(peer);
+
+            // A failed commit matters only if this node leaves too. Otherwise its memory still has the messages.
             if (file is null || isRefused)
                 Answer(peer, fetch.Request, !isRefused);
             else
@@ -60,7 +63,10 @@ internal sealed class HandOverReceiver(
         return true;
     }
 
-    /// <summary>Moves the beginning of a range past the next messages that this log has, or that the peer cannot send.</summary>
+    /// <summary>
+    /// Moves the beginning of a range past the next messages that this log has, or that the peer cannot send. Otherwise requests them from
+    /// the peer, and returns false.
+    /// </summary>
     private bool TryAdvanceRange(LogPeer peer, Fetch fetch, LogStream stream, KeptRange range)
     {
         var here = local.Read(stream, range.First, context.PageBytes);

@@ -28,7 +28,10 @@ internal sealed class HandOverSender(
 
     public bool HasEnded { get; private set; }
 
-    /// <summary>Whether the hand-over has begun, and data that another node needs would be lost if this node stopped now.</summary>
+    /// <summary>
+    /// Whether the hand-over has begun, and data that another node needs would be lost if this node stopped now: either no receiver has
+    /// finished, or there are more unread ranges than one offer can list.
+    /// </summary>
     public bool HasFailed => HasBegun && (_firstDoneAt == Instant.Never
         ? !HasEnded || (context.IsMember && UnreadRanges().Any())
         : UnreadRanges().Skip(LogFrame.MaxHandOverItems).Any());

@@ -131,7 +131,10 @@ internal sealed class LogPartners(LogContext context)
             (Get(contact).HasFile, IsStale) = (true, true);
     }
 
-    /// <summary>Forgets peers without a link. A peer with a file may only be restarting, and readers wait for it for a while.</summary>
+    /// <summary>
+    /// Forgets peers without a link. A peer with a file or in the directory may only be restarting, so it stays for the gap time-out, and
+    /// readers wait for it.
+    /// </summary>
     public void Expire()
     {
         foreach (var peer in Known.Where(each => !each.IsLinked).ToArray())
@@ -240,7 +243,10 @@ internal sealed class LogPeer(Contact contact)
 
     public Instant NextListingAt { get; set; }
 
-    /// <summary>The peer's node name, and the first and last time that the peer sent it.</summary>
+    /// <summary>
+    /// The peer's node name, and the first and last time that the peer sent it. <c>FirstAt</c> is moved up to stay within two polling
+    /// intervals of <c>LastAt</c>.
+    /// </summary>
     public (string Name, Instant FirstAt, Instant LastAt)? ReportedName { get; set; }
 
     /// <summary>How often the page size for this peer was halved because of slow responses.</summary>

@@ -99,6 +99,7 @@ internal sealed class LogReader(
             var firstEnd = FirstEnd();
             foreach (var track in _behind)
             {
+                // The negated comparison also holds while oldest is null.
                 if ((track.Position.Read > 0 || MayBegin(track.Stream, firstEnd))
                     && NextOf(track) is { } entry
                     && !(oldest?.Entry.At <= entry.At))
@@ -110,7 +111,10 @@ internal sealed class LogReader(
         return oldest;
     }
 
-    /// <summary>Skips the messages up to a sequence number, and reports them as a gap.</summary>
+    /// <summary>
+    /// Skips the messages up to a sequence number, and reports them as a gap, once. For a reader of all retained messages, those before the
+    /// oldest retained one are no gap.
+    /// </summary>
     public void Skip(Track track, ulong last)
     {
         if (IsHistory(track) && Start.Since == Instant.Zero)

@@ -13,6 +13,7 @@ namespace HyperToken.Overlay.Log;
 internal sealed class PageFetcher(
     LogContext context, LocalLog local, LogPartners partners, LogRequests requests, SignatureChecks? signatures)
 {
+    /// <summary>How often the page size for a slow peer may be halved.</summary>
     private const int MaxHalvings = 5;
 
     private readonly Dictionary<LogPeer, LogStream> _reading = [];

@@ -92,6 +92,8 @@ internal sealed class StreamEnds
         var hasCrashed = publisher is not null && (_context.IsMember
             ? !_partners.IsMember(publisher) && _context.Now - lastSeenAt < CrashThreshold
             : !publisher.IsLinked && _context.Now - lastSeenAt < 2 * LogRequests.Timeout);
+
+        // This log was in contact until the crash, so only messages in flight are lost, and no gap is reported.
         if (hasCrashed)
             return StreamEnd.Complete;
 

@@ -109,7 +109,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         var (behind, oldest) = BacklogOf(cursor);
         var failures = cursor.Streams.SelectMany(saved => saved.Failures).ToArray();
 
-        // A subscription that runs and is behind saves its cursor twice within this time. An earlier version does not say if it runs.
+        // A subscription that runs and is behind saves its cursor twice within this time. Cursors of an earlier release, which lack
+        // HasStarts, do not say whether it runs.
         var isFresh = copy.From is not null && context.Now - copy.At < context.Peer.Broadcast.Repair.Window / 2;
         return new SubscriptionInfo
         {

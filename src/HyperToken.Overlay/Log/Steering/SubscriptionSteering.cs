@@ -31,7 +31,10 @@ internal sealed class SubscriptionSteering(
             Refuse(request, $"No reachable node knows the {name.Describe()}.");
     });
 
-    /// <summary>Responds to another node's log. That node may see and change only the subscriptions whose cursors it may keep.</summary>
+    /// <summary>
+    /// Responds to another node's log. That node may see and change only the subscriptions whose cursors it may keep. In a cluster, only
+    /// members may change them.
+    /// </summary>
     public void OnRequest(LogPeer from, LogMessage request)
     {
         if (request.ListSubscriptions is { } listing)
@@ -44,6 +47,7 @@ internal sealed class SubscriptionSteering(
 
     private void CarryOut(SubscriptionRequest request, SurveyedSubscription found)
     {
+        // RunsHere refers to the node that has described the subscription: source, or this node if found.Source is null.
         var (info, source) = (found.Info, found.Source is { } id ? partners.Find(id) : null);
         switch (request)
         {
@@ -126,7 +130,7 @@ internal sealed class SubscriptionSteering(
             IsDeleted = request is DeleteSubscription,
             IsRewound = request is RewindSubscription,
 
-            // An earlier version treats a deleted cursor as one that has read nothing.
+            // An earlier release treats a deleted cursor as one that has read nothing, so all messages are marked as possible duplicates.
             MarkUntil = long.MaxValue,
         };
         keepers.Replace(cursor, [.. survey.Peers], hasAll => context.Answer(request.Caller, hasAll ? null : new SteeringRefused(

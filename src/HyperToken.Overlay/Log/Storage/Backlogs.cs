@@ -26,7 +26,7 @@ internal sealed class Backlogs
 
     public bool Contains(LogEntry entry) => !IsEmpty && UnreadOf(entry.Stream)?.Overlaps(entry.First, entry.Last) != false;
 
-    /// <summary>Returns a cursor that has not read an entry.</summary>
+    /// <summary>Returns the name of a cursor that has not read an entry.</summary>
     public CursorName ReaderOf(LogEntry entry) => _cursors.First(cursor => cursor.Streams.All(
         saved => saved.Stream.ToStream() != entry.Stream || AddUnread(saved, new RangeSet()).Overlaps(entry.First, entry.Last))).Name;
 

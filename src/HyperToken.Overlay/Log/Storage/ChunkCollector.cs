@@ -37,7 +37,10 @@ internal sealed class ChunkCollector(LogContext context)
             : null;
     }
 
-    /// <summary>Drops the oldest messages beyond the limits of repair. Replay fetches them if a reader needs them.</summary>
+    /// <summary>
+    /// Drops the oldest messages beyond the limits of repair. Replay fetches them if a reader needs them. This peer's own messages are
+    /// dropped only by age, because no other copy may exist.
+    /// </summary>
     public void Expire()
     {
         var limits = context.Peer.Broadcast.Repair;

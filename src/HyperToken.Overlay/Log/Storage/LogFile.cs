@@ -51,6 +51,9 @@ internal sealed class LogFile
 
     public Instant NextDeadline => _waiting.Count > 0 ? Instant.Zero : _writeAt;
 
+    /// <summary>
+    /// Reads entries, or none if the store fails. A time in the future means that the clock was set back, and is corrected.
+    /// </summary>
     public IReadOnlyList<LogEntry> Read(LogStream stream, ulong from, int bytes) =>
         [.. (Try(() => _store.Read(stream.Id, from, bytes)) ?? [])
             .Select(entry => entry.At > _context.Now ? entry with { At = _context.StartedAt } : entry)];
@@ -94,6 +97,7 @@ internal sealed class LogFile
         WriteSoon();
     }
 
+    /// <summary>Queues a cursor. It schedules no write, because the caller requests one with <c>AfterCommit</c>.</summary>
     public void Save(SubscriptionKey key, byte[] cursor) => _cursors[key] = cursor;
 
     public void Save(MemberCursorKey key, byte[] cursor)

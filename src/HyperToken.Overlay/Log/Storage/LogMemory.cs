@@ -7,6 +7,8 @@ namespace HyperToken.Overlay.Log;
 internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPartners partners, LogFile? file)
 {
     private readonly Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _recent = [];
+
+    /// <summary>The entries that are past the retention time, and are kept only for a backlog.</summary>
     private Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _overdue = [];
     private Backlogs? _backlogs;
     private long _bytes;

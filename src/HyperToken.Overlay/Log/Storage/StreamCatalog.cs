@@ -77,7 +77,10 @@ internal sealed class StreamCatalog(LogContext context)
         (All.Count >= MinStreams && savedAt + context.Settings.RememberFor < context.Now)
         || (All.Count == MaxStreams && (All.All(stream => stream.LastAt > savedAt) || followed.Any(id => Find(id) is null)));
 
-    /// <summary>Records that a stream extends at least to a given message.</summary>
+    /// <summary>
+    /// Records that a stream extends at least to a given message. Without a new message, a later expiry counts only if it adds an hour or
+    /// more, because every change is saved and listed to other logs.
+    /// </summary>
     public void Extend(LogStream stream, TimestampedSequence message, Instant forgetAt)
     {
         stream.FirstAt = Instant.Min(stream.FirstAt, message.At);

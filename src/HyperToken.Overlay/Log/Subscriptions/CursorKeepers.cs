@@ -72,10 +72,13 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
             requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer =>
             {
                 OnOtherCopy(answer?.Kept?.Cursor);
+
+                // A keeper returns a cursor only if it keeps that one instead of this one.
                 Count(answer?.Kept is { Cursor: null });
             });
         }
 
+        // Without a file, the copy in memory is enough only if no keeper exists: a restart then cannot find an older version.
         if (file is null)
             Count(!partners.LacksMembers && !KeepersOf(cursor.Name).Any());
         else
@@ -131,8 +134,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
 
             var other = kept.Keep(cursor, from.Contact.Id);
 
-            // A running subscription's cursor marks all messages as possible duplicates when it is loaded from the file. So its owner need
-            // not wait for this commit.
+            // The cursor of a running named subscription marks all messages as possible duplicates when it is loaded from the file. So its
+            // owner need not wait for this commit.
             if (other is null && file is not null && (name.IsGroup || !cursor.IsRunning))
                 file.AfterCommit(_ => Answer(found: null));
             else
@@ -149,7 +152,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
 
     /// <summary>
     /// Replicates orphaned cursors, which no subscription saves any more, so that they survive crashes of their keepers. They go to the
-    /// directory, which their owners query however large the cluster is.
+    /// directory, which their owners query however large the cluster is, and to members with a file. Searches also forget their unlinked
+    /// peers here, so that they ask them again after a reconnect.
     /// </summary>
     public void HandOverOrphans()
     {
@@ -167,7 +171,9 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
             HandOver(orphans, peer);
     }
 
-    /// <summary>Sends the next cursors to a peer. Returns true when the peer has them all.</summary>
+    /// <summary>
+    /// Sends the next cursors to a peer. Returns true when the peer has all that it may access and that fit into a frame.
+    /// </summary>
     public bool HandOver(IEnumerable<KeptCopy> copies, LogPeer to)
     {
         var due = copies.Where(each =>

@@ -87,7 +87,10 @@ internal sealed class CursorLineage
         ? other.Version > _head.Version || (other.Version > _earlierVersion && other.Version <= _firstVersion)
         : !_head.Absorbed.Contains(other.Created);
 
-    /// <summary>Merges a copy for which <see cref="HasNewInformation"/> is true. Returns true if it is of an earlier lineage.</summary>
+    /// <summary>
+    /// Merges a copy for which <see cref="HasNewInformation"/> is true. Returns true if it is of an earlier lineage that no operator's
+    /// command has overruled. The reader is then rewound.
+    /// </summary>
     public bool Absorb(Cursor other)
     {
         var saved = other.Streams.ToDictionary(each => TrackOf(each, other));

@@ -51,7 +51,9 @@ internal sealed class CursorWriter(
     /// <summary>Starts the next save immediately, even if the last one has failed or still waits for a keeper.</summary>
     public void RestartSave() => (_saved, _saving, HasFailed, _saveAt) = (IsSaving ? null : _saved, null, false, Instant.Zero);
 
-    /// <summary>Forces the next save even if nothing has changed, because a keeper has rejected the last save.</summary>
+    /// <summary>
+    /// Forces the next save even if nothing has changed, because a keeper has another copy, and so may have rejected the last save.
+    /// </summary>
     public void ForceNextSave() => _saved = null;
 
     /// <param name="isDelivering">Whether the subscription keeps delivering. Otherwise it releases the unused part of its leases.</param>

@@ -22,7 +22,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     public IEnumerable<KeptCopy> Known =>
         All.Concat((_stored ??= ReadStored())?.Where(copy => !_copies.ContainsKey(copy.Cursor.Name)) ?? []);
 
-    /// <summary>Whether this node still has every cursor that it received within the retention time.</summary>
+    /// <summary>Whether this node has run for the whole retention time, and has never dropped a cursor.</summary>
     public bool RemembersAll => !_hasDropped && context.Now - context.StartedAt >= context.Settings.KeepFor;
 
     /// <summary>Looks for a cursor of a group or of another member. Returns false if the file cannot be read.</summary>
@@ -113,7 +113,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
             return true;
 
         // The subscription may have advanced while this node was offline, so the stored delivery limits (see Lease) prove nothing. An
-        // earlier version records whether a subscription is running only for groups.
+        // earlier release, whose cursors lack HasStarts, records whether a subscription is running only for groups.
         var mayHaveRun = cursor.IsRunning || !(cursor.HasStarts || name.IsGroup);
         (cursor.Name, cursor.MarkUntil) = (name, mayHaveRun ? long.MaxValue : cursor.MarkUntil);
         KeepInMemory(cursor, from: null);

@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Log;
 
 /// <summary>Writes a <see cref="Track"/>, a reader's progress in one stream, into a cursor, and reads it back.</summary>
 /// <remarks>
-/// The position lies before the oldest message that is unconfirmed or parked, and ranges say which later ones are done. An earlier version
+/// The position lies before the oldest message that is unconfirmed or parked, and ranges say which later ones are done. An earlier release
 /// knows no ranges, so it redelivers those messages, and skips none.
 /// </remarks>
 internal static class SavedTrack
@@ -50,7 +50,7 @@ internal static class SavedTrack
     {
         track.Seek(new Position(saved.Read, saved.Skipped));
 
-        // An earlier version does not record where the subscription began, so it may have skipped everything up to its position.
+        // An earlier release does not record where the subscription began, so it may have skipped everything up to its position.
         (track.Start, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
         (track.Done, track.Unreadable) = (DoneOf(saved), RangeSet.Of(saved.Unreadable));
         track.Lease.Use(saved.Lease);
@@ -60,6 +60,7 @@ internal static class SavedTrack
         if (track.Unreadable.IsEmpty)
             return;
 
+        // Go back to retry the unreadable messages, and skip the ones between them that were read.
         track.Done.Add(track.Unreadable.First, saved.Read);
         foreach (var (first, last) in track.Unreadable.Ranges)
             track.Done.Remove(first, last);

@@ -14,6 +14,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     private readonly Queue<Delivery> _redeliveries = [];
     private StartSubscription? _subscriber;
+
+    /// <summary>Whether the previous subscriber may have yet to hand back its messages.</summary>
     private bool _awaitsReturns;
     private Instant _lastProgressAt;
 
@@ -85,8 +87,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     }
 
     /// <summary>
-    /// Redelivers the returned messages. Returns false while any of them still awaits redelivery, because later messages must not overtake
-    /// it.
+    /// Redelivers the returned messages. Returns false while any of them still awaits redelivery, or is still with the previous subscriber,
+    /// because later messages must not overtake it.
     /// </summary>
     public bool TryRedeliver()
     {
@@ -116,6 +118,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (window.Find(number) is not { } delivery)
             return;
 
+        // A failed message stays in flight, because the subscriber's worker or the group's dispatcher retries it.
         delivery.IsInFlight &= outcome.Kind == OutcomeKind.Failed;
         if (outcome.Kind == OutcomeKind.Returned)
             return;
@@ -239,7 +242,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
                 $"too many unreadable {key}", $"Subscription {key} has too many unreadable messages, and will not offer the oldest again.");
         }
 
-        // A named subscriber has already delivered a gap in place of the message.
+        // The worker of a named subscription has already given its subscriber a gap in place of the message. A group has yet to get one.
         var gap = new LogGap(message.Origin, message.Sequence, message.Sequence, IsUnreadable: true) { Message = message };
         GapCount++;
         Gaps.Add(gap);

@@ -47,7 +47,7 @@ internal sealed class GroupDispatcher(
     /// <summary>Null while the group's subscription does not run here.</summary>
     public GroupJobs? Jobs { get; private set; }
 
-    /// <summary>Whether this node has to dispatch, and has not saved the group's cursor yet.</summary>
+    /// <summary>Whether this node has to dispatch, and has yet to save the group's cursor or to apply a change of ordering.</summary>
     public bool IsAboutToBegin => IsOldest && (_phase != Phase.Running || HasOrderingChanged);
 
     private bool IsStopping => _phase == Phase.Stopping;
@@ -66,6 +66,7 @@ internal sealed class GroupDispatcher(
         Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
         + (context.Self.Member.Length > 0 ? TakeOverAfter : context.Repair.Window);
 
+    /// <summary>Whether the jobs are ordered although no local member supplies keys, or the other way round.</summary>
     private bool HasOrderingChanged => Jobs?.IsOrdered == (_ordering.Count == 0);
 
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);

@@ -25,7 +25,9 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     /// <summary>Whether the messages have ordering keys.</summary>
     public bool IsOrdered { get; init; }
 
-    /// <summary>Whether a member may still hold one of the messages without the duplicate mark.</summary>
+    /// <summary>
+    /// Whether any message is still assigned. Its member may then hold it without the duplicate mark, or confirm it late.
+    /// </summary>
     public bool HasAssignments => _byDelivery.Values.Any(job => job.Assignments.Count > 0);
 
     public MemberLoad LoadOf(Listener member) => _loads.GetOrCreateValue(member);
@@ -152,7 +154,9 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         return best.Member;
     }
 
-    /// <summary>Reports a job's outcome to the subscription. A parked job stays, because a late confirmation counts.</summary>
+    /// <summary>
+    /// Reports a job's outcome to the subscription. A failed job stays for its retry, and a parked job because a late confirmation counts.
+    /// </summary>
     private void Settle(GroupJob job, Outcome outcome)
     {
         context.Signal(new DeliverySettled(group.Key, job.Delivered.Delivery, outcome));

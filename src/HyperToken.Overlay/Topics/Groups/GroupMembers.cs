@@ -18,7 +18,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     private readonly PriorityQueue<(OpenTask Task, Outcome Outcome), Instant> _delayed = new();
     private Instant _expireAt;
 
-    /// <summary>The messages that members have and have not confirmed, unless their dispatcher has revoked them.</summary>
+    /// <summary>The messages that members hold and have yet to confirm, unless their dispatcher has revoked them.</summary>
     public IEnumerable<OpenTask> Open => _open.Values.Where(task => !IsExpired(task));
 
     /// <param name="dispatcher">The node that sent the task.</param>
@@ -64,6 +64,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void Settle(OpenTask task, Outcome outcome)
     {
+        // A returned message has a cause only if the member needs an order by key that the dispatcher does not keep.
         if (outcome is { Kind: OutcomeKind.Returned, Cause.Length: > 0 })
         {
             context.Warn($"waits {task.Group}", $"A member of {task.Group} waits for {task.Dispatcher.Name}: {outcome.Cause}.");

@@ -43,6 +43,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
         (load.Open, member.LastTurn) = (load.Open + 1, (long)assignment.Number);
         context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
         var message = job.Delivered.Message;
+
+        // The task carries a stamp only if the payload has none, because its publisher runs an earlier version.
         var stamp = ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.Delivered.At) : default;
         var task = new GroupTask
         {
@@ -87,6 +89,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
 
         if (result.IsConfirmed)
             job.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
+
+        // After a revocation another member may have the job, so only a confirmation still counts.
         if (result.IsConfirmed || wasAssigned)
             job.Owner.OnOutcome(job, assignment.Member, outcome);
     }

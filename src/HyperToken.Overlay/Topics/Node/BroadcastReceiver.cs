@@ -38,7 +38,8 @@ internal sealed class BroadcastReceiver
     /// <summary>Handles a broadcast. The message is null if the broadcast has no object for subscribers.</summary>
     public void Receive(EnvelopeBody broadcast, TopicMessage? message)
     {
-        // A deserializer may return the buffer itself, so unordered subscribers get a copy: ordered ones need the original.
+        // A deserializer may return the buffer itself, and a subscriber may change it. Unordered subscribers come first, so they get a
+        // copy, and the original stays intact for the ordered ones.
         if (_subscribers.HasUnorderedSubscribers && message is not null)
             Deliver(message with { Content = message.Content.ToArray() }, isAtOnce: true);
 

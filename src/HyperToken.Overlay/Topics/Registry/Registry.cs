@@ -32,7 +32,7 @@ internal sealed class Registry(TopicContext context)
 
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
-    /// <summary>The topics that are broadcast for a log that is offline, and until when.</summary>
+    /// <summary>The topics that are broadcast for a log or a peer of an earlier version that is offline, and until when.</summary>
     public IEnumerable<KeyValuePair<string, Instant>> AbsentLogs => _absentLogs.Where(each => each.Value > context.Now);
 
     public IEnumerable<Listener> Of(TopicNode node) => _byNode.GetValueOrDefault(node)?.Values ?? Enumerable.Empty<Listener>();
@@ -104,6 +104,7 @@ internal sealed class Registry(TopicContext context)
                 _absentLogs.Remove(expired);
         }
 
+        // If the table is full, all topics are broadcast, so that the log still misses nothing.
         topic = _absentLogs.Count < MaxAbsentLogs || _absentLogs.ContainsKey(topic) ? topic : AllTopics;
         LogsVersion += IsAbsent(topic) ? 0 : 1;
         _absentLogs[topic] = Instant.Max(_absentLogs.GetValueOrDefault(topic), context.Now + stillFor);

@@ -144,7 +144,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
 
     public void SendClose() => Send(_sent, segment: null, isLast: true);
 
-    /// <summary>Processes a packet, and passes on the items that it completes. Returns false if the bytes are malformed.</summary>
+    /// <summary>
+    /// Processes a packet, and passes on the items that it completes. Returns false if the bytes that form no complete item exceed the
+    /// maximum length of an item.
+    /// </summary>
     public bool OnPacket(SessionPacket packet, Action<ReadOnlyMemory<byte>> onItem)
     {
         // Clocks drift, so a good measurement expires.
@@ -153,6 +156,8 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
             _clockOffset = (offset, context.Now);
 
         _due.Answer |= packet.IsProbe;
+
+        // The other side has not learned this session's number yet, so the packet acknowledges nothing.
         if (packet.To != number)
             return true;
 

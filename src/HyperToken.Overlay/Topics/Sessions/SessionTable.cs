@@ -13,7 +13,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 {
     public const int MaxNodes = 1000;
 
-    /// <summary>Publishers wait while more than this many bytes are queued for a responsive node.</summary>
+    /// <summary>
+    /// Publishers wait once more than this many bytes are queued for a responsive node, until fewer than half as many are left.
+    /// </summary>
     private const int BackPressureBytes = 1 << 20;
 
     /// <summary>The minimum interval between two scans of all sessions.</summary>
@@ -197,7 +199,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         if (context.Now < _advanceAt)
             return;
 
-        // Offer limits the messages that wait for a node, but not the registrations.
+        // Also end a session whose queue keeps growing: Offer limits the messages that wait for a node, but not the registrations.
         foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.Repair.Window + Session.SilentAfter
             || each.Session.UnsentBytes > 4L * (context.Repair.MaxBytes + (64L << 20))).ToArray())
             Remove(node, hasLeft: false);

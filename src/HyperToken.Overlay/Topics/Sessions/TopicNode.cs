@@ -21,7 +21,7 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// <summary>Whether this node's cluster has listed it. Only then does its absence from that list mean that it is gone.</summary>
     public bool WasMember { get; set; }
 
-    /// <summary>Its contact, or null until its first message in the session has arrived.</summary>
+    /// <summary>Its contact, or null until its first message in the session has brought a valid one.</summary>
     public Contact? Contact { get; set; }
 
     /// <summary>
