@@ -15,7 +15,7 @@ internal sealed class StatusPages
     /// <summary>How many seconds ago the server started.</summary>
     public long Uptime => (long)Stopwatch.GetElapsedTime(_started).TotalSeconds;
 
-    /// <summary>Whether a request asks for one of the pages.</summary>
+    /// <summary>Whether a request asks for one of the probes. A request with a query string does not match.</summary>
     public static bool Matches(HttpContext context) =>
         (context.Request.Path + context.Request.QueryString.ToString()) is "/health" or "/health/" or "/ready" or "/ready/";
 

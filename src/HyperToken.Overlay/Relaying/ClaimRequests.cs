@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Relaying;
 /// <param name="counters">Counts the requests.</param>
 internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, RelayCounters counters)
 {
-    /// <summary>Half of the requests that a peer runs concurrently. The other half is reserved for its application.</summary>
+    /// <summary>The limit for all clients together: half of a peer's concurrent requests. The rest is for its application.</summary>
     public const int MaxRunning = 32;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);

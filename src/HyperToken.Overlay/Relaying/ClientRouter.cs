@@ -75,6 +75,7 @@ internal sealed class ClientRouter(
         }
         else if (message.IsSignal && (client.Member is null || message.Post is null))
         {
+            // WebRTC signalling needs a target. A member's numbered broadcast is exempt, because dropping it would leave a gap.
             counters.Unaddressable++;
         }
         else if (client.Permit?.MayPublish == false || client.Audience is null)
@@ -98,6 +99,7 @@ internal sealed class ClientRouter(
             (letter.Author, letter.User) = (member.Id, member.User);
         }
 
+        // A client that is barred from the lobby may still send to itself: pages use such an echo in room requests and as a keep-alive.
         if (client is { Room: null, Permit.MayEnter: false } && target != client.Id)
             counters.Forbidden++;
         else if (clients.Find(letter.Target) is { } receiver)

@@ -26,7 +26,7 @@ public interface IRelayOutput
     /// <param name="payload">The payload.</param>
     void Send(PeerId to, ReadOnlyMemory<byte> payload);
 
-    /// <summary>Sends a client's message to a peer that is not a relay. The outcome is not reported.</summary>
+    /// <summary>Sends a client's message to a peer's application. The outcome is not reported.</summary>
     /// <param name="to">The receiving peer.</param>
     /// <param name="type">The message's type.</param>
     /// <param name="payload">The message's payload.</param>

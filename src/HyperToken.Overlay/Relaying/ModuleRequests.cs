@@ -81,7 +81,8 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
     }
 
     /// <summary>
-    /// Returns the share of the rate limit to reserve for forwarding reports. If they need over half, disables forwarding for the page.
+    /// Returns how many messages per window to reserve for forwarding reports. If they need over half of the limit, disables forwarding for
+    /// the page.
     /// </summary>
     private static int ReserveForReports(RelayClient client, int maxMessages, TimeSpan window)
     {

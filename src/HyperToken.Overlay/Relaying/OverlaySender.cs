@@ -49,7 +49,10 @@ internal sealed class OverlaySender(
             turn.Publish(new RelayMessage { Writes = writes });
     }
 
-    /// <summary>Sends a client's message to a peer or to a client of another relay.</summary>
+    /// <summary>
+    /// Sends a client's message to a peer or to a client of another relay. The caller has found no such local client, so an id from this
+    /// relay is unaddressable.
+    /// </summary>
     public void Send(Letter letter, RelayClient client, ClientMessage message, RelayTurn turn)
     {
         letter.Message = ContentOf(message);
@@ -66,6 +69,7 @@ internal sealed class OverlaySender(
     private int MaxBytesOf(RelayClient client) =>
         settings.MaxPayloadBytes - MaxEnvelopeBytes - (client.Member is { } member ? member.CalculateSize() - member.Me.Length : 0);
 
+    /// <summary>Whether the overlay can carry a message. If not, and other relays would miss it, the sender gets an error.</summary>
     private bool Fits(RelayClient client, ClientMessage message)
     {
         var fits = message.Bytes.Length <= MaxBytesOf(client);

@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>A connected client of this relay. It belongs to the <see cref="RelayComponent"/> that created it.</summary>
+/// <summary>
+/// A client of this relay, connected or waiting to resume. It belongs to the <see cref="RelayComponent"/> that created it.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RelayClient
 {

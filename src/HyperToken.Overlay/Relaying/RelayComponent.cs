@@ -72,7 +72,7 @@ public sealed class RelayComponent
             settings, _rooms, Snapshots, posts, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
     }
 
-    /// <summary>The number of connected clients.</summary>
+    /// <summary>The number of clients, including disconnected ones that may still resume.</summary>
     public int Clients => _clients.Count;
 
     /// <summary>The number of other relays in the network.</summary>
@@ -130,7 +130,7 @@ public sealed class RelayComponent
     }
 
     /// <summary>
-    /// Adds a client that has connected. It gets a welcome and the list of other clients, and those clients are notified.
+    /// Adds a client that has connected. It gets a welcome and the list of other clients. Clients outside rooms are notified.
     /// </summary>
     /// <param name="port">Sends messages to the client.</param>
     /// <param name="now">The current time.</param>
@@ -323,7 +323,7 @@ public sealed class RelayComponent
 
     /// <summary>Defers room requests until the relay has synchronized the rooms. Call it before the first client connects.</summary>
     /// <param name="now">The current time.</param>
-    /// <param name="hasNetwork">Whether the relay's peer has links or bootstrap peers. If not, other peers may still connect to it.</param>
+    /// <param name="hasNetwork">Whether the relay's peer has links or bootstrap peers. If not, there is nothing to synchronize.</param>
     internal void Start(Instant now, bool hasNetwork) => _start.Begin(now, hasNetwork);
 
     private RelayClient CreateClient(IClientPort port)

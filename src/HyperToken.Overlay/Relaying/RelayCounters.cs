@@ -2,16 +2,18 @@ using System.Collections.Immutable;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>A relay's counters since its start. Every reason for dropping a message has its own counter.</summary>
+/// <summary>A relay's counters since its start.</summary>
 public sealed class RelayCounters
 {
-    /// <summary>Readable messages from clients.</summary>
+    /// <summary>Messages from clients that could be decoded.</summary>
     public long Received { get; internal set; }
 
-    /// <summary>Unreadable messages from clients, which were answered with an error.</summary>
+    /// <summary>Messages from clients that could not be decoded, or were invalid requests. They were answered with an error.</summary>
     public long Unreadable { get; internal set; }
 
-    /// <summary>Messages from clients that only relays may send. They were answered with an error.</summary>
+    /// <summary>
+    /// Messages from clients that impersonated a relay, or failed a room member's identity check. They were answered with an error.
+    /// </summary>
     public long Forged { get; internal set; }
 
     /// <summary>Messages for an unknown client, and WebRTC signals without a receiver.</summary>

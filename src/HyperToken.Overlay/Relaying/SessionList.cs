@@ -37,12 +37,13 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     }
 
     /// <summary>Suspends the session of a disconnected client, and starts to buffer its messages.</summary>
-    /// <returns>False if the client has no session, or too many sessions are suspended.</returns>
+    /// <returns>False if the client has no session, resumption is disabled, or too many sessions are suspended.</returns>
     public bool TrySuspend(RelayClient client, Instant now)
     {
         if (client.Session is null || resumeLimit == TimeSpan.Zero || _suspended.Count >= MaxSuspended)
             return false;
 
+        // The departure set here applies only if the client does not resume.
         client.Port = new BufferingPort(now + resumeLimit, counters);
         (client.IsListening, client.Departure) = (false, Departure.SessionExpired);
         return _suspended.Add(client);
@@ -55,7 +56,7 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     /// <param name="previous">
     /// The client's previous port: a <see cref="BufferingPort"/>, unless the disconnection has not been reported yet.
     /// </param>
-    /// <returns>False if no client has this session.</returns>
+    /// <returns>False if no client has this session, or the new connection requires authorization.</returns>
     public bool TryResume(
         string session, IClientPort port, [NotNullWhen(true)] out RelayClient? client, [NotNullWhen(true)] out IClientPort? previous)
     {

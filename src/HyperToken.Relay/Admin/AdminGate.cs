@@ -26,7 +26,7 @@ internal sealed class AdminGate
             ? new AdminRefusal(StatusCodes.Status401Unauthorized, "a token is required, as 'Authorization: Bearer TOKEN'")
             : null);
 
-    /// <summary>Checks only the request's address, host and origin, as for public content. Returns null if they are allowed.</summary>
+    /// <summary>Checks only the request's address, host and origin, but not its token. Returns null if they are allowed.</summary>
     public AdminRefusal? CheckOrigin(HttpContext http)
     {
         var request = http.Request;

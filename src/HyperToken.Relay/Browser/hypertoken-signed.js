@@ -328,7 +328,7 @@ class Requests {
     this.#sendNext();
   }
 
-  /** Resends the requests that were sent on the lost connection. All other requests are still queued. */
+  /** Resends the requests that went out on the lost connection. Only those have a timer; `isSent` is also true while they are queued. */
   resendAll() { [...this.#pending.values()].filter(({ timer }) => timer).forEach(pending => this.#resend(pending)); }
 
   end(error) {

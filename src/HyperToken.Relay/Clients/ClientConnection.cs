@@ -61,7 +61,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     /// <summary>The number of broadcasts dropped because the client was too slow.</summary>
     public long Dropped => _outbox.Dropped;
 
-    /// <summary>The client at the other end; null once the relay has detached it.</summary>
+    /// <summary>The client at the other end; null until the relay has added it, and after the relay has detached it.</summary>
     public RelayClient? Client { get; set; }
 
     /// <summary>The secret with which the client can resume after a lost connection, or null.</summary>
@@ -118,7 +118,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
             Send(after, Opcode.Framed, Urgency.Certain);
     }
 
-    /// <summary>Sends a frame, unless the connection is closing.</summary>
+    /// <summary>Queues a frame, unless the connection is closing.</summary>
     public void Send(ReadOnlyMemory<byte> content, Opcode opcode, Urgency urgency)
     {
         if (Closing is not null)

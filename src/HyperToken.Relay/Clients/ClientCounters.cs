@@ -1,8 +1,6 @@
 namespace HyperToken.Relay.Clients;
 
-/// <summary>
-/// Counts what happened to the clients of a relay since it started. One thread at a time writes each count; any thread may read it.
-/// </summary>
+/// <summary>Counts what happened to the clients of a relay since it started. Any thread may read the counts.</summary>
 internal sealed class ClientCounters
 {
     private readonly long[] _closed = new long[Enum.GetValues<CloseReason>().Length];
@@ -12,7 +10,7 @@ internal sealed class ClientCounters
     /// <summary>Clients that have connected. Only the actor writes this count and the next three.</summary>
     public long Connected { get; set; }
 
-    /// <summary>Messages sent to clients.</summary>
+    /// <summary>Messages passed to clients' send queues, including those dropped there.</summary>
     public long Sent { get; set; }
 
     /// <summary>Broadcasts dropped because clients were too slow for them.</summary>

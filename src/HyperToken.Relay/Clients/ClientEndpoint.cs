@@ -83,7 +83,7 @@ internal sealed class ClientEndpoint
         var admission = _admission;
         if (admission.Token?.IsPresentedBy(context.Request) == false || !await TryAuthenticateAsync(context).ConfigureAwait(false))
         {
-            // A page cannot see why its WebSocket has failed, and asks again with a plain request.
+            // A page cannot see why its WebSocket has failed, and asks again with a plain request. Let it read this response.
             context.Response.Headers.AccessControlAllowOrigin = "*";
             await RefuseAsync(
                 context,

@@ -13,7 +13,7 @@ namespace HyperToken.Relay.Clients;
 /// </summary>
 internal sealed class ClientReader
 {
-    /// <summary>Few messages are longer, and thousands of clients have a buffer each.</summary>
+    /// <summary>The initial size of the buffer. Few messages are longer, and thousands of clients have a buffer each.</summary>
     private const int BufferBytes = 512;
     private const int MaxKeptBytes = 64 << 10;
     private readonly RelayMemory _memory;
@@ -68,7 +68,7 @@ internal sealed class ClientReader
         }
     }
 
-    /// <summary>Reads one message into the buffer, unless there is a reason to refuse it.</summary>
+    /// <summary>Reads one message into the buffer, or stops early and sets <c>_refusal</c>.</summary>
     /// <returns>Its length; null if the client has closed the connection.</returns>
     private async ValueTask<int?> ReadAsync(WebSocket socket)
     {

@@ -39,6 +39,7 @@ internal sealed class ClientStream : Stream
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        // A new read means that the previous one has returned data. This also catches pongs, which the WebSocket does not report.
         _connection.KeepAlive.RecordActivity();
         return _stream.ReadAsync(buffer, cancellationToken);
     }

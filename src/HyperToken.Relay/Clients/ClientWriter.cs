@@ -16,7 +16,7 @@ internal sealed class ClientWriter
     /// <param name="relay">The relay's actor. It is notified when there is something to write, and when a pending write completes.</param>
     public ClientWriter(IActorRef relay) => _relay = relay;
 
-    /// <summary>The connections that were congested at their last send.</summary>
+    /// <summary>The connections that were congested at a send. <c>IsBehind</c> removes those that have caught up or stalled.</summary>
     public HashSet<ClientConnection> Congested { get; } = [];
 
     /// <summary>Whether to apply back-pressure, so that congested clients that are still reading do not lose messages.</summary>

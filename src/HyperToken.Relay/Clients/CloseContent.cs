@@ -29,7 +29,7 @@ internal static class CloseContent
     public static ReadOnlyMemory<byte> Of(WebSocket closed) =>
         closed.CloseStatus is { } status and not WebSocketCloseStatus.Empty ? Write(status, closed.CloseStatusDescription ?? "") : default;
 
-    /// <summary>Whether a close frame means that the client has left for good.</summary>
+    /// <summary>Whether a close frame means that the client has left for good. <c>EndpointUnavailable</c> is code 1001.</summary>
     /// <param name="content">The content of its close frame.</param>
     /// <param name="hasModule">
     /// Whether the client uses <c>hypertoken.js</c>. Firefox closes with 1001 before such a page can close with 1000.

@@ -101,7 +101,7 @@ internal sealed class ConnectionBatcher
     {
         connections.Add(connection);
 
-        // Changes that are already in the mailbox join this batch.
+        // The writer's flush message also flushes this batch. Changes that are already in the mailbox come before it, and join the batch.
         if (now >= _nextAt)
             _writer.FlushSoon();
     }

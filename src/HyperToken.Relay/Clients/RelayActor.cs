@@ -262,6 +262,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     {
         var (connection, opcode, content) = response;
         connection.Credit.Release(content.Length);
+
+        // The framework's WebSocket writes a close frame only after a protocol error.
         if (opcode == Opcode.Close)
             connection.Close(CloseReason.Misspoken, content, _now);
         else
@@ -301,7 +303,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private void Disconnect(Disconnected disconnected)
     {
-        // Count connections from before a crash, too.
+        // A connection from before a crash is not in the set, but is closed and counted all the same.
         var connection = disconnected.Connection;
         _connections.Remove(connection);
         if (connection.Client is not null && disconnected.End == ReadEnd.Closed

@@ -23,7 +23,7 @@ internal sealed class RelayOutput : IRelayOutput
     /// <summary>Whether the peer is behind, so that clients should send nothing more for now.</summary>
     public bool IsBehind => Volatile.Read(ref _pending) >= MaxPending;
 
-    /// <summary>Publishes a message. The relay's actor is notified only of a failure.</summary>
+    /// <summary>Publishes a message. The relay's actor is notified only of a failure, or when back-pressure ends.</summary>
     public void Publish(string type, ReadOnlyMemory<byte> payload, string? clientId)
     {
         Interlocked.Increment(ref _pending);

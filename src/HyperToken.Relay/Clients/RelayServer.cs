@@ -104,8 +104,9 @@ public sealed class RelayServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Completes when the peer has joined and discovered the other relays, or after three heartbeats. Some clients learn of other relays
-    /// only from the first message on their connection. If they were admitted earlier, they could not fail over when this relay stops.
+    /// Completes when the peer has joined and discovered the other relays, or after three heartbeats (10 seconds at most). Some clients
+    /// learn of other relays only from the first message on their connection. If they were admitted earlier, they could not fail over when
+    /// this relay stops.
     /// </summary>
     private static async Task DiscoverRelaysAsync(HyperTokenPeer peer, ClientRelay relay, TimeSpan heartbeat)
     {
@@ -129,7 +130,8 @@ public sealed class RelayServer : IAsyncDisposable
 
     private Task HandleAsync(HttpContext context)
     {
-        // A page asks with a plain request why its WebSocket was refused.
+        // A page asks with a plain request why its WebSocket was refused. That request has a module version, and goes through the same
+        // admission checks.
         if (!context.WebSockets.IsWebSocketRequest && ClientEndpoint.ModuleVersionOf(context.Request) == 0)
         {
             return StatusPages.Matches(context) ? WriteStatusAsync(context, Relay)

@@ -87,6 +87,7 @@ internal sealed class OverlayEndpoint
 
         try
         {
+            // Handshakes have no limit per address, so all are counted under one placeholder.
             if (_handshakes.Enter(IPAddress.None, Settings.MaxHandshakes, Settings.MaxHandshakes) != ConnectionCount.Verdict.Accepted)
             {
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-handshakes", "further peers are refused with 503");

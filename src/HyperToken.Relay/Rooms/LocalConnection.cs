@@ -71,7 +71,7 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
         End();
     }
 
-    /// <summary>Ends the connection from the relay's side.</summary>
+    /// <summary>Ends the connection without notifying the relay's actor.</summary>
     public void End()
     {
         _inbox.Writer.TryComplete();

@@ -44,7 +44,7 @@ public abstract record RoomEvent(ServerRoom Room) : INoSerializationVerification
     /// <param name="Room">The room.</param>
     /// <param name="Key">The key.</param>
     /// <param name="Value">Its value, or null if it was deleted.</param>
-    /// <param name="From">The writer's id, or null if the value comes from a snapshot.</param>
+    /// <param name="From">The writer's id, or null if the value comes from a snapshot or undoes a refused write.</param>
     /// <param name="User">The writer's user, or null.</param>
     public sealed record StateChanged(ServerRoom Room, string Key, JsonElement? Value, string? From, string? User) : RoomEvent(Room);
 

@@ -67,7 +67,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomSnapshots snap
         _saving = Task.Run(() => Save(copies));
     }
 
-    /// <summary>Stores everything before it returns.</summary>
+    /// <summary>Saves the changed rooms before it returns. Failures are only logged.</summary>
     public void SaveNow(Instant now)
     {
         _saving.Wait();
@@ -101,7 +101,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomSnapshots snap
         {
             var copy = Read(File.ReadAllBytes(file));
 
-            // Nothing would ever replace or delete such a file, so its state would come back at each start.
+            // Nothing would ever replace or delete a misnamed file, so its state would come back at each start.
             if (Path.GetFileName(file) != NameOf(copy.Room))
                 throw new InvalidDataException($"It is a copy. To use it, stop the relay and name it {NameOf(copy.Room)}.");
 

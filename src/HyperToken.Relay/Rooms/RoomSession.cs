@@ -202,6 +202,8 @@ internal sealed class RoomSession : IRoomClientOutput
         {
             if (!(failure is null ? _ended.TrySetResult() : _ended.TrySetException(failure)))
                 return;
+
+            // Reading Exception marks it as observed, because the application need not await Completion.
             if (_ended.Task.Exception is not null && _entered.Task.IsCompleted && failure is not PeerUnavailableException)
                 _log.Error(failure, "Server code has lost its room");
 

@@ -58,6 +58,7 @@ internal sealed class RunningRequests
         if (endedOrTimedOut.IsCompleted)
             return;
 
+        // Leave this request out of the count while it waits.
         requests._isStopping = true;
         requests.Add(-1);
         await Task.WhenAny(requests._ended.Task, endedOrTimedOut).ConfigureAwait(false);

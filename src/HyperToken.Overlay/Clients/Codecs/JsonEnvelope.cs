@@ -7,8 +7,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Clients;
 
 /// <summary>
-/// Reads JSON messages in one pass and forwards them as the client wrote them, with only the sender's id inserted. Keys are
-/// compared after resolving escapes, and only one key for the sender's id is kept. So no spelling can smuggle in a false id.
+/// Reads JSON messages in one pass and forwards them as the client wrote them, with the sender's id inserted and the fields for relays
+/// removed. Keys are compared after resolving escapes, and only one key for the sender's id is kept. So no spelling can smuggle in a false
+/// id.
 /// </summary>
 internal static class JsonEnvelope
 {
@@ -147,6 +148,7 @@ internal static class JsonEnvelope
 
     private static void ReadPayload(ref Utf8JsonReader reader, ref EnvelopeFields fields)
     {
+        // Reset both fields, because only the last of several "payload" keys counts.
         fields.IsSignal = false;
         fields.PayloadRoomCode = null;
         if (reader.TokenType != JsonTokenType.StartObject)
@@ -210,6 +212,7 @@ internal static class JsonEnvelope
     private static string? ReadRoomCode(ref Utf8JsonReader reader) =>
         ReadString(ref reader) is { } code ? EnvelopeFields.NormalizeRoomCode(code) : null;
 
+    /// <summary>Reads the target. Values that are falsy in JavaScript mean that there is none.</summary>
     private static string? ReadTarget(ref Utf8JsonReader reader)
     {
         reader.Read();

@@ -10,7 +10,8 @@ internal static class JsonFields
     private static readonly JsonElement Null = JsonDocument.Parse("null").RootElement;
 
     /// <summary>
-    /// Finds a field. <see cref="JsonElement.TryGetProperty(string, out JsonElement)"/> throws if a name has a lone surrogate.
+    /// Returns the last field with a name, or JSON null. It searches by hand, because
+    /// <see cref="JsonElement.TryGetProperty(string, out JsonElement)"/> throws if a name has a lone surrogate.
     /// </summary>
     public static JsonElement FieldOf(JsonElement fields, string name)
     {

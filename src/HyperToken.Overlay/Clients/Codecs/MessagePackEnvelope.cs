@@ -7,9 +7,9 @@ using MessagePack;
 namespace HyperToken.Overlay.Clients;
 
 /// <summary>
-/// Reads MessagePack messages in one pass and forwards them as the client wrote them, with only the sender's id inserted.
-/// JavaScript clients decode invalid UTF-8 in their own ways, so a key could be spelled to escape detection here. Invalid text
-/// is therefore replaced before anything is read. Only one key for the sender's id is kept.
+/// Reads MessagePack messages in one pass and forwards them as the client wrote them, with the sender's id inserted and
+/// <c>directPeerIds</c> removed. JavaScript clients decode invalid UTF-8 in their own ways, so a key could be spelled to escape detection
+/// here. Invalid text is therefore replaced, and the message is read again. Only one key for the sender's id is kept.
 /// </summary>
 internal static class MessagePackEnvelope
 {
@@ -115,6 +115,7 @@ internal static class MessagePackEnvelope
 
     private static string? ReadPayload(ref MessagePackReader reader, ref EnvelopeFields fields, ref bool hasBrokenText)
     {
+        // Reset both fields, because only the last of several "payload" keys counts.
         fields.IsSignal = false;
         fields.PayloadRoomCode = null;
         if (reader.NextMessagePackType != MessagePackType.Map)
@@ -161,6 +162,7 @@ internal static class MessagePackEnvelope
     private static string? ReadRoomCode(ref MessagePackReader reader) =>
         ReadString(ref reader) is { } code ? EnvelopeFields.NormalizeRoomCode(code) : null;
 
+    /// <summary>Reads the target. Values that are falsy in JavaScript mean that there is none.</summary>
     private static string? ReadTarget(ref MessagePackReader reader) => reader.NextMessagePackType switch
     {
         MessagePackType.String => reader.ReadString() is { Length: > 0 } target ? target : null,

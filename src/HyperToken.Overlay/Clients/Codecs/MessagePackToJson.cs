@@ -14,7 +14,9 @@ internal static class MessagePackToJson
     /// <summary>The longest text of one byte in an array: its index, its value and the punctuation.</summary>
     private const int MaxTextOfByte = 14;
 
-    /// <summary>Converts a value. Returns null if the MessagePack is invalid, or the result would be longer than 64 MiB.</summary>
+    /// <summary>
+    /// Converts a value. Returns null if the MessagePack is invalid, or the output passes 64 MiB before its last element.
+    /// </summary>
     public static byte[]? TryConvert(ReadOnlyMemory<byte> body)
     {
         try

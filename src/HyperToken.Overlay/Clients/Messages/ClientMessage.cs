@@ -107,7 +107,7 @@ public sealed class ClientMessage
     }
 
     /// <summary>
-    /// Returns the message for its receivers: unchanged, except that the sender's real id replaces whatever the sender wrote.
+    /// Returns the message for its receivers: the sender's real id is in <c>fromPeerId</c>, and the fields for relays are removed.
     /// </summary>
     /// <param name="fromPeerId">The sender's id.</param>
     public ServerMessage From(string fromPeerId) => Format == MessageFormat.Json
@@ -129,7 +129,7 @@ public sealed class ClientMessage
 /// </summary>
 internal struct EnvelopeFields
 {
-    /// <summary>Longer texts are not room codes, which have nine characters.</summary>
+    /// <summary>The limit for a room code that a client chooses. Generated codes have nine characters.</summary>
     public const int MaxRoomCodeLength = 64;
 
     /// <summary>

@@ -25,6 +25,7 @@ internal static class MemberMessage
     /// <returns>False if the request is malformed.</returns>
     public static bool TryReadEntry(ClientMessage message, out RoomEntry? entry)
     {
+        // The array distinguishes a missing field (a null element) from a malformed request (a null array).
         var read = Read(message, MaxEntryBytes, root => new[] { root.TryGetProperty("member", out var member) ? EntryOf(member) : null });
         entry = read?[0];
         return read is not null;

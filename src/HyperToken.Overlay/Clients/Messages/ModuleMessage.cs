@@ -41,7 +41,7 @@ internal static class ModuleMessage
             ? number
             : null;
 
-    /// <summary>Reads a string field; null if it is missing.</summary>
+    /// <summary>Reads a field; null if it is missing or not a string.</summary>
     public static string? ReadText(Utf8JsonReader fields, ReadOnlySpan<byte> name) =>
         TryFind(ref fields, name) && fields.TokenType == JsonTokenType.String ? JsonText.Read(fields) : null;
 

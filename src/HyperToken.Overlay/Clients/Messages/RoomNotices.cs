@@ -82,7 +82,7 @@ internal static class RoomNotices
         return writer.ToMessage();
     }
 
-    /// <summary>Notifies a member that its writes were rejected, and lists the relay's entries for those keys.</summary>
+    /// <summary>Writes the notice that a member's writes were rejected, with the relay's entries for those keys.</summary>
     public static ServerMessage Refused(string reason, IEnumerable<StateEntry> refused, IEnumerable<StateEntry> valid)
     {
         var writer = new JsonWriter(OverheadBytes);

@@ -91,7 +91,7 @@ public static class ServerNotices
     /// <param name="message">The reason in one line.</param>
     public static ServerMessage Error(string message) => Notice("cmd"u8, "error"u8, "message"u8, message);
 
-    /// <summary>Sends a client the current addresses of other relays.</summary>
+    /// <summary>Lists the current addresses of other relays.</summary>
     internal static ServerMessage Relays(IReadOnlyList<string> relays)
     {
         var writer = new JsonWriter(512);

@@ -46,7 +46,7 @@ internal sealed class LetterQueue
         return true;
     }
 
-    /// <summary>Asks the other relay to publish its roster, the full list of its clients.</summary>
+    /// <summary>Makes the next batch ask the other relay to publish its roster, the full list of its clients.</summary>
     public void RequestRoster() => _wantsRoster = true;
 
     /// <summary>Returns the next batch. Null if there is none, a batch is in flight, or the relay is unknown.</summary>

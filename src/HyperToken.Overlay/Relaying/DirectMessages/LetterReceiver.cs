@@ -66,6 +66,8 @@ internal sealed class LetterReceiver(
     {
         var isSameRoom = letter.Room == (receiver.Room ?? "");
         var isEcho = letter.Client == receiver.Id;
+
+        // Server code and clients under authorization receive letters only from their own room or lobby, or from themselves.
         var isRestricted = receiver.Permit is not null || receiver.Traits.IsServer;
         if (isRestricted && !isEcho && (!isSameRoom || receiver.Permit?.MayEnter == false))
         {

@@ -20,7 +20,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_queues.Values, letters => letters.RetryAt);
 
-    /// <summary>Sends a message as soon as earlier ones for the same relay have arrived.</summary>
+    /// <summary>Sends a message as soon as earlier ones for the same relay have arrived or timed out.</summary>
     /// <param name="home">The first 64 bits of the receiving relay's id.</param>
     /// <param name="letter">The message.</param>
     /// <param name="turn">The current time and the output.</param>
@@ -34,7 +34,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
             counters.LettersLost++;
     }
 
-    /// <summary>Asks a relay to publish its roster, the full list of its clients, because changes were missed.</summary>
+    /// <summary>Asks a relay to publish its roster, the full list of its clients, unless it was asked recently.</summary>
     public void RequestRoster(RemoteRelay relay, RelayTurn turn)
     {
         if (relay.NextRosterRequestAt > turn.Now)

@@ -43,6 +43,7 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
     /// <summary>Sends a copy to a page that is still waiting for the payload.</summary>
     public void Repair(TreePage page)
     {
+        // Read the field first, because releasing the last page clears it.
         var copy = _news;
         if (!TryRelease(page))
             return;

@@ -21,7 +21,7 @@ internal sealed class ForwardingContext(RoomSettings settings, RelayCounters cou
     /// <summary>The total size of the payloads that are retained for repair.</summary>
     public long RetainedBytes { get; set; }
 
-    /// <summary>Lets the host log a failed link, with the error text from the child's browser.</summary>
+    /// <summary>Lets the relay's actor log a failed link, with the error text from the child's browser.</summary>
     public Action<PageLink, PageLinkFailure, string>? OnFailure { get; set; }
 
     public bool CanRetain(int length) => length <= Window && RetainedBytes + length <= settings.Memory.Of(MaxRetainedBytes);

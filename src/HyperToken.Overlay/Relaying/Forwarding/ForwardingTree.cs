@@ -86,6 +86,7 @@ internal sealed class ForwardingTree
         if (_checkAt <= now)
             Check(now);
 
+        // While planning is suspended, the tree counts as changed, so that it is planned once the room is large enough.
         if (roomSize < MinRoomSize || _pages.Count == 0)
             (_planAt, _hasChanged) = (Instant.Never, true);
         else if (_planAt <= now)

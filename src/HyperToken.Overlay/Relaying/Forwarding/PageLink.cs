@@ -82,7 +82,7 @@ internal sealed class PageLink
         _inFlightBytes += payload.Length;
         var seconds = Math.Min(_inFlightBytes * Parent.Downlinks.Count / TreePage.Minima.MinBandwidth, MaxSendingTime.TotalSeconds);
 
-        // Start the time-out when the parent would have its repair, so that the parent is not penalised for a failure upstream.
+        // Add the time that the parent itself may wait for a repair, so that the parent is not penalised for a failure upstream.
         var timeout = (Parent.Uplink?._longestTimeout ?? TimeSpan.Zero) + MinConfirmTimeout + TimeSpan.FromSeconds(seconds);
         _longestTimeout = timeout > _longestTimeout ? timeout : _longestTimeout;
         _inFlight.Enqueue((payload, timeout));

@@ -30,7 +30,7 @@ internal sealed class PayloadSender(ForwardingContext context)
         return urgency == Urgency.Certain && length >= MinBytes && context.CanRetain(length);
     }
 
-    /// <summary>Sends the message that was admitted last.</summary>
+    /// <summary>Sends the message that was admitted last, to parents before their children.</summary>
     public void Send(ServerMessage news, IReadOnlyList<TreePage> receivers)
     {
         var payload = new ForwardedPayload(news, _start, context);

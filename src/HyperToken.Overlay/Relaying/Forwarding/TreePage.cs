@@ -67,7 +67,8 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
         _lostParents = _lostParents.Plus(1, now);
         var failures = _lostParents.At(now);
 
-        // Many pairs of pages cannot connect although each reaches others.
+        // Spare a parent that serves other children if the link never opened, because many pairs of pages cannot connect. Spare it too if
+        // this child's previous failure was with the same parent.
         var served = parent.Downlinks.Count(other => other != link && other.IsOpen);
         if (served == 0 || (link.IsOpen && FailedParent != parent.Client.Id))
             parent._penalty = parent._penalty.Plus(1 / failures, now);
@@ -84,7 +85,9 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
             client.Send(message, Urgency.Certain);
     }
 
-    /// <summary>Demotes a forwarder that fails most of its children, however small the penalty for each of them was.</summary>
+    /// <summary>
+    /// Raises the penalty to the level for demotion once a forwarder has failed at least two children, and more than it still serves.
+    /// </summary>
     private void NoteFailedChild(string child, int served, Instant now)
     {
         _failedChildren.RemoveAll(failure => failure.Child == child || failure.At + HalfLife < now);

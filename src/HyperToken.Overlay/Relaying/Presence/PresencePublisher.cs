@@ -13,7 +13,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
 
     private const int MaxMessageBytes = 256 << 10;
 
-    /// <summary>The maximum delay before changes are published. They are also published before any other message.</summary>
+    /// <summary>The maximum delay before changes are published. They are also published before a client's message or a roster.</summary>
     private static readonly TimeSpan MaxChangeDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly List<ClientState> _changes = [];

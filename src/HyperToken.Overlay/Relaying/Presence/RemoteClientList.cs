@@ -4,13 +4,13 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The clients of all other relays. The lobby (local clients outside rooms) is notified when a remote client connects or disconnects, but
-/// only while the network is small. Rooms are always notified.
+/// The clients of all other relays. The lobby (local clients outside rooms) is notified when a remote client connects while the network is
+/// small, and when that client disconnects outside a room. Rooms are always notified.
 /// </summary>
 internal sealed class RemoteClientList(
     RelaySettings settings, ClientList own, RoomList rooms, RoomMoves moves, SyncQueue sync, RelayCounters counters)
 {
-    /// <summary>The clients that were announced to the lobby. Their departure must be announced too.</summary>
+    /// <summary>The clients that were announced to the lobby. The lobby is notified only of their departures.</summary>
     private readonly HashSet<RemoteClient> _announced = [];
 
     /// <summary>The number of clients.</summary>

@@ -35,8 +35,8 @@ internal sealed class RemoteRelayList(
     public RemoteRelay? Find(ulong prefix) => _relays.GetValueOrDefault(prefix);
 
     /// <summary>
-    /// Returns the relay that sent a message. Null if there are too many relays, or if the message is from an earlier start of
-    /// the relay.
+    /// Finds or adds the relay that sent a message, and records that it is alive. Null if there are too many relays, if another relay has
+    /// the same id prefix, or if the message is from an earlier start of the relay.
     /// </summary>
     public RemoteRelay? SenderOf(EnvelopeBody message, Instant now)
     {
@@ -70,12 +70,14 @@ internal sealed class RemoteRelayList(
     /// <summary>Removes a relay that is gone, together with its clients.</summary>
     public void Remove(RemoteRelay relay, Departure departure, Instant now)
     {
+        // Instant.Never is later than every deadline, so this delivers all waiting letters.
         letters.DeliverReady(relay, Instant.Never);
         clients.RemoveAll(relay, departure, now);
         SetAddress(relay, address: null);
         _relays.Remove(relay.Id.Prefix);
 
-        // The relay's last writes may have reached only some of the remaining relays.
+        // The relay's last writes may have reached only some of the remaining relays. So they synchronize with the relay whose id follows
+        // the removed one; the subtraction wraps around.
         sync.Remove(relay);
         if (relay.Place?.Position > 0 && _relays.Count > 0)
             sync.Schedule(_relays.Values.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);

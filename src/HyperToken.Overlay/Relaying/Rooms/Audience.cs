@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// A group of this relay's clients that receive the same messages: the lobby (clients outside rooms), or those clients of a room that get
-/// the same kind of updates.
+/// the same kind of updates. Here a <i>member</i> is any client in the group, not necessarily a <c>RoomMember</c>.
 /// </summary>
 internal sealed class Audience
 {

@@ -93,6 +93,8 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 
         _members.Add(member.Id, member);
         Account(member, 1);
+
+        // Server code has rank 0, and is never the host.
         if (member.State.Rank > 0)
             _pages.Add(member.State);
         if (known is null || !known.Json.AsSpan().SequenceEqual(member.Json))
@@ -120,6 +122,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     {
         while (NextDeadline <= now)
         {
+            // A member that has returned has a new record, which this entry does not match.
             var member = _lost.Dequeue();
             if (Find(member.Id) == member)
                 Remove(member, isLost: true);

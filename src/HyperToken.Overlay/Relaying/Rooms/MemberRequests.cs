@@ -89,7 +89,7 @@ internal sealed class MemberRequests(
         return true;
     }
 
-    /// <summary>Sends a member's broadcast to the room's local clients and to the other relays.</summary>
+    /// <summary>Sends a member's broadcast to the other relays and to the local clients, through the history if it is numbered.</summary>
     public void Broadcast(RelayClient client, ClientMessage message, RelayTurn turn)
     {
         var (member, room, forwarded) = (client.Member!, rooms.Find(client.Room!)!, message.From(client.Id));
@@ -161,6 +161,7 @@ internal sealed class MemberRequests(
         client.Send(end.ToMessage(), Urgency.Certain);
     }
 
+    /// <summary>Returns the reason for a rejection, or null. Its last check also extends the room's retention.</summary>
     private string? CheckLimits(RelayClient client, RoomRequest request, Room? room, TimeSpan keepState)
     {
         var entry = request.Entry!;

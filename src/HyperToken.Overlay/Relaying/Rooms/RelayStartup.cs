@@ -48,6 +48,8 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     {
         if (!IsSynchronizing)
             return false;
+
+        // After the first link, wait a little longer than one interval, so that every relay's heartbeat can arrive.
         if (!isAlone && _discoveryEndsAt == Instant.Never)
             _discoveryEndsAt = now + (1.25 * settings.HeartbeatInterval);
 

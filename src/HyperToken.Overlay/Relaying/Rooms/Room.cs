@@ -41,7 +41,7 @@ internal sealed class Room
     /// <summary>The plain clients of this relay.</summary>
     public Audience Plain { get; } = new();
 
-    /// <summary>All clients of other relays.</summary>
+    /// <summary>The room's clients at other relays, both members and plain clients.</summary>
     public HashSet<RemoteClient> Remote { get; } = [];
 
     /// <summary>The plain clients of other relays.</summary>
@@ -52,6 +52,7 @@ internal sealed class Room
     /// <summary>The number of members and plain clients at all relays.</summary>
     public int Size => Members.Count + Plain.Count + RemotePlain.Count;
 
+    /// <summary>Whether nobody is left. <c>Size</c> alone would miss the old connection of a member that has moved and left.</summary>
     public bool IsEmpty => Size + Remote.Count + News.Listeners == 0;
 
     /// <summary>For how long the state outlives the last member.</summary>
@@ -103,7 +104,7 @@ internal sealed class Room
     /// <returns>The entries that were applied, and those that exceeded a limit.</returns>
     public (List<StateEntry> Taken, List<StateEntry> Refused) Write(IEnumerable<StateEntry> entries, string author, string user, bool isOwn)
     {
-        // Members that write at the same time can exceed their limit together.
+        // Allow twice the members' own limit, because members that write at the same time can exceed it together.
         var maxCharacters = 2 * RoomState.MaxCharacters * RoomBudget.LimitFactor(isOwn);
         var (taken, refused) = (new List<StateEntry>(), new List<StateEntry>());
         foreach (var entry in entries.Where(State.IsNewer))

@@ -46,7 +46,7 @@ internal sealed class RoomClient
     /// <summary>Notes that the connection has ended. The next one begins with a welcome.</summary>
     public void Disconnect() => IsInRoom = false;
 
-    /// <summary>Processes a message of the relay.</summary>
+    /// <summary>Processes a message from the relay. A forwarded message has a <c>fromPeerId</c>, and an error has no <c>type</c>.</summary>
     public void Receive(ReadOnlyMemory<byte> json, Instant now)
     {
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 2 * MemberMessage.MaxValueDepth });
@@ -154,7 +154,8 @@ internal sealed class RoomClient
     {
         (IsInRoom, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), TextOf(member, "user"));
 
-        // A relay that does not know this member cannot report what is missing. Then resend only broadcasts from around the disconnection.
+        // A relay that does not know this member cannot report what is missing. Then resend only broadcasts from shortly before the
+        // disconnection on.
         var lastReceived = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
         foreach (var post in _posts.Where(post =>
             lastReceived is null ? post.At + Departure.ConnectionLost.Grace >= _lastReceivedAt : post.Number > lastReceived))

@@ -11,7 +11,8 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     private const int MaxStreams = 2048;
 
     /// <summary>
-    /// A room remembers this many departed authors, and more if it is large. Authors of retained posts are never evicted.
+    /// Departed authors are evicted once there are this many authors, plus two per member and post. Authors of retained posts are never
+    /// evicted.
     /// </summary>
     private const int MinAuthors = 64;
 
@@ -31,6 +32,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     public IEnumerable<RoomPost> Posts =>
         _authors.Values.Select(author => author.LastEvicted).OfType<RoomPost>().Concat(_posts.Select(node => node.Value));
 
+    /// <summary>Returns the position in a stream. It stays before the first held post, so that a replay includes that post.</summary>
     public ulong PositionIn(ulong stream)
     {
         var position = _positions.GetValueOrDefault(stream);
@@ -41,7 +43,8 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     }
 
     /// <summary>
-    /// Returns the number of an author's last broadcast in a stay (one visit to the room), or null for an unknown author.
+    /// Returns the number of an author's last broadcast in a stay (one visit to the room). It is 0 unless that is the author's latest known
+    /// stay, and null for an unknown author.
     /// </summary>
     public ulong? LastOf(string author, ulong stay) =>
         _authors.TryGetValue(author, out var known) ? known.Stay == stay ? known.Last : 0 : null;

@@ -71,6 +71,8 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
         }
 
         Schedule(room, isExpired ? Instant.Never : room.NextDeadline);
+
+        // The room may have been removed already.
         if (!isExpired || Find(room.Code) != room)
             return;
 

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class RoomNews(Room room, RelayCounters counters)
 {
-    /// <summary>Longer items are not batched, so that their authors do not get them back.</summary>
+    /// <summary>Longer items are sent alone, because only a message with a single author can skip that author.</summary>
     private const int LongBytes = 16 << 10;
 
     private const int MaxBatchBytes = 64 << 10;
@@ -92,7 +92,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
     /// <summary>
     /// Records that a new member knows the room's current size and host (its oldest page). If the other members were sent different values,
-    /// this forces the next update.
+    /// this records impossible ones to force the next update.
     /// </summary>
     public void NoteNewcomer(Audience audience)
     {
@@ -147,6 +147,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
     private void Send(Audience audience, List<NewsItem> items, ref RoomSummary lastSent, RoomSummary summary)
     {
+        // A new size or host must reach every member, even those that have the items already.
         var isForAll = lastSent != summary;
         lastSent = summary;
         if (audience.Count == 0)

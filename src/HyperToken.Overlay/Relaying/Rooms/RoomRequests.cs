@@ -104,6 +104,8 @@ internal sealed class RoomRequests(
     {
         var until = relays.Count > 0 ? now + settings.RoomPatience : client.HasModule ? now : start.DeadlineFor(request.Code, now);
         var wait = new PendingRoomRequest(request, until);
+
+        // A freshly generated code needs nothing from other relays, so only that request is answered during start-up.
         if (start.IsSynchronizing ? request.IsNew : IsDecided(wait, now))
         {
             Respond(client, request, now);
@@ -165,8 +167,8 @@ internal sealed record RoomRequest(string Code, bool IsNew, bool MayCreate, Room
 }
 
 /// <summary>
-/// A client's request to enter a room that this relay does not know yet. The room may have just been created at another relay.
-/// The client's further messages are meant for that room, so they wait too.
+/// A client's request to enter a room, waiting for the relay's start-up or for another relay to announce the room. The client's further
+/// messages are meant for that room, so they wait too.
 /// </summary>
 internal sealed class PendingRoomRequest
 {

@@ -9,7 +9,10 @@ public sealed record RoomSettings
     /// <summary>The maximum number of members of a room, at least 1. Further web pages are refused.</summary>
     public int MaxMembers { get; init; } = 50_000;
 
-    /// <summary>The maximum total length of the profiles (<c>me</c>) in a room, in bytes. A page that would exceed it is refused.</summary>
+    /// <summary>
+    /// The maximum total length of the profiles (<c>me</c>) in a room, counting each character as a byte. A page that would exceed it is
+    /// refused.
+    /// </summary>
     public int MaxProfileBytes { get; init; } = 2 << 20;
 
     /// <summary>

@@ -39,7 +39,8 @@ internal sealed class RoomSnapshots(RoomList rooms, OwnStream stream, RelayCount
     }
 
     /// <summary>
-    /// Adds a member from a snapshot. If no relay has announced the member, it is moving between relays and gets a grace period.
+    /// Adds a member from a snapshot, unless the member is known. An unknown member is moving between relays, so it is at once marked as
+    /// lost, which starts its grace period.
     /// </summary>
     public void AddReconnectingMember(ClientState client, Instant now)
     {

@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// Copies the state of rooms from other relays, when this one is new or may have missed writes. It asks one relay at a time, for one page
-/// at a time, and only for states that differ. A relay that has just started also copies the members and the recent broadcasts.
+/// of the snapshot at a time, and only for states that differ. A relay that has just started also copies the members and the recent
+/// broadcasts.
 /// </summary>
 internal sealed class RoomSync(
     RelaySettings settings,
@@ -45,6 +46,8 @@ internal sealed class RoomSync(
 
         if (turn.Now < _nextAt || !start.MayFetchSnapshots)
             return;
+
+        // If a source is still set, its response has timed out. Retry it later.
         if (queue.Source is { } silent)
             queue.Schedule(silent);
 

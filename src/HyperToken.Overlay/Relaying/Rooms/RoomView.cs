@@ -211,6 +211,7 @@ internal sealed class RoomView(IRoomClientOutput output)
             if (State.Find(refused.Key)?.Stamp != refused.Stamp)
                 continue;
 
+            // A refused entry comes back without its value, so setting it reports the key as deleted.
             Set(valid.GetValueOrDefault(refused.Key) ?? refused, from: null, user: null);
             if (!valid.ContainsKey(refused.Key))
                 State.Remove(refused.Key);

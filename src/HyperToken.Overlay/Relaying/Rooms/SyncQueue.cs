@@ -21,7 +21,7 @@ internal sealed class SyncQueue
 
     public void Schedule(RemoteRelay relay, bool offers = true) => _pending[relay] = offers || _pending.GetValueOrDefault(relay);
 
-    /// <summary>Tracks a relay's stream, and schedules a synchronization if there is a gap.</summary>
+    /// <summary>Tracks a relay's stream, and schedules a synchronization if the stream is new or has a gap.</summary>
     /// <param name="relay">The relay.</param>
     /// <param name="place">A position that the relay has announced.</param>
     /// <param name="isNext">True for the position of a new item, false for the end of the stream.</param>

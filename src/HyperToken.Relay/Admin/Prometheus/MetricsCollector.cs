@@ -138,7 +138,8 @@ internal sealed class MetricsCollector : IDisposable
         public PrometheusMetric Metric() => new(name, type, help, new Dictionary<string, double>(Values));
 
         /// <summary>
-        /// Adds the values to the metric of the same name. Several meters may use the name; if their types differ, the first one counts.
+        /// Copies the values into the metric of the same name. Several meters may use the name; if their types differ, the first one
+        /// counts.
         /// </summary>
         public PrometheusMetric MergedInto(PrometheusMetric same)
         {

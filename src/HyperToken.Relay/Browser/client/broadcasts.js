@@ -44,7 +44,7 @@ export class SendLog {
     return [this.stream, first, this.#lastPosted];
   }
 
-  /** Returns the posts that a new relay lacks. A relay that does not know this client gets the posts from around the disconnection. */
+  /** Returns the posts that a new relay lacks. A relay that does not know this client gets all posts from shortly before `lostAt` on. */
   takeUndelivered(lastReceived, lostAt) {
     const first = this.#posts.findIndex(({ number, at }) =>
       lastReceived === undefined ? at > lostAt - DEFAULT_TIMEOUT : number > lastReceived);
@@ -149,7 +149,7 @@ export class ReorderBuffer {
     if (stream < this.#stream)
       return;
 
-    // The peer may have broadcast this before it knew of this client.
+    // An old number is a duplicate, unless the peer broadcast it before it knew of this client. Such a broadcast is delivered once.
     if (number < this.#next)
       return number > this.#lastBeforeStart && (this.#lastBeforeStart = number) && this.#emitMessage(item);
 

@@ -43,7 +43,7 @@ export class Channel {
 
   send(text) { this.#data.send(text); }
 
-  /** Waits for buffer capacity. The bytes are dropped if the channel has closed. */
+  /** Sends bytes once the buffer has capacity. They are dropped if the channel has closed. */
   async sendBinary(bytes) {
     while (this.#isInUse && !this.hasCapacity)
       await new Promise(resolve => this.#capacityWaiters.push(resolve));

@@ -145,6 +145,8 @@ export class Client {
     const item = options?.newestOnly ? null : sendLog.add(text);
     const direct = recipients.filter(peer => item ? peer.sendDirectly(item) : peer.channel?.sendNewest(text)).map(peer => peer.address);
     const order = item ? { sendLog, number: sendLog.last } : { replaces: `${sendLog.stream} ${type}` };
+
+    // Skip the relay only if everybody in the room has been reached directly.
     if (!this.room || direct.length === 0 || direct.length < Math.max(recipients.length, this.kept.size - 1))
       await this.post(item ?? text, { direct: JSON.stringify(direct), ...order });
   }

@@ -22,6 +22,7 @@ export class FileReceiver {
       return this.#close(id);
 
     if (header.type !== undefined) {
+      // The negated comparison also rejects NaN, as from a missing size.
       const open = [...this.#transfers.values()].reduce((sum, { size }) => sum + size, header.size);
       if (!(open <= MAX_FILE_BYTES))
         return this.#peer.emitEvent("missed", { count: 1 });
@@ -37,7 +38,10 @@ export class FileReceiver {
     this.#add(header.getUint32(0), header.getUint32(4), new Uint8Array(buffer, 8));
   }
 
-  /** Returns the number of contiguous bytes received, once it reaches `upTo` or parts stop arriving. */
+  /**
+   * Returns the number of contiguous bytes received, once it reaches `upTo` or parts stop arriving. For a finished or unknown file it
+   * returns MAX_FILE_BYTES, so that the sender resends nothing.
+   */
   waitForBytes(id, upTo) {
     const file = this.#transfers.get(id);
     this.#lastActivityAt = Date.now();

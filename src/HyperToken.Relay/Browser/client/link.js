@@ -44,6 +44,7 @@ export class Link {
     if (this.#size + text.length > MAX_BACKLOG)
       return undefined;
 
+    // A long item is split into pieces of MAX_PIECE characters. An empty piece marks the end.
     const texts = text.length > MAX_PIECE ? [...text.match(/[^]{1,32768}/g), ""].map(piece => JSON.stringify({ piece })) : [text];
     this.#items.push(...texts.map(text => ({ text })));
     this.#size += texts.join("").length;
@@ -65,6 +66,8 @@ export class Link {
       return null;
 
     const ack = [this.#remoteNumber, this.#received, at + this.#clockOffset];
+
+    // `more` makes the peer acknowledge without delay, which is also wanted after a time-out.
     const more = this.hasMore || this.#ackTimeout > MIN_ACK_TIMEOUT;
     const head = { type: "hypertoken:link", link: this.number, at, ack, again: this.#requestsResend, more, first };
     this.needsAck = this.#requestsResend = false;

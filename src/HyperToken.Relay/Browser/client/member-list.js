@@ -73,7 +73,7 @@ export class MemberList {
     this.#missing.delete(member);
     client.presence.updateSoon();
 
-    // A peer that has stopped being a member has moved to a relay that keeps no rooms.
+    // A peer that is present but not a member stays: it has moved to a relay that keeps no rooms.
     if (!peer?.isPresent)
       client.emit("left", { id });
     else if (peer.isMember)

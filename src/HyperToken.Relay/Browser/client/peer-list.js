@@ -181,7 +181,10 @@ export class PeerList {
     this.#client.presence.peerLeft();
   }
 
-  /** Makes a friend dormant. Its link and sequence numbers are kept, so that neither side misses messages if it returns. */
+  /**
+   * Makes a friend dormant. Its link and sequence numbers are kept, so that neither side misses messages if it returns. A friend with a
+   * large backlog is forgotten instead.
+   */
   makeDormant(peer) {
     if (!peer.link.hasSmallBacklog)
       return this.forget(peer, true);

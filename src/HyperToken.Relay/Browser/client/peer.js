@@ -26,10 +26,14 @@ export class Peer {
   since = 1;
   greeted = 0;
 
+  /** The peer's messages, while it is unclear whether it is a known peer at a new address. Otherwise null. */
   held = null;
   hasSentProof = false;
 
-  /** Whether both clients are members of a room that the relays keep. The relay then vouches for the peer's identity. */
+  /**
+   * Whether both clients are members of a room that the relays keep. The relay then vouches for the peer's identity. This is unrelated to
+   * `member`, the profile that every peer has.
+   */
   isMember = false;
   user;
   canResend = true;
@@ -256,6 +260,8 @@ export class Peer {
   signal(message) {
     if (message.type === "webrtc-offer") {
       const { address, peers } = this.#client;
+
+      // If both sides offer at once, the offer from the smaller address wins.
       if (!this.link || !peers.acceptsChannels || this.channel?.isOpen === false && address < this.address)
         return;
 

@@ -15,6 +15,8 @@ export class PendingRequests {
     return new Promise((resolve, reject) => {
       this.#pending.set(ask, { resolve, reject });
       this.#peer.push(writeMessage({ ask, ...item })).catch(reject);
+
+      // False for undefined too. With a longer delay, setTimeout would overflow and fire early.
       if (timeout < 2 ** 31)
         timer = setTimeout(() => reject(new Error(`${this.#peer.id} has not answered in time.`)), timeout);
     }).finally(() => {

@@ -60,7 +60,7 @@ export class Presence {
     this.updateSoon();
   }
 
-  /** Takes the youngest rank at once, because a member reports that it has seen this client leave. */
+  /** Takes the youngest rank, because a member has seen this client leave. A rank is a timestamp, so a recent one is kept. */
   becomeYoungest() {
     if (this.#rank === null || this.#rank > Date.now() - DEFAULT_TIMEOUT)
       return;
@@ -168,7 +168,7 @@ export class Member {
   rank = null;
   isHost = false;
 
-  /** The digest of the peer's state. It is reset once this client has compared or fetched that state. */
+  /** The digest of the peer's state. It is 0 once this client has compared or fetched that state; -1 forces a fetch. */
   digest = 0;
   lastSeenAt = -Infinity;
   joinedEarlier = false;
@@ -217,6 +217,8 @@ export class Member {
     this.#joinedAt = Date.now();
     if (this.#room !== this.#client.room)
       this.#forgetRoom();
+
+    // A version above VERSION means that the peer has a `me`, so `joined` waits for its profile.
     if (this.#peer.version > VERSION && willGreet && !this.#peer.isMember && this.#room === undefined)
       this.#heldEvents ??= [];
     else

@@ -57,7 +57,7 @@ export class RelayConnection {
     this.#socket.onmessage = this.#socket.onclose = null;
     this.#recordActivity();
 
-    // A page that is unloading cannot wait for the rate limit.
+    // A page that is unloading cannot wait, so allow a full burst at once.
     this.#nextSendAt = -Infinity;
     this.flush();
   }
@@ -156,7 +156,7 @@ export class RelayConnection {
     clearTimeout(this.#echoTimer);
     this.#socket = this.#flushTimer = this.#echoTimer = null;
     if (socket) {
-      // A ForwardingSocket delivers its held messages while it closes.
+      // A ForwardingSocket delivers its held messages while it closes, so `onmessage` is removed last.
       socket.onclose = null;
       socket.close(code);
       socket.onmessage = null;

@@ -6,8 +6,8 @@ const MAX_DELETED = 1000;
 
 /**
  * A room's shared state, a last-writer-wins map of which every member has a replica. A writer sends each change to its relay, and directly
- * to the peers for which no relay keeps the room. The profiles of those peers carry a digest (a checksum of the state). If a peer's digest
- * differs from the local one, the client fetches that peer's replica.
+ * to the peers with an open data channel or for which no relay keeps the room. The profiles of the latter carry a digest (a checksum of the
+ * state). If a peer's digest differs from the local one, the client fetches that peer's replica.
  */
 export class SharedState {
   #client;
@@ -51,7 +51,10 @@ export class SharedState {
     queueMicrotask(() => keys.forEach(key => this.#client.emit("state", { key, value: this.#values[key], from: null })));
   }
 
-  /** Merges a peer's writes. If they arrive before this client sees the peer in its room, the peer's state is fetched later. */
+  /**
+   * Merges a peer's writes. If they arrive before this client sees the peer in its room, the peer's state is fetched later. They are
+   * ignored if the relay authorizes clients, because they bypass it.
+   */
   merge(peer, writes, room) {
     if (room !== this.#client.room || !peer.isPresent) {
       peer.member.digest = -1;
@@ -59,7 +62,7 @@ export class SharedState {
     }
 
     for (const [key, stamp, text] of this.#client.requiresAuth ? [] : writes) {
-      // Members that write at the same time can exceed the limit together.
+      // Allow twice the limit, because members that write at the same time can exceed it together.
       const isValid = typeof key === "string" && Number.isFinite(stamp) && this.#sizeWith(key, text) <= 2 * MAX_STATE;
       if (!isValid || !isNewer(stamp, text, this.#entries.get(key)))
         continue;

@@ -46,6 +46,8 @@ export class Uplink extends PageLink {
     while (!this.#isVerifying && this.#buffered >= this.#expected[0]?.length) {
       const { number, length, hash } = this.#expected.shift();
       const bytes = this.#take(length);
+
+      // This receipt only lets the parent measure the link. The confirmation goes to the relay, after the hash check.
       this.channel.send("ok");
       this.#isVerifying = true;
       const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));

@@ -62,7 +62,7 @@ export class RoomStore {
     return () => this.#end("connecting", null);
   }
 
-  /** Wraps functions such as `token`, so that each reconnection calls the version from the latest render. */
+  /** Wraps functions such as `token`, so that each reconnection calls the version from the latest render. `WebSocket` is a class. */
   #clientOptions() {
     const { me, settings } = this.#options;
     const options = { ...settings, me };
