@@ -95,7 +95,10 @@ public sealed class HyperTokenExtension : IExtension
     /// <summary>Closes the relays when the actor system shuts down.</summary>
     internal ShutdownTask Relays { get; }
 
-    /// <summary>Makes the peers leave their networks when the actor system shuts down, after the relays.</summary>
+    /// <summary>
+    /// Lists all running peers, and makes them leave when the actor system shuts down, after the relays. It skips the peers of cluster
+    /// members that leave in a later phase.
+    /// </summary>
     internal ShutdownTask Peers { get; }
 
     /// <summary>The running peers, in no particular order.</summary>
@@ -216,7 +219,7 @@ public sealed class HyperTokenExtension : IExtension
         return file;
     }
 
-    /// <summary>Returns the peer that is reachable over a network; null if none runs.</summary>
+    /// <summary>Returns the application's peer that has a key, and so can link over a network; null if none runs.</summary>
     /// <exception cref="InvalidOperationException">Several such peers are running.</exception>
     internal HyperTokenPeer? FindPeer()
     {
@@ -263,7 +266,7 @@ public sealed class HyperTokenExtension : IExtension
         return options.Dialler?.Invoke(authentication, settings) is { } other ? [other, urls] : [urls];
     }
 
-    /// <summary>Generates a key and returns its id.</summary>
+    /// <summary>Returns a random id. The key from which it is derived is discarded.</summary>
     internal static PeerId NewId()
     {
         using var key = KeyPair.Generate();

@@ -103,7 +103,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>The current strategy, read without asking the actor; <see cref="RoutingStrategy.Auto"/> until one is chosen.</summary>
     internal RoutingStrategy Strategy => Memory.Strategy;
 
-    /// <summary>The state that outlives the peer's actors. Other threads may read only the parts that say so.</summary>
+    /// <summary>The state that outlives the peer's actors. Some parts are for the peer's actor alone, and say so.</summary>
     internal PeerMemory Memory { get; }
 
     internal bool HasLinks => Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any();
@@ -111,7 +111,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Joins a network.</summary>
     /// <param name="seeds">The bootstrap peers to join through; none, if this is the first peer of its network.</param>
     /// <returns>How many peers it found. If that is none, no bootstrap peer has answered yet, and the peer keeps trying.</returns>
-    /// <remarks>A peer with a key and no address is a leaf: it cannot found a network, and waits until a peer accepts it.</remarks>
+    /// <remarks>
+    /// A peer with a key and no address is a leaf, and its call waits until a peer accepts it. It cannot found a network: without bootstrap
+    /// peers, the call completes at once.
+    /// </remarks>
     public Task<JoinCompleted> JoinAsync(params IReadOnlyList<Contact> seeds)
     {
         ArgumentNullException.ThrowIfNull(seeds);
@@ -297,7 +300,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// </summary>
     public Task LeaveAsync() => LeaveAsync(Settings.Publish.LeaveWait);
 
-    /// <summary>Stops the peer at once, as a crash would, without notifying its neighbours.</summary>
+    /// <summary>Hands buffered messages to the links and stops the peer, without awaiting acknowledgements or saying goodbye.</summary>
     public Task KillAsync() => _shutdown.KillAsync();
 
     /// <summary>Calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>, which notifies the neighbours.</summary>

@@ -16,7 +16,7 @@ public static class PeerStreams
     /// <see cref="BufferOverflowException"/> if a slow stream overflows the buffer: no message is skipped silently.
     /// </summary>
     /// <param name="peer">The peer.</param>
-    /// <param name="bufferSize">The capacity of the buffer, in messages.</param>
+    /// <param name="bufferSize">The capacity of the buffer. It holds the peer's other events as well as its messages.</param>
     /// <returns>The source. Its materialized task completes when the peer has begun to send it messages.</returns>
     public static Source<MessageReceived, Task> ReceivedMessages(this HyperTokenPeer peer, int bufferSize = 1024)
     {
@@ -49,7 +49,7 @@ public static class PeerStreams
     /// </summary>
     /// <param name="topics">The topics of this node.</param>
     /// <param name="topic">The topic's name.</param>
-    /// <param name="bufferSize">The capacity of the buffer, in objects.</param>
+    /// <param name="bufferSize">The capacity of the buffer, in objects of any type.</param>
     /// <param name="overflow">How to handle a full buffer: any strategy but <see cref="OverflowStrategy.Backpressure"/>.</param>
     /// <returns>The source. Its materialized task completes when the subscription has begun.</returns>
     public static Source<T, Task> AsSource<T>(this HyperTokenTopics topics, string topic, int bufferSize, OverflowStrategy overflow)

@@ -82,6 +82,7 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
         if (_isTurnQueued)
             return;
 
+        // A deadline in the future needs only the timer. One that has passed queues a turn.
         if (host.NextDeadline is var deadline && deadline > host.Clock.Now)
         {
             _timer.Arm(deadline);

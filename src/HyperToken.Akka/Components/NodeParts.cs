@@ -18,7 +18,8 @@ namespace HyperToken.Components;
 
 /// <summary>
 /// Connects the peer's actor to the node's two other parts, the log and the topics, each of which has its own actor. Each part starts on
-/// first use, so it costs nothing in peers that do not need it. Only the peer's actor uses this class, which outlives that actor's crashes.
+/// first use, so it costs nothing in peers that do not need it; a log with a file starts with the peer. Only the peer's actor uses this
+/// class, which outlives that actor's crashes.
 /// </summary>
 internal sealed class NodeParts
 {
@@ -48,7 +49,7 @@ internal sealed class NodeParts
 
     private TopicsHandle? Topics => _blueprint.Memory.Topics;
 
-    /// <summary>Connects the parts to a new incarnation of the peer's actor.</summary>
+    /// <summary>Connects the parts to a new incarnation of the peer's actor, and reports the links that a crash has closed.</summary>
     public void OnPeerStarted(PeerBlueprint blueprint, IActorRef self, LinkBook links, Action onLogStarted)
     {
         (_blueprint, _self, _links, _onLogStarted) = (blueprint, self, links, onLogStarted);

@@ -10,7 +10,8 @@ public sealed record LinkSettings
     public required LinkKind Kind { get; init; }
 
     /// <summary>
-    /// The maximum number of payload (broadcast) frames queued for one link: 2 to 1,000,000. A full queue drops its oldest frame.
+    /// The maximum number of payload (broadcast) frames queued for one link: 2 to 1,000,000. A full queue drops its oldest frames, large
+    /// ones first. A direct link within a process drops the new frame instead.
     /// </summary>
     public required int QueueFrames { get; init; }
 

@@ -194,7 +194,9 @@ public sealed class RoutedPeerManager : IAsyncDisposable
             _keys?.Dispose();
     }
 
-    /// <summary>Closes a session. The next connection has to wait until the id is free and the last event was raised.</summary>
+    /// <summary>
+    /// Closes a session. It stays registered, so that <c>ConnectAsync</c> throws, until the id is free and the last event was raised.
+    /// </summary>
     private async Task CloseAsync(PeerSession session)
     {
         await session.CloseAsync().ConfigureAwait(false);

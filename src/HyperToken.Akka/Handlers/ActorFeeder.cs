@@ -49,6 +49,8 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     {
         const string Cause = "The actor has restarted, or has subscribed again, before it confirmed the message.";
         subscriber.UpdateWorker(static (worker, _, now) => worker.FailHeld(Cause, now), 0);
+
+        // The message in progress fails only if the actor itself subscribes. Another caller may find the actor still working on it.
         if (actor.Equals(ActorCell.GetCurrentSelfOrNoSender()))
             _inProgress?.Fail(Cause, pause: null);
     }

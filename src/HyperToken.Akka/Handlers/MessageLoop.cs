@@ -49,8 +49,8 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
 
         public ValueTask DisposeAsync()
         {
-            // If the message is unconfirmed, the loop body has most likely thrown. With a concurrency above 1, another task may still be
-            // handling it.
+            // Unless the loop was cancelled, an unconfirmed message means that its body has most likely thrown, so fail the attempt. Not
+            // with a concurrency above 1, where another task may still be handling the message.
             if (_reader.AutoConfirms)
                 _current?.Confirm();
             else if (!_stop.IsCancellationRequested && _subscriber.Setup.Rules.MaxUnconfirmed == 1)

@@ -59,5 +59,6 @@ internal sealed class Overflow(string topic)
     /// <summary>Counts another dropped object. Returns false if the count has been reported already.</summary>
     public bool TryCount() => Interlocked.Increment(ref _count) > 0;
 
+    /// <summary>Returns the gap to report, and makes the count negative, so that <c>TryCount</c> fails from now on.</summary>
     public SubscriptionGap Close() => new(topic, Name: "", Publisher: null, Interlocked.Exchange(ref _count, long.MinValue));
 }

@@ -42,6 +42,8 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
     public void Cancel()
     {
         subscriber.Feeder?.ProbeAgain(this);
+
+        // If the token is cancelled already, the handler has ignored an earlier call.
         if (Source.IsCancellationRequested && attempt.IsRunning)
         {
             subscriber.Peer.Extension.Limits.WarnOf(

@@ -174,7 +174,7 @@ internal abstract class Subscriber : IWorkerOutput
         Close();
     }
 
-    /// <summary>Marks the subscription as begun when a request succeeds.</summary>
+    /// <summary>Marks the subscription as begun when a request succeeds, and ends it if the request times out or the peer stops.</summary>
     protected async Task BeginAsync(Task request)
     {
         try

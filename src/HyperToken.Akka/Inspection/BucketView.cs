@@ -4,7 +4,7 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Inspection;
 
 /// <summary>Shows one bucket of a routing table.</summary>
-/// <param name="Bucket">The number of the bucket, 0 to 255: the first bit in which its contacts differ from the peer.</param>
+/// <param name="Bucket">The number of the bucket, 0 to 255: the highest bit in which its contacts differ from the peer.</param>
 /// <param name="Contacts">The ids of its contacts, least recently seen first.</param>
 public sealed record BucketView(int Bucket, IReadOnlyList<string> Contacts)
 {

@@ -33,7 +33,7 @@ public sealed record EntryView(string Id, int Bucket, int Failures, double SeenM
         return entries;
     }
 
-    /// <summary>Rounds to a tenth of a second, because tables store nothing finer.</summary>
+    /// <summary>Rounds down to a tenth of a second, because tables store nothing finer.</summary>
     private static double SeenMsOf(TimeSpan ago) => Math.Max(0, Math.Floor(ago.TotalMilliseconds / 100) * 100);
 
     private static EntryView Of(in TableEntry entry, int bucket, Instant now) => new(

@@ -3,12 +3,12 @@ using HyperToken.Peers;
 
 namespace HyperToken.Inspection;
 
-/// <summary>The total traffic and queue lengths of the links of one or more peers, including closed links.</summary>
+/// <summary>The total traffic and queue lengths of the links of one or more peers. The traffic includes closed links.</summary>
 /// <param name="FramesIn">Frames received.</param>
 /// <param name="FramesOut">Frames sent.</param>
 /// <param name="BytesIn">Bytes received.</param>
 /// <param name="BytesOut">Bytes sent.</param>
-/// <param name="Dropped">Payload frames dropped because a link was too slow or closed.</param>
+/// <param name="Dropped">Broadcast messages dropped because a link was too slow or closed.</param>
 /// <param name="Queued">Frames that wait for a link.</param>
 /// <param name="WaitingBroadcasts">Messages of the peers' own that wait to be published.</param>
 public sealed record LinkSums(long FramesIn, long FramesOut, long BytesIn, long BytesOut, long Dropped, long Queued, int WaitingBroadcasts)

@@ -11,7 +11,7 @@ namespace HyperToken.Inspection;
 /// <param name="BytesOut">Bytes sent.</param>
 /// <param name="Queued">Frames that wait.</param>
 /// <param name="QueuedBytes">Bytes that wait.</param>
-/// <param name="Dropped">Payload frames dropped.</param>
+/// <param name="Dropped">Broadcast messages dropped.</param>
 public sealed record LinkView(
     string Id, long FramesIn, long FramesOut, long BytesIn, long BytesOut, int Queued, long QueuedBytes, long Dropped)
 {

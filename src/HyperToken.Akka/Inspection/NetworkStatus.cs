@@ -198,6 +198,8 @@ public sealed class NetworkStatus
                 case NeighbourLeft left:
                     _missing.Left(left.Contact, _clock.Now);
                     break;
+
+                // The status actor passes on no message but a goodbye.
                 case MessageReceived goodbye:
                     _missing.Left(goodbye.Body.Origin, _clock.Now);
                     break;

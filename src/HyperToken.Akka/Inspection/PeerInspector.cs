@@ -5,7 +5,7 @@ using HyperToken.Overlay.Records;
 namespace HyperToken.Inspection;
 
 /// <summary>
-/// Answers queries about one running peer. Each call asks the peer once, and fails with a <see cref="PeerUnavailableException"/> or an
+/// Answers queries about one running peer. Each call asks the peer anew, and fails with a <see cref="PeerUnavailableException"/> or an
 /// <see cref="Akka.Actor.AskTimeoutException"/> if the peer does not respond. Any thread may use it.
 /// </summary>
 public sealed class PeerInspector

@@ -11,6 +11,7 @@ internal sealed class KeepAlive
     /// <summary>The number of checks per <c>hypertoken.link.keep-alive</c>.</summary>
     public const int ChecksPerInterval = 2;
 
+    // Both frames consist of the protocol's version and a frame kind.
     public static readonly EncodedFrame Probe = new(new byte[] { FrameCodec.Version, 37 }, default);
     public static readonly EncodedFrame Response = new(new byte[] { FrameCodec.Version, 38 }, default);
 

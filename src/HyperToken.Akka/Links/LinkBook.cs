@@ -71,7 +71,7 @@ internal sealed class LinkBook : ILinkedContacts
     /// <summary>Every link in use.</summary>
     public IReadOnlyList<LinkReport> Report() => [.. _links.Values.Select(link => link.Report())];
 
-    /// <summary>Returns the traffic of all links since the peer started, including closed links.</summary>
+    /// <summary>Returns the traffic of all links since the peer started or last crashed, including closed links.</summary>
     public LinkTraffic Total()
     {
         CountEnded();

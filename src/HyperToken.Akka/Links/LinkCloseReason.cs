@@ -3,7 +3,10 @@ namespace HyperToken.Links;
 /// <summary>Why a side closed a link. The values are on the wire, in the close frame of a stream.</summary>
 internal enum LinkCloseReason : byte
 {
-    /// <summary>The link was idle, or was the least useful link when the peer had too many.</summary>
+    /// <summary>
+    /// The link was idle, or was the least useful link when the peer had too many. Also the reason for any other graceful close that has
+    /// none of its own, such as the reply to a close frame.
+    /// </summary>
     Excess = 0,
 
     /// <summary>Both sides dialled at once; the other link stays.</summary>

@@ -5,7 +5,7 @@ namespace HyperToken.Links;
 /// <param name="FramesOut">Frames sent.</param>
 /// <param name="BytesIn">Bytes received, excluding length prefixes.</param>
 /// <param name="BytesOut">Bytes sent, excluding length prefixes.</param>
-/// <param name="Dropped">Payload frames dropped because the link was too slow, or lost in its queue when it closed.</param>
+/// <param name="Dropped">Broadcast messages dropped because the link was too slow, or lost in its queue when it closed.</param>
 public readonly record struct LinkTraffic(long FramesIn, long FramesOut, long BytesIn, long BytesOut, long Dropped)
 {
     /// <summary>Adds two sets of counters.</summary>

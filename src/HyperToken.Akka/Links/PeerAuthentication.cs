@@ -53,6 +53,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
             throw;
         }
 
+        // An exchange that ends without a proof has agreed on TLS, and is repeated inside it.
         if (handshake.IsProven)
             return (channel, handshake.Remote);
 

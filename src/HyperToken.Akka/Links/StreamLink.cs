@@ -73,7 +73,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Whether the other side's hello has arrived.</summary>
     public bool HasReceivedHello => _sentBeforeHello is null;
 
-    /// <summary>The frames that fail if the other side's hello never arrives; null once it has. Only the transport uses the list.</summary>
+    /// <summary>
+    /// The frames to resend or to fail if the other side's hello never arrives; null once it has. Only the transport uses the list.
+    /// </summary>
     public List<Frame?>? SentBeforeHello => _sentBeforeHello;
 
     /// <summary>On an incoming link, null until the other side's hello arrives.</summary>
@@ -126,6 +128,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return TrySend(frame, now);
 
         MarkUsed(now);
+
+        // Only payload frames come here, and they never cause an overflow: the queue evicts older ones.
         var result = _queue.Add(frame);
         if (result == LinkQueue.AddResult.Wake || _ackDelay!.TryTakeOver())
             _ = WriteAsync();

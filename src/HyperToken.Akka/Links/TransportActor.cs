@@ -94,6 +94,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                 _self.Detach(inbound.Channel);
                 break;
             case InboundChannel inbound:
+                // A channel within the process has no proven id, and its dialler has attached it already.
                 if (inbound.Proven is not null)
                     _self.TryAttach(inbound.Channel);
                 TryStart(inbound.Channel, dialled: null, inbound.Proven, frames: []);
@@ -198,6 +199,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     private void OnDialled(Connector.Dialled dialled)
     {
         var (contact, channel, replyTo) = dialled;
+
+        // A dial for Introduce has a replyTo and no queued frames. The null frame only opens the link.
         var frames = replyTo is null ? _connector.End(contact, isReached: true, _clock.Now) : [null];
         if (frames is null)
         {

@@ -32,8 +32,8 @@ internal sealed class PeerLog
     public LogReport Report => _report with { Counters = _report.Counters with { Dropped = _report.Counters.Dropped + Gateway.Dropped } };
 
     /// <summary>
-    /// Whether the caller of a publication waits until the message is on disk. Relays and <c>status</c> do not, because they must work on a
-    /// full disk.
+    /// Whether the caller of a publication waits until the message is on disk. Relays (whose publications have <c>WaitsIndefinitely</c>)
+    /// and <c>status</c> do not, because they must work on a full disk.
     /// </summary>
     public static bool IsAwaitedBy(Publication publication, bool hasFile) =>
         publication.OnDisk is not null || (hasFile && !publication.WaitsIndefinitely && publication.Type != StatusQuestion.MessageType);

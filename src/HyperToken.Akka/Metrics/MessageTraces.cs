@@ -25,7 +25,7 @@ internal static class MessageTraces
     public static void Published(in MessageId id, string type, string peer) =>
         Add("publish", ActivityKind.Producer, id, type, peer, hops: 0);
 
-    /// <summary>Records the span for a received broadcast.</summary>
+    /// <summary>Records the span for a received broadcast. Direct messages get none.</summary>
     public static void Received(EnvelopeBody body, int hops, string peer)
     {
         if (body.Target is null)
@@ -85,13 +85,15 @@ internal static class MessageTraces
 
     private static void Add(string name, ActivityKind kind, in MessageId id, string type, string peer, int hops)
     {
+        // Topic messages get their spans from StartPublish and StartReceive.
         if (type == TopicMessage.MessageType)
             return;
 
         Span<byte> trace = stackalloc byte[MessageId.Size];
         id.Write(trace);
 
-        // No peer knows the id of another peer's span. All spans of a trace have the same parent, which is the message itself.
+        // No peer knows the id of another peer's span. All spans of a trace have the same parent, which is the message itself. The lowest
+        // bit is set because a span id must not be zero.
         Span<byte> parent = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(parent, id.Low | 1);
         var message = new ActivityContext(

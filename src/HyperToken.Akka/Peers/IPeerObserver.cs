@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// Observes a peer's broadcasts, for measurement only. It is called on the peer's actor, so it must be quick and must not block. Different
-/// peers call it concurrently. A frame with several messages is reported once for each.
+/// Observes a peer's broadcasts, for measurement only. It is called on the peer's actor, and for lost frames also on the threads of links,
+/// so it must be quick and thread-safe, and must not block. A frame with several messages is reported once for each.
 /// </summary>
 public interface IPeerObserver
 {
@@ -20,7 +20,7 @@ public interface IPeerObserver
     /// <summary>A broadcast frame was received.</summary>
     void PayloadReceived(MessageId id, bool duplicate);
 
-    /// <summary>A broadcast frame that was reported as sent was lost, because its receiver was unreachable.</summary>
+    /// <summary>A broadcast frame that was reported as sent was lost, because its receiver was unreachable or too slow.</summary>
     void PayloadLost(MessageId id);
 }
 

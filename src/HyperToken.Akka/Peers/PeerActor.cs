@@ -153,7 +153,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _timer.Arm(_peer.NextDeadline);
     }
 
-    /// <summary>Releases the peer's id, unless the actor restarts.</summary>
+    /// <summary>Fails the pending calls and releases the peer's id, unless the actor restarts.</summary>
     protected override void PostStop()
     {
         if (_isRestarting)
@@ -177,6 +177,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _publisher.TakeAdmitted();
         switch (message)
         {
+            // This only wakes the actor: TakeAdmitted and EndTurn do the work.
             case PublishQueue.Filled:
                 break;
             case PackStream.Notice notice:
@@ -279,7 +280,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             return;
         }
 
-        // Stop accepting publications first. The topics learn of each at once, and a new subscriber must get it either live or among the
+        // Stop admitting publications first. The topics learn of each at once, and a new subscriber must get it either live or among the
         // recalled broadcasts.
         if (signal is RecallBroadcasts)
             _publisher.TakeLastAdmitted();

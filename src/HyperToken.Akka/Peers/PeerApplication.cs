@@ -133,6 +133,8 @@ internal sealed class PeerApplication
                     _memory.Subscribers.TellCompanions(new LinkBroken(closed.Contact));
 
                 break;
+
+            // Refused means that the contact is certainly gone, and has not merely timed out.
             case ContactFailed { Refused: true } left:
                 _memory.Subscribers.TellCompanions(new NeighbourLeft(left.Contact));
                 break;

@@ -3,7 +3,7 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Peers;
 
-/// <summary>The one place that reads a clock: monotonic microseconds since the actor system's extension started.</summary>
+/// <summary>The protocol's clock: monotonic microseconds since this instance was created. An actor system's peers share one.</summary>
 internal sealed class PeerClock
 {
     private readonly long _origin = Stopwatch.GetTimestamp();

@@ -14,13 +14,13 @@ namespace HyperToken.Peers;
 /// <param name="Self">The peer's contact record.</param>
 /// <param name="Table">Its routing table.</param>
 /// <param name="Links">The contacts it has open links to.</param>
-/// <param name="Counters">Its counters since it started.</param>
+/// <param name="Counters">Its counters since it started or last crashed.</param>
 /// <param name="FrameErrors">Frames it has rejected, by kind of error.</param>
 /// <param name="RunningLookups">Lookups that have not ended.</param>
 /// <param name="EstimatedPeers">
 /// Its estimate of the network's size, itself included; 0 while it has none. A leaf uses its supernodes' estimate.
 /// </param>
-/// <param name="Traffic">The traffic of its links since it started, including closed links.</param>
+/// <param name="Traffic">The traffic of its links since it started or last crashed, including closed links.</param>
 /// <param name="LinkReports">Its open links, one by one.</param>
 /// <param name="WaitingBroadcasts">The peer's own messages that wait to be published.</param>
 /// <param name="Strategy">
@@ -50,7 +50,7 @@ public sealed record PeerReport(
     /// <summary>The name of the peer's region, or null.</summary>
     internal string? Region { get; init; }
 
-    /// <summary>The state of the peer's log, at most a second old.</summary>
+    /// <summary>The state of the peer's log, as the log's actor last reported it.</summary>
     internal LogReport Log { get; init; } = LogReport.Idle;
 
     /// <summary>The counters of the peer's topics.</summary>

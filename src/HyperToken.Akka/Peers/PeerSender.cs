@@ -55,7 +55,7 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
         return receipt;
     }
 
-    /// <summary>Queues broadcasts, in order, until a task completes or fails.</summary>
+    /// <summary>Queues broadcasts, in order, until a task ends, but for half of <c>hypertoken.ask-timeout</c> at most.</summary>
     public async Task HoldBroadcastsAsync(Task until)
     {
         Pause(true);

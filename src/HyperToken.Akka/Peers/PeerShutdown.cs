@@ -27,7 +27,7 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     /// <summary>Whether the peer is a disconnected leaf, which may still hold messages for the next supernode that it finds.</summary>
     private bool IsLeafWithoutLinks => peer.Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !peer.HasLinks;
 
-    /// <summary>Leaves, and waits at most this long for the acknowledgements of its last messages.</summary>
+    /// <summary>Leaves, and waits up to about this long for the acknowledgements of its last messages.</summary>
     public Task LeaveAsync(TimeSpan wait)
     {
         IsRequested = true;
@@ -76,7 +76,10 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
         await KillAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Waits until other nodes have received the pending topic messages, and says goodbye. Returns the remaining time.</summary>
+    /// <summary>
+    /// Waits until other nodes have received the pending topic messages, and says goodbye. Returns the remaining time, raised to a minimum
+    /// that lets the last broadcasts be acknowledged.
+    /// </summary>
     private async Task<TimeSpan> LeaveTopicsAsync(TimeSpan wait)
     {
         if (_memory.Topics is not { } topics)

@@ -34,6 +34,8 @@ internal sealed class BroadcastAdmission : IAdmission
     public bool TryAdmit(Publication publication)
     {
         var sentTo = _sentTo;
+
+        // A receipt states the number of contacts, so its caller waits for the actor while that number is unknown.
         var needsOnlyCapacity = publication is PlainPublication || (publication is ReceiptedPublication && sentTo != Unknown);
         if (!needsOnlyCapacity || publication is not { OnDisk: null, Progress: null, WaitsIndefinitely: false }
             || _blueprint.Settings.Peer.HasLogFile

@@ -44,10 +44,10 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    /// <inheritdoc cref="Pause"/>
+    /// <summary>Whether <c>Pause</c> holds the publications back.</summary>
     public bool IsPaused => Volatile.Read(ref _isPaused);
 
-    /// <inheritdoc cref="SetBackPressured"/>
+    /// <summary>Whether full links or late acknowledgements cause back-pressure.</summary>
     public bool IsBackPressured => Volatile.Read(ref _isBackPressured);
 
     private int Waiting => _waiting.Count + _waitingIndefinitely.Count;
@@ -146,7 +146,8 @@ internal sealed class PublishQueue(PublishSettings settings)
     }
 
     /// <summary>
-    /// Records whether full links or late acknowledgements cause back-pressure. Then only <c>max-waiting</c> publications may wait.
+    /// Records whether full links or late acknowledgements cause back-pressure. Then only <c>max-waiting</c> publications may wait, and the
+    /// newest ones beyond that fail.
     /// </summary>
     public void SetBackPressured(bool isBackPressured)
     {
@@ -163,7 +164,10 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    /// <summary>Holds all publications, without a time-out, while the peer is about to join its network.</summary>
+    /// <summary>
+    /// Begins or ends a pause, in which publications wait without a time-out: the peer is about to join its network, or the topics do not
+    /// know the subscribers yet.
+    /// </summary>
     public void Pause(bool isPaused)
     {
         lock (_lock)

@@ -33,6 +33,8 @@ internal sealed class Publisher(
     private readonly Dictionary<MessageId, ProgressReports> _progress = [];
     private readonly List<(Publication Publication, EnvelopeBody Message)> _callers = [];
     private PackStream? _stream = new(self, blueprint.Clock, blueprint.Materializer);
+
+    /// <summary>The stream's latest notice. Null before the first, and from each push until the stream responds.</summary>
     private PackStream.Notice? _lastNotice;
     private OutgoingPacks _packs = new();
     private OutgoingPacks _pushed = new();
@@ -117,7 +119,8 @@ internal sealed class Publisher(
         var capacity = Capacity;
         _queue.Open(_admission, capacity);
 
-        // A send buffer that waits for the stream's next demand is full only for a moment.
+        // Back-pressure must be the opposite of IsAvailable, so equal values need an update. Skip that until the stream's next notice: a
+        // send buffer that waits for demand is full only for a moment.
         if (_lastNotice is not null && _queue.IsBackPressured == capacity.IsAvailable)
             _queue.SetBackPressured(!capacity.IsAvailable);
 

@@ -61,8 +61,8 @@ internal sealed class SavedContacts
     }
 
     /// <summary>
-    /// Saves the peers that a peer knows now if they have changed. Once there are several, or after a failure, this happens at most every
-    /// half minute.
+    /// Saves the peers that a peer knows now if they have changed. From <c>SaveAtOnceBelow</c> addresses on, or after a failure, this
+    /// happens at most every half minute.
     /// </summary>
     /// <exception cref="SeedException">The file cannot be written.</exception>
     public async Task SaveAsync(PeerReport report, Instant now)

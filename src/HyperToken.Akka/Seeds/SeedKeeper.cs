@@ -34,7 +34,7 @@ public sealed class SeedKeeper : IAsyncDisposable
     private const int MaxAddresses = 4096;
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long to wait for the dials in flight before starting more.</summary>
+    /// <summary>How long to wait for the dials in flight before starting more, while none has succeeded.</summary>
     private static readonly TimeSpan DialMoreAfter = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Ensures that a restarted bootstrap peer is found within half a minute.</summary>
@@ -127,6 +127,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
         finally
         {
+            // Reading the exception marks it as observed, because nobody has to await Tried.
             if (_tried.TrySetException(new PeerUnavailableException($"Peer {_peer.Id.ShortId} has stopped before it has joined.")))
                 _ = _tried.Task.Exception;
         }
@@ -340,7 +341,9 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for an answer of the peer. Returns null if the peer has crashed and restarts; the keeper then asks again.</summary>
+    /// <summary>
+    /// Waits for an answer of the peer. Returns null if the peer has crashed or the request has timed out; the keeper then asks again.
+    /// </summary>
     private async Task<TAnswer?> AskAsync<TAnswer>(Task<TAnswer> answer)
         where TAnswer : class
     {

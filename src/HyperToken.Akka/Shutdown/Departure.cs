@@ -34,6 +34,8 @@ internal sealed class Departure(Publisher publisher, NodeParts parts)
     public bool IsDue(Instant now, [NotNullWhen(true)] out IActorRef? caller)
     {
         caller = null;
+
+        // Wait while packs flow through the stream, so that the goodbye does not overtake them.
         if (_caller is null || publisher.IsFlowing)
             return false;
         if (_steps.TryBeginHandOver(hasLog: parts.Log is not null, publisher.IsAllSent, now))

@@ -197,7 +197,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
 /// <summary>The health of a claim file. The file's actor updates it, and any thread may read it.</summary>
 internal sealed class ClaimFileState
 {
-    /// <summary>Why the last job has failed; null if it has not.</summary>
+    /// <summary>The cause of the latest failure; null if there was none, or a write has succeeded since.</summary>
     public string? Failure { get; set; }
 
     public long Failures { get; set; }

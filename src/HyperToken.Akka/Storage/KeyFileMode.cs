@@ -2,7 +2,10 @@ using System.Runtime.Versioning;
 
 namespace HyperToken;
 
-/// <summary>Rejects a key file that other users can access. Only warns if the current user cannot fix that.</summary>
+/// <summary>
+/// Rejects a key file that other users can access. Only warns if the mount has no file modes, or if others can merely read the file and the
+/// current user cannot change that.
+/// </summary>
 /// <param name="modeOf">Returns the mode that the file system shows for a file.</param>
 [UnsupportedOSPlatform("windows")]
 internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)

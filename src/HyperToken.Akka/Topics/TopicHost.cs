@@ -56,6 +56,8 @@ internal sealed class TopicHost : ComponentHost
         _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), _slow, self.Id);
         _topics = new TopicComponent(_context, _deliverer, log.HasFile);
         _queue = new PublishQueue(settings.Publish);
+
+        // Advance ends the pause once the subscribers of the other nodes are known.
         _queue.Pause(true);
         _admitted = new AdmittedObjects(_queue);
     }
@@ -202,6 +204,7 @@ internal sealed class TopicHost : ComponentHost
             Broadcast(own, broadcast);
         }
 
+        // A SelectiveBroadcast completes the publication itself. A caller that has brought its own broadcast awaits that next.
         if (broadcast is null || publication.Broadcast is not null)
             publication.Succeed();
     }

@@ -51,7 +51,10 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         return nodes > 0 || options.EndsWhenAccepted;
     }
 
-    /// <summary>Sends an object only to the nodes with subscribers. Returns their number, unless the call may complete early.</summary>
+    /// <summary>
+    /// Sends an object only to the nodes with subscribers. Returns their number, unless the call may complete early. In a network too large
+    /// to track subscribers, it broadcasts a topic's object and returns <c>SessionTable.MaxNodes</c>.
+    /// </summary>
     public Task<int> RouteAsync(
         TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false, RoutePart? part = null)
     {

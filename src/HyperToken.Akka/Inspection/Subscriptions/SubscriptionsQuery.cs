@@ -48,6 +48,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         }
         catch (InvalidOperationException refused) when (refused.GetType() == typeof(InvalidOperationException))
         {
+            // The admin rejects a request with exactly this type. A subclass, such as ObjectDisposedException, is a real failure.
             throw new InspectionException(refused.Message);
         }
     }

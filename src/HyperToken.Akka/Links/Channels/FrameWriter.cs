@@ -90,7 +90,7 @@ internal sealed class FrameWriter
         {
             var frame = frames[i];
 
-            // Each flush becomes one message on the connection, so flush a batch only once.
+            // Each flush becomes one message on the connection, so short frames and packs share the flush at the end of the batch.
             if (frame.Length <= _flushBytes || frame.Envelope?.IsPack == true)
             {
                 WriteWhole(frame);

@@ -28,6 +28,7 @@ internal sealed class AckDelay : IDisposable
     {
         lock (_lock)
         {
+            // Count only while the writer sleeps: a writer that is awake sends the acknowledgement anyway.
             _held += isFirst || _held > 0 ? 1 : 0;
             if (now >= _busyUntil || _held >= AckPolicy.MaxDelayed)
                 Release();

@@ -21,6 +21,8 @@ internal sealed class LinkQueue
     private long _controlBytes;
     private long _payloadBytes;
     private long _dropped;
+
+    /// <summary>Starts as true, so that no sender wakes the writer before the link has started it.</summary>
     private bool _isAwake = true;
     private bool _isPublisherWaiting;
     private LinkCloseReason? _closeReason;
@@ -70,7 +72,7 @@ internal sealed class LinkQueue
         }
     }
 
-    /// <summary>Payload frames dropped.</summary>
+    /// <summary>The number of messages in the dropped payload frames. A pack holds several.</summary>
     public long Dropped => Volatile.Read(ref _dropped);
 
     private int Payloads => _small.Count + _large.Count;

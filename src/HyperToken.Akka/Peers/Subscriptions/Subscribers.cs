@@ -76,7 +76,7 @@ internal sealed class Subscribers
         }
     }
 
-    /// <summary>Notifies the peer's companions of a broadcast by the application.</summary>
+    /// <summary>Reports a broadcast by the application to the companions that receive all types. Skips internal messages.</summary>
     public void NotifyOwnBroadcast(string type, ReadOnlyMemory<byte> payload)
     {
         if (type is TopicMessage.MessageType or RelayComponent.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
@@ -118,5 +118,5 @@ internal sealed record CompanionEvent(IPeerEvent Event) : IInternalMessage
     public static object Unwrap(object message) => message is CompanionEvent wrapped ? wrapped.Event : message;
 }
 
-/// <summary>The messages from one read of a link.</summary>
+/// <summary>The messages that the peer has delivered since the last <c>Flush</c>, typically those of one read of a link.</summary>
 internal sealed record MessagesReceived(List<(EnvelopeBody Body, int Hops)> Messages) : IInternalMessage;

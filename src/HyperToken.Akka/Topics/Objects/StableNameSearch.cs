@@ -22,7 +22,7 @@ internal static class StableNameSearch
     /// <summary>The names in the application's assemblies, loaded or not, and in the plug-ins that are loaded by now.</summary>
     public static StableNames Names => Volatile.Read(ref _found) is { } found && found.Loads == _loads ? found.Names : Search();
 
-    /// <summary>Loads those of the files that use the attribute, and no others.</summary>
+    /// <summary>Loads those of the files that may use the attribute, judging by their metadata.</summary>
     public static void LoadAssembliesWithAttribute(IEnumerable<string> files)
     {
         foreach (var file in files.Where(file => MayHaveNames(Path.GetFileNameWithoutExtension(file))))
