@@ -55,7 +55,10 @@ public sealed class ClusterPeer : IAsyncDisposable
     /// <summary>Returns the peer of a node, or null if none was started yet.</summary>
     internal static ClusterPeer? Find(ActorSystem system) => HolderOf(system).Peer;
 
-    /// <summary>Starts the peer of a node. With default options, it takes over a peer that <c>HyperTokenPubSub</c> has started.</summary>
+    /// <summary>
+    /// Starts the peer of a node. If <c>HyperTokenPubSub</c> has started one, this takes it over, provided that the options are the
+    /// defaults or equal that peer's.
+    /// </summary>
     /// <param name="system">The node. Its provider has to be <c>cluster</c>.</param>
     /// <param name="options">The peer's options, or null for the defaults.</param>
     /// <exception cref="InvalidOperationException">The actor system is not a cluster node, or has such a peer already.</exception>
@@ -147,6 +150,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         var holder = HolderOf(system);
         lock (holder.Lock)
         {
+            // Start a peer unless one is running or starting. Otherwise take that one over, if it was only started on demand.
             if (holder is not ({ Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false }))
                 (holder.Options, holder.Starting) = (options, StartPartsAsync(system, options, holder));
             else if (holder.HasOwner || HostedPeer.OptionsOf(system) is not null)
@@ -198,7 +202,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         /// <summary>The options of the latest start.</summary>
         public ClusterPeerOptions? Options { get; set; }
 
-        /// <summary>Whether <see cref="StartAsync"/> has returned the peer to the application.</summary>
+        /// <summary>Whether <see cref="StartAsync"/> has started or taken over the peer, so that a second call must fail.</summary>
         public bool HasOwner { get; set; }
 
         public Task<ClusterPeer>? Starting { get; set; }

@@ -71,6 +71,7 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
     /// </summary>
     private void RemovePreviousIncarnation(UniqueAddress next)
     {
+        // Only an exited member has a timer, which polls until its link has closed.
         if (_members.Keys.FirstOrDefault(each => each.Address == next.Address && Timers.IsTimerActive(each)) is not { } earlier)
             return;
 

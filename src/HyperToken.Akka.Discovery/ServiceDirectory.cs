@@ -108,7 +108,7 @@ public sealed class ServiceDirectory : IExtension
                     $"No peer has answered within {timeout.TotalSeconds:0.#} s when asked who offers {service.ServiceName}. {_peer.Obstacle}"
                         .TrimEnd());
 
-            // The peer currently has no contacts, so retry.
+            // No request got a response, for example because the peer has no contacts yet, so retry.
             await Task.Delay(RetryDelay, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -140,8 +140,8 @@ public sealed class ServiceDirectory : IExtension
     }
 
     /// <summary>
-    /// Finds the instances in each slot of a page (see <see cref="ServiceKeys"/>), if the page is in use. Null stands for a request that
-    /// timed out.
+    /// Finds the instances in each slot of a page (see <see cref="ServiceKeys"/>), if the page is in use. Null stands for a request that no
+    /// peer responded to.
     /// </summary>
     private async Task<ServiceDiscovery.ResolvedTarget[]?[]> FindInPageAsync(Lookup service, int page, CancellationToken stop)
     {
@@ -192,7 +192,7 @@ public sealed class ServiceDirectory : IExtension
         await TryFindAsync(Keys.TombstoneOf(claim.Author), stop).ConfigureAwait(false) is { } left
         && left.Claims.Any(tombstone => tombstone.Author == claim.Author);
 
-    /// <summary>Returns the claims for a key, or null if no peer responds in time.</summary>
+    /// <summary>Returns the claims for a key, or null if the request timed out or this peer has stopped.</summary>
     private async Task<ClaimResult?> TryFindAsync(byte[] key, CancellationToken stop)
     {
         try

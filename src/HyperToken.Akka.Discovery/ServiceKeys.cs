@@ -24,7 +24,10 @@ namespace HyperToken.Discovery;
 /// </summary>
 internal sealed class ServiceKeys
 {
-    /// <summary>The number of slots in a page. Lookups ask for all of them, because instances stop in any order.</summary>
+    /// <summary>
+    /// The number of slots in a page. Lookups ask for all of them, because instances stop in any order. Cluster bootstrap also limits its
+    /// lists of nodes by this number.
+    /// </summary>
     public const int Slots = 32;
 
     /// <summary>

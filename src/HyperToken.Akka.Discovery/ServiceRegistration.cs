@@ -57,6 +57,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
     private bool _mustMove;
 
     private bool _hasClaimed;
+
+    /// <summary>The problem logged last; null for success. It starts empty, so that the first success is logged too.</summary>
     private string? _lastProblem = "";
 
     internal ServiceRegistration(ServiceDirectory directory, Lookup service, ServiceDiscovery.ResolvedTarget instance, ILoggingAdapter log)
@@ -92,6 +94,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
                 _registered.TrySetResult();
 
             await Task.Delay(delay, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // Retry sooner after a failure, unless the service is full: slots free up slowly, and each attempt queries all of them.
             delay = TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, (problem is null or Full ? RenewInterval : MaxRetryDelay).Ticks));
         }
     }

@@ -9,7 +9,9 @@ internal static class ExitCode
     /// <summary>The program ran, but a message was not delivered or an error was reported.</summary>
     public const int Failure = 1;
 
-    /// <summary>The command line is wrong; one line on standard error says why and how to fix it.</summary>
+    /// <summary>
+    /// The command line, a setting, or a file or port that they name is unusable; one line on standard error says why and how to fix it.
+    /// </summary>
     public const int Usage = 2;
 
     /// <summary><c>claim</c> or <c>find</c> found two contradicting claims for the requested key.</summary>

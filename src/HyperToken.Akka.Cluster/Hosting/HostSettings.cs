@@ -127,6 +127,7 @@ internal sealed class HostSettings
         if (bool.TryParse(text, out var isOn))
             return isOn ? "on" : "off";
 
+        // .NET configuration usually capitalizes enum values, whereas the settings spell them in lower case.
         return text.All(char.IsAsciiLetter) && !defaultValue.Any(char.IsAsciiLetterUpper) ? text.ToLowerInvariant() : text;
     }
 

@@ -102,7 +102,9 @@ internal sealed class DirectLinks(ActorSystem system)
 
     public void ReportWithoutPort(Address address) => Report(address, LogLevel.InfoLevel, "it has no hypertoken.link.cluster-port open.");
 
-    /// <summary>Forgets the key of a removed member, and closes its direct links after a grace period.</summary>
+    /// <summary>
+    /// Forgets the key of a removed member, and closes its direct links and its incoming Akka.Remote link after a grace period.
+    /// </summary>
     public async Task CloseAsync(Address address, TimeSpan grace)
     {
         Node? node;

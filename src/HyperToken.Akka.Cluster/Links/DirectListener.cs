@@ -108,7 +108,7 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
             : own;
     }
 
-    /// <summary>Resolves a host name as Akka.Remote does: to its first address that is not link-local.</summary>
+    /// <summary>Resolves a host name as Akka.Remote does: to its first address, preferring those that are not link-local.</summary>
     private static async Task<IPAddress> FindAsync(string host, AddressFamily family)
     {
         if (IPAddress.TryParse(host, out var address))

@@ -67,7 +67,7 @@ internal sealed class RemoteChannel : IByteChannel
 
     public PipeWriter Output => _out.Writer;
 
-    /// <summary>Completes when the other side has responded, or the channel is aborted.</summary>
+    /// <summary>Completes when the other side has requested or accepted the link, or the channel is aborted.</summary>
     public Task Opened => _opened.Task;
 
     /// <summary>Completes when the link on this channel is up. It may never complete.</summary>
@@ -95,7 +95,7 @@ internal sealed class RemoteChannel : IByteChannel
             localActor.Tell(PoisonPill.Instance, ActorRefs.NoSender);
     }
 
-    /// <summary>Sets the remote actor once it has responded, and starts sending.</summary>
+    /// <summary>Sets the remote actor once it has requested or accepted the link, and starts sending.</summary>
     /// <param name="remoteActor">The actor.</param>
     /// <param name="acceptsBatchedAcks">Whether it understands a <see cref="Consumed"/> for several segments.</param>
     /// <param name="limits">The limits that both sides accept.</param>

@@ -4,7 +4,7 @@ namespace HyperToken.Clustering.Links;
 
 /// <summary>Limits the data in flight on a link over Akka.Remote, because Akka.Remote's heartbeats queue behind that data.</summary>
 /// <param name="SegmentBytes">The maximum size of a <see cref="Segment"/>, the piece of the byte stream in one message.</param>
-/// <param name="WindowBytes">The maximum number of unacknowledged bytes.</param>
+/// <param name="WindowBytes">The maximum number of unacknowledged bytes, unless the channel's buffer is larger.</param>
 internal sealed record SegmentLimits(int SegmentBytes, int WindowBytes)
 {
     /// <summary>The limits that every release accepts. They apply unless both sides accept <see cref="Wide"/>.</summary>

@@ -6,7 +6,7 @@ namespace HyperToken.Clustering;
 /// <summary>
 /// Implements <see cref="PublishWithAck"/>: buffers a message until its topic has a subscriber, and replies with the outcome.
 /// </summary>
-/// <param name="maxPending">The maximum number of buffered messages for one topic.</param>
+/// <param name="maxPending">The capacity of one topic's buffer. It is enforced at each retry, not when a message is added.</param>
 /// <param name="routes">Sends the messages.</param>
 internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
 {
@@ -29,6 +29,7 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
         }
     }
 
+    /// <summary>Appends a message to its topic's buffer, if there is one, so that it does not overtake earlier messages.</summary>
     private bool TryJoinQueue(PendingPublish pending)
     {
         lock (_lock)
@@ -51,6 +52,7 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
 
     private void Finish(PendingPublish pending, SendOutcome outcome)
     {
+        // A message evicted from a full buffer is reported as timed out too.
         var reason = outcome == SendOutcome.Stopped ? PublishFailReason.MediatorShuttingDown : PublishFailReason.Timeout;
         object answer = outcome == SendOutcome.Sent ? new PublishSucceeded(pending.Publish) : new PublishFailed(pending.Publish, reason);
         pending.Command.Sender.Tell(answer, ActorRefs.NoSender);
@@ -81,6 +83,7 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
         }
     }
 
+    /// <summary>Fails the messages that have timed out, and the oldest ones if the buffer is over its capacity.</summary>
     private void FailOverdue(List<PendingPublish> queue)
     {
         var failed = queue.Where((each, index) => each.IsOverdue || index < queue.Count - maxPending).ToHashSet();

@@ -23,6 +23,10 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     private const int MaxPendingSends = 512;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    /// <summary>
+    /// Akka.NET's own mediator, during a migration from DistributedPubSub. Otherwise it is <c>Nobody</c>, which discards messages.
+    /// </summary>
     private readonly IActorRef _akkaMediator = migrationStep == PubSubMigrationStep.Off
         ? ActorRefs.Nobody
         : DistributedPubSub.Get(Context.System).Mediator;
@@ -122,6 +126,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private void Send(MediatorCommand command)
     {
+        // Sends must not overlap while the node joins, so suspend the mailbox for each one.
         if (_routes.IsJoining)
         {
             ActorTaskScheduler.RunTask(() => SendAsync(command));
@@ -132,7 +137,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         while (_pendingSends.TryPeek(out var oldest) && oldest.IsCompleted)
             _pendingSends.Dequeue();
 
-        // Further sends would be rejected as busy. Tasks complete in any order, so wait for every task in the older half.
+        // Further sends could be rejected as busy. Tasks complete in any order, so wait for every task in the older half.
         if (_pendingSends.Count >= Math.Clamp(_topics.Peer.Settings.Publish.MaxWaiting, 1, MaxPendingSends))
         {
             var older = Task.WhenAll(Enumerable.Range(0, (_pendingSends.Count + 1) / 2).Select(_ => _pendingSends.Dequeue()));

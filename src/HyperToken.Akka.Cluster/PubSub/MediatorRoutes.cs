@@ -25,7 +25,9 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     /// <summary>Whether the node is in no cluster, so that all subscribers are local.</summary>
     public bool IsOutsideCluster => Cluster.Get(_system).State.Members.IsEmpty;
 
-    /// <summary>Sends an object, and reports a dead letter if nobody gets it.</summary>
+    /// <summary>
+    /// Sends an object, and reports a dead letter if that fails. The settings decide whether a lack of subscribers counts.
+    /// </summary>
     public async Task SendAsync(MediatorCommand command) => Report(command, await TrySendAsync(command).ConfigureAwait(false));
 
     public Task<SendOutcome> TrySendAsync(MediatorCommand command) =>
@@ -51,12 +53,13 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         if (localOutcome != SendOutcome.Sent && command.Original is PublishWithAck)
             return localOutcome;
 
-        // A node without seed nodes may never join, as in a test.
+        // The outcome is final after a local delivery, or if the node may never join because it has no seed nodes, as in a test.
         var isOutcomeFinal = localOutcome == SendOutcome.Sent || (IsOutsideCluster && Cluster.Get(_system).Settings.SeedNodes.IsEmpty);
         var rest = SendToOtherNodesAsync(command, part with { IsThisNode = false }, isOutcomeFinal);
         if (topics.Handle.Queue.Count >= MaxQueuedWhileJoining)
             await rest.ConfigureAwait(false);
 
+        // An open outcome counts as sent here, because SendToOtherNodesAsync reports the real one later.
         return isOutcomeFinal ? localOutcome : SendOutcome.Sent;
     }
 
@@ -96,6 +99,8 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         catch (Exception failure) when (failure is PeerBusyException or LogFileException)
         {
             topics.Peer.Extension.Limits.WarnOf($"mediator {failure.GetType()}", $"An object for '{command.Name}': {failure.Message}");
+
+            // A LogFileException means that the object was sent, but not saved.
             return failure is PeerBusyException ? SendOutcome.Busy : SendOutcome.Sent;
         }
     }

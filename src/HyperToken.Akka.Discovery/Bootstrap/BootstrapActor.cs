@@ -45,6 +45,8 @@ internal sealed class BootstrapActor : UntypedActor
             case VoteRequest ask:
                 Sender.Tell(new Vote(TryGrantVote(ask.Founder)));
                 break;
+
+            // This node's ClusterBootstrap reports the result of its latest round.
             case KnownNodes seen:
                 _seen = seen;
                 _requesters.Clear();
@@ -64,8 +66,8 @@ internal sealed class BootstrapActor : UntypedActor
     private static bool CanBeJoined(Member member) => member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
 
     /// <summary>
-    /// Grants or denies this node's vote. A node votes only for the lowest address that it knows, for one founder at a time, and never if
-    /// it knows of a cluster.
+    /// Grants or denies this node's vote. A node votes for one founder at a time, and never if it knows of a cluster or its latest round
+    /// found a lower address.
     /// </summary>
     private bool TryGrantVote(Address founder)
     {

@@ -20,7 +20,9 @@ internal sealed record KnownNodesRequest(Address From) : IBootstrapMessage;
 /// <param name="Candidates">If the node knows of no cluster: the nodes that it recently exchanged requests with, including itself.</param>
 internal sealed record KnownNodes(IReadOnlyList<Address> Members, IReadOnlyList<Address> Candidates) : IBootstrapMessage
 {
-    /// <summary>The maximum length of each list. Partial lists are enough, because every node is queried.</summary>
+    /// <summary>
+    /// The maximum length of each list. Partial lists are enough, because the requester combines the lists of many nodes.
+    /// </summary>
     public const int MaxAddresses = ServiceKeys.Slots;
 }
 

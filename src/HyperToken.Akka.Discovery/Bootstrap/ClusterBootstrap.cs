@@ -210,7 +210,7 @@ public sealed class ClusterBootstrap
             return;
         }
 
-        // The votes may have expired if the process was suspended in the meantime.
+        // The process may have been suspended. Require half of the votes' lifetime, so that they last until the cluster exists.
         if (_time.GetElapsedTime(requestedAt) > BootstrapActor.VoteLifetime / 2)
             return;
 
@@ -239,7 +239,8 @@ public sealed class ClusterBootstrap
     }
 
     /// <summary>
-    /// Queries all registered nodes and those that other nodes reported. Returns the responses and the unresponsive nodes.
+    /// Queries the registered nodes, those that other nodes reported, and this node, up to a limit. Returns the responses and the
+    /// unresponsive nodes.
     /// </summary>
     private async Task<(Dictionary<Address, KnownNodes> Answers, Address[] Silent)> AskAllAsync()
     {

@@ -41,8 +41,8 @@ internal sealed class EnteredKey(string entered, TextWriter error)
     }
 
     /// <summary>
-    /// Combines the counts of the first result with the claims of all results. A spelling that got no response may hide a claim, so its
-    /// counts take precedence.
+    /// Combines the counts of the first result with up to two distinct claims from all results. A spelling that got no response may hide a
+    /// claim, so its counts take precedence.
     /// </summary>
     private static ClaimResult Combine(ClaimResult[] results) => results.FirstOrDefault(result => result.Answers == 0, results[0]) with
     {

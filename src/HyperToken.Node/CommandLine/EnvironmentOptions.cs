@@ -49,6 +49,8 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     {
         var parsed = ParseOnly(root, args);
         var verb = parsed.CommandResult.Command;
+
+        // Ignore the variables without a verb, and for --help. Continue after a parse error: a variable may supply a missing option.
         if (verb == root || (parsed.Action != verb.Action && parsed.Action is not ParseErrorAction))
             return parsed;
 

@@ -19,6 +19,8 @@ internal static class StrategyOption
         option.Validators.Add(result =>
         {
             var text = result.GetValue(option);
+
+            // Enum.TryParse also accepts any number.
             if (!Enum.TryParse<RoutingStrategy>(text, ignoreCase: true, out _) || int.TryParse(text, out _))
                 result.AddError($"--strategy is '{text}'; allowed: {Names}");
         });

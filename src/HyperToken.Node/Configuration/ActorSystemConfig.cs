@@ -24,8 +24,8 @@ internal static class ActorSystemConfig
         """);
 
     /// <summary>
-    /// A configuration file can override these settings. They let peers change roles and strategies within seconds, because a network may
-    /// run for only a few minutes.
+    /// A configuration file can override these settings. The <c>hypertoken</c> settings let peers change roles and strategies within
+    /// seconds, because a network may run for only a few minutes.
     /// </summary>
     public static Config Defaults { get; } = ConfigurationFactory.ParseString($$"""
         akka {

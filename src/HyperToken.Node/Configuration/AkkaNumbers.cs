@@ -32,6 +32,7 @@ internal static class AkkaNumbers
 
         foreach (var (name, value) in given.Items.Where(item => known.Items.ContainsKey(item.Key)).ToArray())
         {
+            // A setting is numeric if its default begins with a digit. Anything else may be a section.
             if (known.Items[name].GetString() is not ([>= '0' and <= '9', ..] and var defaultValue))
             {
                 Normalize(value, $"{path}.{name}", warn);

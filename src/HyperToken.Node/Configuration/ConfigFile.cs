@@ -76,6 +76,7 @@ internal static partial class ConfigFile
     /// <summary>Whether a file refers to an environment variable.</summary>
     public static bool Uses(string path, string variable) => HasContent(path, $"{variable}}}");
 
+    /// <summary>Whether a path names a readable, non-empty file that contains the given text.</summary>
     private static bool HasContent(string path, string part = "")
     {
         try

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace HyperToken.Node.Configuration;
 
 /// <summary>
-/// Finds common HOCON mistakes and their line numbers. Akka.NET's parser reports no line numbers, silently misreads some mistakes, and runs
-/// out of memory on some mistakes inside lists.
+/// Finds common HOCON mistakes and their line numbers. Akka.NET's parser reports no line numbers, silently misreads some mistakes, and
+/// loops until it runs out of memory on some mistakes inside lists.
 /// </summary>
 internal sealed partial class HoconSyntax
 {

@@ -18,8 +18,11 @@ internal static class HoconVariables
     {
         while (true)
         {
+            // Parse with empty strings in place of the substitutions, to learn which names the file defines.
             var defined = parse(new Scanner(hocon, (_, _) => "\"\"").Result);
             var substituted = new Scanner(hocon, ValueOf).Result;
+
+            // The file defines all remaining names, so turn each ${?NAME} into ${NAME}.
             if (substituted == hocon)
                 return new Scanner(hocon, (name, _) => $"${{{name}}}").Result;
 
@@ -107,7 +110,7 @@ internal static class HoconVariables
 
         private void Copy(char character)
         {
-            // A file may have braces around everything.
+            // Do not count a brace around the whole file: its closing brace then makes the depth negative, which marks the end.
             if (character == '{' && (_depth > 0 || !string.IsNullOrWhiteSpace(_result.ToString())))
                 _depth++;
 

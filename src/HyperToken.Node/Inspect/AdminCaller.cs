@@ -31,7 +31,7 @@ internal sealed class AdminCaller : IDisposable
 
     /// <summary>Sends the query.</summary>
     /// <returns>The answer, a JSON object.</returns>
-    /// <exception cref="InspectFailure">There is no answer.</exception>
+    /// <exception cref="InspectFailure">The endpoint did not respond, or rejected the query.</exception>
     public async Task<JsonElement> AskAsync(CancellationToken stop)
     {
         try

@@ -46,7 +46,7 @@ internal sealed class AdminOptions
 
     private void ValidateAddress(OptionResult result)
     {
-        // The file is read later, because it may be a pipe, which can be read only once.
+        // Validate with a placeholder token. The file is read later, because it may be a pipe, which can be read only once.
         var anyToken = result.GetResult(_tokenFile) is null ? null : new string('x', AdminSettings.MinTokenLength);
         try
         {

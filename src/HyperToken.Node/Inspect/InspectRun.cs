@@ -3,7 +3,10 @@ using Spectre.Console;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>One run of <c>inspect</c>: asks, shows the answer, and repeats that with <c>--watch</c>.</summary>
+/// <summary>
+/// One run of <c>inspect</c>, or of another verb that calls an admin endpoint: asks, shows the answer, and repeats that with
+/// <c>--watch</c>.
+/// </summary>
 internal sealed class InspectRun
 {
     private readonly InspectSettings _settings;

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>The validated options of <c>hypertoken inspect</c>.</summary>
+/// <summary>The validated options of <c>hypertoken inspect</c>, and of the other verbs that call an admin endpoint.</summary>
 internal sealed record InspectSettings
 {
     /// <summary>The admin endpoint to ask if the user names none.</summary>
@@ -26,7 +26,7 @@ internal sealed record InspectSettings
 
     /// <summary>
     /// Describes the request for the error "ENDPOINT cannot …", which is shown if the process does not support the request. If null, the
-    /// process's own error is shown.
+    /// error names the command or quotes the process.
     /// </summary>
     public string? ActionDescription { get; init; }
 

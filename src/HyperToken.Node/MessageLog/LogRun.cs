@@ -9,7 +9,7 @@ using HyperToken.Storage;
 namespace HyperToken.Node.MessageLog;
 
 /// <summary>One run of <c>hypertoken log</c>: prints the messages in a peer's log file.</summary>
-/// <param name="topic">The only topic to show, or null for all messages.</param>
+/// <param name="topic">The only topic to show, or null for all messages except the network's internal ones.</param>
 /// <param name="output">Standard output.</param>
 /// <param name="error">Standard error.</param>
 internal sealed class LogRun(string? topic, EventWriter output, TextWriter error)
@@ -35,6 +35,7 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
+            // Stopping is the normal end of --follow, and of a pipe into a program such as head.
             if (!follows && !StandardStreams.OutputClosed.IsCancellationRequested)
                 return ExitCode.Interrupted;
         }
@@ -45,6 +46,8 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
     private void OnMessage(EnvelopeBody message, DateTime at)
     {
         var published = TopicMessage.TryRead(message);
+
+        // Topic messages travel under an internal type, but belong to the application.
         var isWanted = topic is null
             ? published is not null || !Interest.IsInternal(message.Type, message.ClientId)
             : published?.Topic == topic;

@@ -61,6 +61,7 @@ internal sealed class PrintedSubscription(string name, string? since)
     {
         foreach (var line in events.SelectMany(output.LinesOf))
         {
+            // Set the reason in advance, because a blocked write does not return.
             _stallReason = OutputBlockedReason;
             while (await StandardStreams.WriteOutputAsync(line) is { } failure)
             {
@@ -75,6 +76,8 @@ internal sealed class PrintedSubscription(string name, string? since)
         }
 
         _stallReason = null;
+
+        // A write to a closed pipe reports no failure, but nobody has read the message.
         if (!StandardStreams.OutputClosed.IsCancellationRequested)
             message.Confirm();
     }

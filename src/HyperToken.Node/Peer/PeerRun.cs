@@ -86,6 +86,8 @@ internal sealed class PeerRun
         await using var seeds = await PeerSetup.JoinAsync(_settings, system, peer, _output);
         var sending = _sender.RunAsync(peer, seeds.Tried, stop);
         await new LineSender(peer, _output).RunAsync(stop);
+
+        // The peer keeps running after its input has ended.
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await sending;
     }
@@ -94,6 +96,7 @@ internal sealed class PeerRun
     {
         switch (peerEvent)
         {
+            // A named subscription prints the broadcasts itself, but does not receive direct messages.
             case MessageReceived message when _subscription is null || message.Body.Target is not null:
                 Array.ForEach(
                     IsFile(message.Body) ? Save(message.Body) : [PeerMessageEvent.Of(message.Body, message.Hops)], _output.Report);

@@ -5,7 +5,7 @@ using HyperToken.Seeds;
 
 namespace HyperToken.Node.Peer;
 
-/// <summary>The validated options of <c>hypertoken peer</c>.</summary>
+/// <summary>The validated options of <c>hypertoken peer</c>, which <c>relay</c> shares.</summary>
 internal sealed record PeerSettings
 {
     /// <summary>The address to listen at; port 0 picks a free one.</summary>

@@ -28,6 +28,7 @@ internal static class PeerSetup
     /// <exception cref="UsageException">A claims file is configured without a key file.</exception>
     public static async Task<HyperTokenPeer> StartAsync(PeerSettings settings, ActorSystem system, PeerOptions options)
     {
+        // A peer without an address is a leaf, which keeps no claims.
         if (settings.KeyPath is null && options.Address is not null && system.HyperToken().Settings.ClaimsFile is not null)
             throw new UsageException(ClaimsNeedKey);
 

@@ -66,6 +66,7 @@ internal sealed class RelayRun
         {
             return await RelayServer.StartAsync(endpoint, _settings.Certificate);
         }
+        // Do not catch a failure to bind the port: PeerSetup.ListenAsync reports that.
         catch (Exception wrong)
             when (_settings.Certificate is { } certificate && wrong is not (IOException { InnerException: not null } or SocketException))
         {

@@ -14,6 +14,7 @@ internal sealed class TelemetryVariables
         if (!IsSetForAnySignal("ENDPOINT") || string.Equals(Value("OTEL_SDK_DISABLED"), "true", StringComparison.OrdinalIgnoreCase))
             return;
 
+        // Without a common endpoint, the SDK uses its default one.
         var isCommonUsable = CheckEndpoint($"{Otlp}ENDPOINT") ?? true;
         SendsMetrics = IsExported("METRICS") && (CheckEndpoint($"{Otlp}METRICS_ENDPOINT") ?? isCommonUsable);
         SendsTraces = IsExported("TRACES") && (CheckEndpoint($"{Otlp}TRACES_ENDPOINT") ?? isCommonUsable);

@@ -95,6 +95,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
         while (WaitForJob() is { } job)
             Run(job);
 
+        // No lock is needed, because a stopped scheduler rejects new jobs.
         foreach (var job in _jobs.Remaining)
             Run(job);
     }

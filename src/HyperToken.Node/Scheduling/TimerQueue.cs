@@ -3,7 +3,8 @@ using Akka.Actor;
 namespace HyperToken.Node.Scheduling;
 
 /// <summary>
-/// Holds the jobs of a scheduler. A job is due at the first tick after its delay; jobs of one tick keep the order in which they were added.
+/// Holds the jobs of a scheduler. A job is due at the first scheduler tick (not <c>TimeSpan.Ticks</c>) after its delay; jobs of one tick
+/// keep the order in which they were added.
 /// </summary>
 /// <param name="tick">The time between two ticks.</param>
 internal sealed class TimerQueue(TimeSpan tick)

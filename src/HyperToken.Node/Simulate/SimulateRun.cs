@@ -15,7 +15,7 @@ internal sealed class SimulateRun(
 {
     /// <summary>Executes the runs until all are done or <paramref name="stop"/> is cancelled, and prints the results.</summary>
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    /// <exception cref="UsageException">Plots or the report cannot be written.</exception>
+    /// <exception cref="UsageException">The folder for the plots or the report is not writable.</exception>
     public int Run(CancellationToken stop)
     {
         settings.Plots?.Prepare();

@@ -102,7 +102,7 @@ internal static class StatusText
     }
 
     /// <param name="rows">The names of the columns, and the rows.</param>
-    /// <param name="textColumns">The number of leading text columns. The remaining columns are numeric and right-aligned.</param>
+    /// <param name="textColumns">The number of leading columns that are left-aligned. The others are right-aligned.</param>
     private static IEnumerable<string> Table(string[][] rows, int textColumns)
     {
         int[] widths = [.. rows[0].Select((_, column) => rows.Max(row => row[column].Length))];

@@ -24,7 +24,7 @@ internal sealed class InputPipe(FileDescriptor pipe, CancellationToken stop) : O
     /// <exception cref="OperationCanceledException">
     /// The pipe is drained, but the writer had not finished, so its last line may be truncated.
     /// </exception>
-    /// <exception cref="IOException">The pipe cannot be read, or was not empty when it was closed.</exception>
+    /// <exception cref="IOException">The pipe cannot be read, or was closed at the drain limit and may have held more.</exception>
     public override int Read(byte[] buffer, int offset, int count)
     {
         while (!stop.IsCancellationRequested)

@@ -12,7 +12,7 @@ internal sealed class StartProgress(int peers)
     /// <summary>Peers to start.</summary>
     public int Peers { get; } = peers;
 
-    /// <summary>Peers that have finished joining.</summary>
+    /// <summary>Peers that have finished their attempt to join, successfully or not.</summary>
     public int Joined => Volatile.Read(ref _joined);
 
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_start);

@@ -134,6 +134,8 @@ internal sealed class UpCommand
         option.Validators.Add(result =>
         {
             var text = result.GetValue(option);
+
+            // Enum.TryParse also accepts any number.
             if (!Enum.TryParse<LinkKind>(text, ignoreCase: true, out _) || int.TryParse(text, out _))
                 result.AddError($"--links is '{text}'; allowed: direct, pipe");
         });

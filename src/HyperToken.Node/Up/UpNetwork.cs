@@ -69,7 +69,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         return AddAsync(progress.Peers, () => bootstrapPeers[random.Next(bootstrapPeers.Length)], progress, stop);
     }
 
-    /// <summary>Whether the strategy has supernodes and leaves.</summary>
+    /// <summary>Whether any strategy of this run, current or earlier, can have supernodes and leaves.</summary>
     public bool HasRoles { get; private set; }
 
     /// <summary>Switches all live peers, and those that start later, to a strategy.</summary>

@@ -40,7 +40,7 @@ internal sealed class UpRun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Nothing could be broadcast before the peers were ready.
+            // Only StartAsync gets here: WorkAsync handles its own cancellation.
             Report(new ErrorEvent("stopped before all peers had joined"));
         }
 
@@ -76,7 +76,7 @@ internal sealed class UpRun
         Report(ReadyEvent.Of(joined, reports) with { RoleStart = roles, Admin = admin.Address?.ToString() });
     }
 
-    /// <summary>The roles for the summary. The run has ended, so this does not wait for slow peers.</summary>
+    /// <summary>The roles for the summary. The run has ended, so this waits only briefly for slow peers, and then returns null.</summary>
     private static async Task<RoleSums?> RolesAtEndAsync(UpNetwork network)
     {
         if (!network.HasRoles)
@@ -109,7 +109,7 @@ internal sealed class UpRun
                     continue;
                 }
 
-                // The lines of a script run in order, unless a command ends in 'now'.
+                // Commands never overlap. Each also waits for earlier broadcasts, unless it ends in 'now'.
                 await concurrentCommand;
                 var timing = SlashCommands.TimingOf(line);
                 if (timing == CommandTiming.InOrder)

@@ -37,7 +37,10 @@ internal sealed record UpSettings
     /// <summary>The maximum number of peers. More do not fit into one process.</summary>
     public const int MaxPeers = 100_000;
 
-    /// <summary>Merges the command line, the environment, the configuration file and the defaults, in that order of precedence.</summary>
+    /// <summary>
+    /// Merges the command line, the environment, the configuration file and the defaults, in that order of precedence. The other verbs use
+    /// this too.
+    /// </summary>
     /// <exception cref="UsageException">The file or an environment variable cannot be used.</exception>
     public static Config Compose(
         string? path, string? strategy, string? links, int? k, int? alpha, int? ttl, string? supernodePreset = null)

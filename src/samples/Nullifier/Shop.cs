@@ -34,7 +34,7 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
 
     /// <summary>
     /// Takes a customer's payment. The coin is valid if no peer knows another claim for it, and enough peers store this claim for the
-    /// lifetime of the coin.
+    /// lifetime of the coin: half of a full set of keepers, or all that responded in a small network.
     /// </summary>
     public async Task SellAsync(Coin coin, KeyPair customer)
     {

@@ -23,7 +23,7 @@ internal sealed class DownloadFolder(string path, FolderQuota quota)
         }
     }
 
-    /// <summary>Saves a file. It appears under its name when it is complete.</summary>
+    /// <summary>Saves a file. Its content appears under its name only when it is complete.</summary>
     /// <param name="name">The name that its sender gave it.</param>
     /// <param name="content">The content.</param>
     /// <returns>The path of the saved file.</returns>
@@ -36,6 +36,8 @@ internal sealed class DownloadFolder(string path, FolderQuota quota)
         try
         {
             var file = ReserveName(SafeFileName.Of(name));
+
+            // Overwrites only the empty file that reserves the name.
             File.Move(temporary, file, overwrite: true);
             return file;
         }

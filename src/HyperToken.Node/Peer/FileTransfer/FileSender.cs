@@ -26,6 +26,7 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
             }
             catch (LogFileException unsaved)
             {
+                // The file was sent, but the log could not save it.
                 output.Report(new ErrorEvent($"{file.Name}: {unsaved.Message}"));
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or PeerBusyException

@@ -24,6 +24,8 @@ internal sealed class FolderQuota(string path, long? maxBytes)
         bytes = Math.Max(bytes, MinFileBytes);
         var (total, free) = Disk(path);
         var reserve = Math.Min((long)(total * ReserveShare), MaxReserveBytes);
+
+        // A total of 0 means that the disk's size is unknown.
         if (total > 0 && free - bytes < reserve)
             throw new IOException($"less than {Figure.Bytes(reserve)} of the disk would stay free. Free some disk space.");
         if (maxBytes is not { } limit)

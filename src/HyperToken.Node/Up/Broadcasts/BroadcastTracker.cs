@@ -7,7 +7,7 @@ namespace HyperToken.Node.Up.Broadcasts;
 
 /// <summary>
 /// Tracks all broadcasts in flight among the peers of the process. A broadcast is "reported" once it has reached all peers or timed out.
-/// The tracker retains each for a minute, to detect duplicate deliveries.
+/// The tracker retains each for about a minute, capacity permitting, to detect duplicate deliveries.
 /// </summary>
 internal sealed class BroadcastTracker
 {

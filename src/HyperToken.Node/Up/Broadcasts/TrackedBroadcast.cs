@@ -4,8 +4,8 @@ namespace HyperToken.Node.Up.Broadcasts;
 
 /// <summary>
 /// Thread-safe counters for one broadcast. The number of frames in flight is exact: a peer counts the frames that it forwards before it
-/// counts the frame that it received. The number therefore reaches zero only when the broadcast has terminated (Dijkstra and Scholten
-/// 1980). The publisher counts as one frame in flight until its call returns.
+/// counts the frame that it received. Once a frame was sent, the number therefore reaches zero only when the broadcast has terminated
+/// (Dijkstra and Scholten 1980). The publisher counts as one frame in flight until its call returns.
 /// </summary>
 internal sealed class TrackedBroadcast
 {
@@ -14,7 +14,10 @@ internal sealed class TrackedBroadcast
     private const long Publisher = -2;
     private readonly TaskCompletionSource _allDelivered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _quiet = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>For each peer's index: the time of delivery, 0 before that, or the marker <c>NotExpected</c> or <c>Publisher</c>.</summary>
     private readonly long[] _deliveredAt;
+
     private long _publishedAt;
     private long _received;
     private long _inFlight = 1;
@@ -72,7 +75,7 @@ internal sealed class TrackedBroadcast
             Exclude(index, marker: NotExpected);
     }
 
-    /// <returns>True for a duplicate delivery, which must never happen.</returns>
+    /// <returns>True for a duplicate delivery, which must never happen. A delivery to the publisher counts as one.</returns>
     public bool DeliveredTo(int index)
     {
         if (index >= _deliveredAt.Length)

@@ -8,9 +8,9 @@ internal enum CommandTiming
     /// <summary>After all earlier broadcasts have reached all peers or timed out.</summary>
     InOrder,
 
-    /// <summary>Immediately; later lines wait until the command has finished.</summary>
+    /// <summary>Without waiting for earlier broadcasts; later lines wait until the command has finished.</summary>
     Immediate,
 
-    /// <summary>Immediately, while later lines are being broadcast.</summary>
+    /// <summary>Without waiting for earlier broadcasts, and while later lines are being broadcast.</summary>
     Concurrent,
 }

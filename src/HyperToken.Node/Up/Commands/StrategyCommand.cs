@@ -16,6 +16,7 @@ internal sealed class StrategyCommand : ISlashCommand
         var network = context.Network;
         if (argument.Length > 0)
         {
+            // Enum.TryParse also accepts any number.
             if (!Enum.TryParse<RoutingStrategy>(argument, ignoreCase: true, out var wanted) || int.TryParse(argument, out _))
                 throw new SlashCommandException($"NAME is '{argument}'; allowed: {Names}");
 

@@ -4,7 +4,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Up.Events;
 
-/// <summary>All peers have started and joined the network.</summary>
+/// <summary>All peers have started and tried to join. An earlier error event counts those that are still alone.</summary>
 internal sealed record ReadyEvent(string Engine, int Peers, double JoinSeconds, MinAvgMax Connections, MinAvgMax Contacts)
     : ProgramEvent("ready")
 {

@@ -26,7 +26,7 @@ internal sealed class LineEditor : ILineSource
         }
     }
 
-    /// <summary>Reads keys until Ctrl-D.</summary>
+    /// <summary>Reads keys until Ctrl-D is pressed on an empty line.</summary>
     public void Start(Func<ConsoleKeyInfo> readKey) =>
         new Thread(() => ReadAll(readKey)) { IsBackground = true, Name = "keys" }.Start();
 

@@ -6,7 +6,7 @@ namespace HyperToken.Node.Up.Output;
 /// <summary>The output of <c>hypertoken up</c>. Calls may come from any thread.</summary>
 internal interface IUpOutput : IAsyncDisposable
 {
-    /// <summary>Shows how many peers have joined, until the next event.</summary>
+    /// <summary>Shows how many peers have joined, at most until <c>Running</c> is called.</summary>
     void Starting(StartProgress progress);
 
     /// <summary>Shows the statistics of the running network from now on.</summary>
