@@ -35,7 +35,7 @@ internal sealed class CacheNode : IDisposable
         (_log, Clock) = (log, services.GetService<TimeProvider>() ?? TimeProvider.System);
         (Outbox, _isolation) = (new Outbox(Clock, log), new Isolation(Clock, Drop));
 
-        // Resolving the topics starts the actor system, whose set-up may itself need a cache.
+        // Subscribe in the background, as of now: resolving the topics starts the actor system, whose set-up may itself need a cache.
         var start = SubscriptionStart.At(DateTimeOffset.UtcNow);
         using (ExecutionContext.SuppressFlow())
         {

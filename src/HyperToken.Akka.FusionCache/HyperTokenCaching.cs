@@ -51,6 +51,8 @@ public static class HyperTokenCaching
             builder.MemoryCacheFactory = services =>
             {
                 var shared = chosen(services);
+
+                // FusionCache throws its own exception when the factory returns null.
                 if (shared is null && builder.ThrowIfMissingMemoryCache)
                     return null!;
 

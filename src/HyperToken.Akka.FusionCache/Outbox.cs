@@ -13,7 +13,9 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
 {
     public const int MaxBytes = 8 << 20;
 
-    /// <summary>The size at which a batch is full. It keeps a batch small enough for one pack of the broadcast.</summary>
+    /// <summary>
+    /// The size at which a batch is full. The last record may exceed it, but with keys of usual length a batch still fits into one pack.
+    /// </summary>
     private const int BatchBytes = 24 << 10;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -27,7 +29,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
     private bool _hasLoss;
     private bool _isClosed;
 
-    /// <summary>Completes when all invalidations added so far are published.</summary>
+    /// <summary>Completes when all invalidations added so far are published or discarded.</summary>
     public Task Flushed => Volatile.Read(ref _sending) ?? Task.CompletedTask;
 
     /// <summary>Starts publishing. Until then, invalidations are queued.</summary>

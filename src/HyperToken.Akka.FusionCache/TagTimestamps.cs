@@ -79,7 +79,8 @@ internal sealed class TagTimestamps
         var (source, key, time) = (message.SourceId, message.CacheKey ?? "", message.Timestamp);
         if (message.Action == BackplaneMessageAction.EntrySet && key.StartsWith(_tagPrefix, StringComparison.Ordinal))
         {
-            // Expiring an entry renews its timestamp, so the entry would survive a Clear in flight, and fail-safe would serve it.
+            // Drop the entries, because their timestamps are unreliable. Expiring an entry renews its timestamp, so the entry would survive
+            // a Clear in flight, and fail-safe would serve it.
             if (RecordClear(message))
                 _memory.Drop();
 

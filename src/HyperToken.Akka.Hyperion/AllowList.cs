@@ -70,7 +70,8 @@ internal sealed class AllowList : ITypeFilter
     public string? RefusedPartOf(Type type) => RefusedPartOf(type.AssemblyQualifiedName!);
 
     /// <summary>
-    /// Throws instead of returning false, to report which part is rejected. Hyperion abbreviates the version of .NET as <c>%core%</c>.
+    /// Throws instead of returning false, to report which part is rejected. Ignores <c>%core%</c>, Hyperion's placeholder for the version
+    /// of .NET.
     /// </summary>
     bool ITypeFilter.IsAllowed(string typeName) =>
         RefusedPartOf(typeName.Replace(",%core%", "", StringComparison.Ordinal)) is { } refused ? throw Refusal(refused) : true;

@@ -57,7 +57,7 @@ internal sealed class AllowListSerializer : Akka.Serialization.Serializer
         }
         catch (Exception failure) when (failure is not SerializationException)
         {
-            // After this kind of exception, Akka.Remote drops the message and keeps the connection.
+            // After a SerializationException, Akka.Remote drops the message and keeps the connection.
             throw new SerializationException($"Hyperion cannot read the message: {failure.Message}", failure);
         }
     }

@@ -44,6 +44,8 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
     public override object ReadValue(Stream stream, DeserializerSession session)
     {
         var message = (MessageStream)stream;
+
+        // Unlike WriteValue, this method does not track the depth, because ReaderFactory does.
         var target = RuntimeHelpers.GetUninitializedObject(Type);
         while (message.ReadName() is { IsEmpty: false } name)
         {

@@ -34,7 +34,7 @@ internal static class StandardTypes
         typeof(ActorPath), typeof(ActorPath.Surrogate), typeof(Address), typeof(Address.AddressSurrogate),
     ];
 
-    /// <summary>Whether Hyperion writes the type item by item.</summary>
+    /// <summary>Whether Hyperion writes the type item by item. Collections with a <c>StandardLayout</c> do not count.</summary>
     public static bool IsCollection(Type type) =>
         type.IsArray || (type.IsGenericType && Collections.Contains(type.GetGenericTypeDefinition()));
 }

@@ -10,8 +10,8 @@ using HyperToken.Topics;
 namespace HyperToken.Serializers;
 
 /// <summary>
-/// Chooses how a type is written, and leaves allowed collections to Hyperion. Hyperion's filter checks only the outermost object that is
-/// written. This factory checks nested objects too, so that a rejected type fails at the sender.
+/// Chooses how a type is written, and leaves most allowed collections to Hyperion. Hyperion's filter checks only the outermost object that
+/// is written. This factory checks nested objects too, so that a rejected type fails at the sender.
 /// </summary>
 internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorSystem system) : ValueSerializerFactory
 {

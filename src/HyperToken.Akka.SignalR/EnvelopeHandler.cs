@@ -57,7 +57,7 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
 
     private async Task RespondAsync(Envelope request)
     {
-        // No response is needed: the caller's next probe detects that the connection is gone.
+        // If the connection is gone, no response is needed: the caller's next probe detects that.
         if (clients.Find(request.Target) is not { Connection: var connection } client)
             return;
 
@@ -83,6 +83,8 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
     {
         using var call = calls.Open(request.CallId, client.Connection.ConnectionId, typeof(RawResult));
         await client.InvokeAsync(new SerializedHubMessage(request.Serialized), call.Result, CancellationToken.None).ConfigureAwait(false);
+
+        // This has no effect if the call already has a result.
         call.Fail(Disconnected);
 
         var protocol = client.Connection.Protocol;

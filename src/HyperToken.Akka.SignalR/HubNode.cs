@@ -45,6 +45,7 @@ internal sealed class HubNode : IDisposable
         List<Task> steps = [];
         foreach (var target in targets)
         {
+            // A connection exists on only one node, so a local one needs no backplane.
             if (!Target.IsConnection(target) || _clients.Find(target) is null)
             {
                 serialized ??= Serialize(message);
@@ -106,6 +107,7 @@ internal sealed class HubNode : IDisposable
         if (!await RequestAsync(request, call, cancellation).ConfigureAwait(false))
             throw new IOException($"Connection '{call.ConnectionId}' does not exist.");
 
+        // This has no effect if the call already has a result.
         call.Fail(EnvelopeHandler.Disconnected);
     }
 

@@ -46,6 +46,7 @@ internal sealed class PendingCalls
 
         public void Complete(CompletionMessage result) => _result.TrySetResult(result);
 
+        /// <summary>Completes the call with an error, unless it has completed already.</summary>
         public void Fail(string error) => Complete(CompletionMessage.WithError(id, error));
 
         /// <summary>Parses a result in the client's protocol. Only the caller's node knows the result's type.</summary>

@@ -4,7 +4,7 @@ using SQLitePCL;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>Opens connections, and runs statements that are needed only once.</summary>
+/// <summary>Opens connections, and runs statements that are too rare to keep prepared.</summary>
 internal static class Connections
 {
     private const string Library = "e_sqlite3";
@@ -61,7 +61,7 @@ internal static class Connections
     /// <summary>Whether the open file has been deleted, moved or replaced.</summary>
     public static bool HasMoved(this SqliteConnection connection)
     {
-        // SQLitePCL does not offer this call, and an application may have configured another native library.
+        // SQLitePCL does not offer this call. If the application uses another native library, only check that the path exists.
         var moved = 0;
         return raw.GetNativeLibraryName() == Library && FileControl(connection.Handle!, name: 0, HasMovedCode, ref moved) == raw.SQLITE_OK
             ? moved != 0

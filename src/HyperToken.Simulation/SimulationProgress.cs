@@ -14,7 +14,7 @@ public enum SimulationPhase
     /// <summary>Peers join, or their routing tables are generated.</summary>
     Building = 0,
 
-    /// <summary>Maintenance rounds run.</summary>
+    /// <summary>Maintenance rounds run, or peers settle into their roles.</summary>
     Settling = 1,
 
     /// <summary>Random lookups run.</summary>

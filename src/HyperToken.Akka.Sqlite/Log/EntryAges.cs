@@ -14,7 +14,7 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
     /// </summary>
     private const int MarksPerKeepFor = 256;
 
-    /// <summary>Each start adds a mark too, up to this limit.</summary>
+    /// <summary>Each start of a peer adds an extra mark, unless there are this many already.</summary>
     private const int MaxMarks = 2 * MarksPerKeepFor;
 
     /// <summary>
@@ -52,6 +52,8 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
             return;
 
         _saveAt = Running + _saveEvery;
+
+        // Keep the newest expired mark, which covers all older entries too.
         while (_marks.Count > 1 && HasExpired(period: 1))
             _marks.RemoveAt(0);
 

@@ -165,6 +165,8 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
             using var rows = sql["SELECT id, last, at, length(bytes) FROM entries WHERE stream = ? AND last > ? ORDER BY last"].With(stream)
                 .With(number)
                 .Read();
+
+            // Repeat the query's condition, so that a damaged row cannot cause an endless loop.
             if (rows.Next() && rows.Number(1) > number)
             {
                 var row = new EntryRow(rows.Integer(0), stream, rows.Number(1), rows.Integer(3));

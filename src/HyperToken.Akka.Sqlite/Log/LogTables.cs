@@ -45,6 +45,8 @@ internal sealed class LogTables
         _facts = new FactTable(sql, OnDamage);
         _ages = new EntryAges(new RunningTimeTable(sql, OnDamage), Entries, settings.KeepFor);
         _retention = new Retention(Entries, _ages, settings);
+
+        // AddedSchema creates this table last, so it stands for all added tables.
         _hasAddedTables = connection.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'running_time'") > 0;
         if (_hasAddedTables)
             _ages.Load();
@@ -71,7 +73,7 @@ internal sealed class LogTables
     public IReadOnlyList<(MemberCursorKey, byte[])> ReadAllCursors() =>
         [.. Cursors.ReadAll(), .. _hasAddedTables ? _memberCursors.ReadAll() : []];
 
-    /// <summary>Commits a batch, and evicts old entries: at most <paramref name="stepBytes"/> more than the batch adds.</summary>
+    /// <summary>Commits a batch, and evicts old entries: up to about <paramref name="stepBytes"/> more than the batch adds.</summary>
     public void Commit(LogBatch batch, Instant now, long stepBytes)
     {
         if (!_hasCommitted)

@@ -7,7 +7,9 @@ namespace HyperToken.Sqlite;
 /// </summary>
 internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings settings)
 {
-    /// <summary>A commit removes at most this many bytes more than it adds, because publishers wait for the commit.</summary>
+    /// <summary>
+    /// A commit stops evicting once it has removed this many bytes more than it adds, because publishers wait for the commit.
+    /// </summary>
     public const long MaxStepBytes = 8 << 20;
 
     /// <summary>A lower estimate of the overhead of a row.</summary>
@@ -32,6 +34,8 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
         {
             if (freed >= wanted && !ages.HasExpired(ages.PeriodOf(row.Id)))
                 break;
+
+            // Return without advancing _dueAt, so that the next commit continues.
             if (freed >= needed + stepBytes)
                 return;
 

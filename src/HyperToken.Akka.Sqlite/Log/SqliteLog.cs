@@ -97,7 +97,7 @@ internal sealed class SqliteLog : ILogStore
 
         var isNew = FileKind.Log.IsNew(Connection, _path);
 
-        // SQLite opens a file that it may not write, and would fail only at the first commit.
+        // SQLite opens a read-only file without an error, and would fail only at the first commit.
         if (sqlite3_db_readonly(Connection.Handle, "main") == 1)
             SqliteException.ThrowExceptionForRC(SQLITE_READONLY, db: null);
 

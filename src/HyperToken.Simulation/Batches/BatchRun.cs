@@ -177,6 +177,7 @@ internal static class JoinedNetwork
         Undefended = run.Undefended,
         MaintenancePause = run.MaintenancePause,
         HostileKeepers = run.HostileKeepers,
+        // Claims affect joining only through the hostile keepers, whose ids lie next to their keys.
         Claims = run.HostileKeepers > 0 ? run.Claims : 0,
         Plan = run.EffectivePlan,
         ChosenK = run.ChosenK,

@@ -9,6 +9,7 @@ namespace HyperToken.Simulation.Batches;
 /// <remarks>The constructor walks the graph once and records the target of each reference, so making a copy needs no lookups.</remarks>
 internal sealed class GraphCopy
 {
+    /// <summary>Stands in for the number of an object that needs no copy, and for null.</summary>
     private const int Shared = -1;
 
     // The objects by number. Those that a copy replaces come first, and then the root.

@@ -7,7 +7,10 @@ namespace HyperToken.Simulation.Checking;
 /// </summary>
 internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKind kind)
 {
-    /// <summary>A publisher that is replaced within this time after its last response counts as crashed rather than partitioned.</summary>
+    /// <summary>
+    /// A message counts as in flight at a crash if its publisher ended within this time after publishing it. A publisher that is replaced
+    /// so soon after its last response looks crashed rather than partitioned.
+    /// </summary>
     private static readonly TimeSpan CrashWindow = TimeSpan.FromSeconds(25);
 
     /// <summary>After an outage of this length, the cluster may have downed a node that is still running.</summary>
@@ -40,8 +43,8 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     }
 
     /// <summary>
-    /// Whether the next process must find a cursor, because a node that keeps it has run undisturbed since before the last process of the
-    /// subscription ended.
+    /// Whether the next process must find a cursor, because the cursor was saved and is within reach. For a group, some node must have run
+    /// undisturbed since the cursor was created.
     /// </summary>
     public bool MustFindCursor(List<SubscriptionRun> runs, ProcessHistory next, Instant at)
     {
@@ -133,7 +136,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         if (!hasWitness || _freshStarts.Skip(1).Any(freshStart => freshStart.At > followedSince))
             return Exemption.UnknownPublisher;
 
-        // If all other nodes are cut off, so is the publisher.
+        // A graceful shutdown counts as a crash if the publisher was cut off, or if all other nodes were.
         var hasCrashed = !publisher.HasStoppedGracefully || publisher.HasOutage(message.At, publisher.EndedAt)
             || !history.Processes.Exists(other => other != publisher && other.IsHealthy(publisher.EndedAt, publisher.EndedAt));
         var isInFlight = publisher.EndedAt - message.At < CrashWindow;

@@ -160,7 +160,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     /// <summary>
     /// Removes the lost messages that gaps without sequence numbers account for. Such a gap covers as many messages as its count. Without a
-    /// count, it covers the messages that no node has retained.
+    /// count, it covers the messages that no node has retained, or all of them if there are gaps with counts too.
     /// </summary>
     private (MessageHistory Message, Exemption? Excuse)[] ExceptUnnumberedGaps(
         ProcessHistory publisher, (MessageHistory Message, Exemption? Excuse)[] lost)
@@ -179,8 +179,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         : _exemptions.ForLoss(message, _runs, _firstReceiptOf.GetValueOrDefault(message.Publisher, Instant.Never));
 
     /// <summary>
-    /// Checks each publisher's order. A named subscription may deliver an earlier message only if it is marked, and only after a failed
-    /// attempt, a rewind or a cursor that was found late. A plain subscription waits for a missing message only for a limited time.
+    /// Checks each publisher's order. A named subscription without keys may deliver an earlier message only if it is marked, and only after
+    /// a failed attempt, a rewind or a cursor that was found late. A plain subscription waits for a missing message only for a limited
+    /// time, so a fault may reorder its messages.
     /// </summary>
     private void CheckOrder(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {

@@ -15,7 +15,7 @@ namespace HyperToken.Simulation.Claims;
 /// </summary>
 internal sealed class ClaimLog
 {
-    /// <summary>The number of authors. Keepers accept a limited number of claims from each.</summary>
+    /// <summary>The maximum number of authors. Keepers accept a limited number of claims from each.</summary>
     private const int Authors = 1_000;
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(30);
@@ -52,7 +52,7 @@ internal sealed class ClaimLog
             Array.Fill(_announcedAt[i] = new Instant[options.Peers], Instant.Never);
     }
 
-    /// <summary>The number of pending requests.</summary>
+    /// <summary>The number of pending first claims and searches. Contradicting claims do not count.</summary>
     public int PendingRequests => _states.Count(state => state is ClaimState.Making or ClaimState.Finding);
 
     /// <summary>The end of the partition during the claim phase, or zero. The broadcast phase has its own partition later.</summary>

@@ -7,8 +7,8 @@ namespace HyperToken.Simulation.Claims;
 
 /// <summary>
 /// Runs the claim phase. Random peers make claims, and then time passes, with churn. Next, some claims are contradicted: another author
-/// claims the same key. Finally, other random peers search for each claim. With a partition, a claim and its contradiction are made on
-/// opposite sides while it lasts.
+/// claims the same key. Finally, random peers search for each claim. With a partition, a claim and its contradiction are made on opposite
+/// sides while it lasts.
 /// </summary>
 internal sealed class ClaimPhase
 {
@@ -66,7 +66,9 @@ internal sealed class ClaimPhase
             _log.EndSearches();
     }
 
-    /// <summary>Schedules each command on a random honest peer, and waits for all requests to complete. Returns the chosen peers.</summary>
+    /// <summary>
+    /// Schedules each command on a random honest peer, and waits until the requests complete or time out. Returns the chosen peers.
+    /// </summary>
     private int[] RunCommands(int count, Func<int, PeerCommand> command, Func<int, int, bool>? isEligible = null)
     {
         var alive = _world.Alive.Select(peer => peer.Index).Where(peer => _world.HostileKeepers?.Contains(peer) != true).ToArray();

@@ -9,7 +9,7 @@ namespace HyperToken.Simulation.Engine;
 /// </summary>
 internal sealed class EventCalendar
 {
-    // The number of upcoming windows in the ring buffer. Frames arrive within these. Later events are mostly timers, and few.
+    // The number of upcoming windows in the ring buffer. Most frames arrive within these. Later events are mostly timers, and few.
     private const int Ring = 4096;
 
     // The last chunk of each window. It leads to the earlier ones.
@@ -61,7 +61,7 @@ internal sealed class EventCalendar
     }
 }
 
-/// <summary>A fixed number of events.</summary>
+/// <summary>A buffer of events with a fixed capacity.</summary>
 internal sealed class EventChunk
 {
     /// <summary>The capacity of the largest chunks. Their arrays are small enough to stay off the large object heap.</summary>

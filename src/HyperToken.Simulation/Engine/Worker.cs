@@ -31,7 +31,7 @@ internal sealed class Worker
     /// <summary>The time of the current event.</summary>
     public Instant Now { get; private set; }
 
-    /// <summary>The number of frames and timers processed.</summary>
+    /// <summary>The number of events and timers processed.</summary>
     public long Events { get; private set; }
 
     /// <summary>The number of broadcast frames in flight, as counted by this worker: sent by its peers minus received by them.</summary>
@@ -99,6 +99,8 @@ internal sealed class Worker
     {
         // Run the timers that are due before this event.
         RunTimers(peer, item.Time);
+
+        // An event without content only wakes the peer for its timers.
         if (item.Content is null)
             return;
 

@@ -5,7 +5,7 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Measures;
 
 /// <summary>
-/// Delivery statistics of the broadcasts. A broadcast is expected at every peer that was up from its publication to the end of the
+/// Delivery statistics of the broadcasts. A broadcast is expected at every honest peer that was up from its publication to the end of the
 /// simulation, except its origin.
 /// </summary>
 internal sealed record DeliveryStatistics

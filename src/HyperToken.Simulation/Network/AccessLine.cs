@@ -32,13 +32,15 @@ internal struct AccessLine
         var micros = MicrosOf(frame, bandwidth);
         var wait = Math.Max(0, _sendingUntil - ready.Micros);
         _sendingUntil = ready.Micros + wait + micros;
+
+        // A pack counts as small whatever its size, so that packs keep their order, as on live links.
         if (FrameCodec.LengthOf(frame) > LargeFrameBytes && frame is not BroadcastFrame { Envelope.IsPack: true })
         {
             _largeMicros = micros;
             return new Instant(_sendingUntil);
         }
 
-        // A large frame that is being transmitted is not interrupted.
+        // A small frame waits for earlier small frames, or else for at most one large frame, whose transmission cannot be interrupted.
         var start = _smallUntil > ready.Micros ? _smallUntil : ready.Micros + Math.Min(wait, _largeMicros);
         _smallUntil = start + micros;
         return new Instant(_smallUntil);

@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Network;
 /// <summary>A distribution of latencies, which may depend on the two peers.</summary>
 internal interface ILatencyDistribution
 {
-    /// <summary>The shortest latency in microseconds, at least 1,000.</summary>
+    /// <summary>A lower bound of the latency in microseconds, at least 1,000.</summary>
     long MinMicros { get; }
 
     /// <summary>Returns a latency in microseconds.</summary>
@@ -49,7 +49,7 @@ internal sealed class LogNormalDistribution : ILatencyDistribution
 
 /// <summary>
 /// The distribution for a latency matrix. Peers are assigned to random regions, and links between the same two regions vary by up to 10 %
-/// in either direction. If the matrix has a row for every peer, its values are used unchanged.
+/// in either direction. Without a <c>RegionMap</c>, each peer has its own row, and the values are used unchanged.
 /// </summary>
 internal sealed class RegionDistribution : ILatencyDistribution
 {

@@ -20,7 +20,7 @@ internal sealed class Partition
         _cutBelow = Draw.Threshold(options.Share);
     }
 
-    /// <summary>Sets the time of the partition relative to the first broadcast.</summary>
+    /// <summary>Sets the time of the partition relative to the first broadcast, or to the start of the claim phase.</summary>
     public void BeginAt(Instant firstBroadcast)
     {
         _start = firstBroadcast + _options.Start;

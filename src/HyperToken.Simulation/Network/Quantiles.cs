@@ -1,9 +1,8 @@
 namespace HyperToken.Simulation.Network;
 
 /// <summary>
-/// Quantile functions as tables of integers. They are computed only from additions, multiplications, divisions and square
-/// roots, which IEEE 754 defines exactly. Library functions such as logarithms may differ between machines, and would change
-/// the simulation.
+/// Quantile functions as tables of integers. They are computed only from additions, multiplications and divisions, which IEEE 754 defines
+/// exactly. Library functions such as logarithms may differ between machines, and would change the simulation.
 /// </summary>
 internal sealed class Quantiles
 {

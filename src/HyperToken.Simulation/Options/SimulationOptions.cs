@@ -29,7 +29,7 @@ public sealed record SimulationOptions
 
     /// <summary>
     /// How the network is built. By default, the protocol builds networks of up to <see cref="MaxPeersByProtocol"/> peers, and larger ones
-    /// start with generated routing tables (<see cref="NetworkBuild.Warm"/>).
+    /// start with generated routing tables (<see cref="NetworkBuild.Warm"/>), unless they have supernodes.
     /// </summary>
     public NetworkBuild? Build { get; init; }
 
@@ -204,9 +204,9 @@ public sealed record SimulationOptions
     public int Threads { get; init; } = Math.Min(64, Environment.ProcessorCount);
 
     /// <summary>
-    /// The maximum time to watch the network after the first broadcast. By default, it is 10 s after the last broadcast and the
-    /// last crash. The simulation ends earlier once everything is delivered and no broadcast frame is in flight. After a crash
-    /// of supernodes, it lasts at least 30 s, so that leaves can replace them.
+    /// The maximum time to watch the network after the first broadcast. By default, it is 10 s after the last broadcast and the last crash.
+    /// The simulation ends earlier once everything is delivered and no broadcast frame is in flight. After a crash of supernodes or of a
+    /// region, it waits 30 s longer, so that leaves can find new supernodes.
     /// </summary>
     public TimeSpan? Duration { get; init; }
 

@@ -117,6 +117,7 @@ public static class SimulationOptionsValidator
         }
     }
 
+    /// <summary>Checks the range of bandwidths. The comparison is negated so that it also rejects a null lower bound.</summary>
     private static void CheckBandwidth(SimulationOptions options)
     {
         if (options.MaxBandwidth is { } most && !(options.Bandwidth <= most))

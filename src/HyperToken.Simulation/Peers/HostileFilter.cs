@@ -6,8 +6,9 @@ using HyperToken.Simulation.Options;
 namespace HyperToken.Simulation.Peers;
 
 /// <summary>
-/// Makes one peer hostile by altering the frames that its honest protocol receives and sends. The protocol receives every broadcast with an
-/// empty subtree, so it forwards nothing. It still lists the message in digests, but other peers request it in vain.
+/// Makes one peer hostile by altering the frames that its honest protocol receives and sends. Unless the peer misbehaves only in lookups,
+/// the protocol receives each arriving broadcast with an empty subtree, so it forwards nothing. It still lists the message in digests, but
+/// other peers request it in vain.
 /// </summary>
 internal sealed class HostileFilter
 {

@@ -29,7 +29,9 @@ internal sealed class HostilePeers
         _closest = new Lazy<ClosestPeers>(() => new ClosestPeers(_contacts.Keys));
     }
 
-    /// <summary>Creates a peer's contact record. Addresses matter only if the hostile peers share a subnet.</summary>
+    /// <summary>
+    /// Creates a peer's contact record, and remembers it if the peer is hostile. Addresses matter only if the hostile peers share a subnet.
+    /// </summary>
     public Contact CreateContact(int peer, PeerId id)
     {
         var contact = !_conduct.HasFlag(HostileConduct.Crowd) ? new Contact(id)

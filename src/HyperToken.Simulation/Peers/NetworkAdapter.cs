@@ -34,7 +34,10 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         _links = world.TracksLinks ? new PeerLinks() : null;
     }
 
-    /// <summary>Disconnects a peer that has crashed. Its neighbours notice when it restarts, or when their keep-alive times out.</summary>
+    /// <summary>
+    /// Disconnects a peer that has crashed. Its neighbours notice when it restarts, or, if the crash is permanent, when their keep-alive
+    /// times out.
+    /// </summary>
     public void Detach(Instant now)
     {
         Contact[] links = [.. _peer?.Peer.Neighbours.Linked ?? []];
@@ -170,6 +173,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             return;
         }
 
+        // Opening a link takes 1.5 round trips.
         var openAt = now + TimeSpan.FromMicroseconds(3 * world.Links.Travel(index, receiver, _sent));
         TrackLink(contact, now);
         _links!.DialedUntil(contact.Id, openAt);
@@ -205,9 +209,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             _peer!.Handle(new LinkClosed(contact, isLost), worker.Now);
     }
 
-    /// <summary>
-    /// Notifies the other side that a link was opened. Across a partition, the link times out on this side instead.
-    /// </summary>
+    /// <summary>Notifies the other side if the link is new. Across a partition, any link times out on this side instead.</summary>
     private void NotifyOpened(Contact contact, int receiver, bool isNew, Instant now)
     {
         if (IsPartitionedFrom(receiver, now))

@@ -10,9 +10,7 @@ internal sealed class PeerDirectory
     private readonly int _mask;
 
     /// <summary>Adds all peers of a simulation.</summary>
-    /// <exception cref="InvalidOperationException">
-    /// Two ids share their first 64 bits, which cannot happen by chance in a network of this size.
-    /// </exception>
+    /// <exception cref="InvalidOperationException">Two ids share their first 64 bits, which is very unlikely by chance.</exception>
     public PeerDirectory(Contact[] contacts)
     {
         var size = 1 << (33 - int.LeadingZeroCount(contacts.Length));
@@ -33,7 +31,7 @@ internal sealed class PeerDirectory
         }
     }
 
-    /// <summary>Returns the index of a peer.</summary>
+    /// <summary>Returns the index of a peer. The id must belong to the simulation, or the search never ends.</summary>
     public int IndexOf(in PeerId id)
     {
         var prefix = id.Prefix;

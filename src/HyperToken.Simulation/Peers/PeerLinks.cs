@@ -64,7 +64,7 @@ internal sealed class LinkNotice
 
     public static readonly LinkNotice Closed = new();
 
-    /// <summary>The other side has restarted and no longer knows the link.</summary>
+    /// <summary>The other side has crashed: it has restarted without the link, or the keep-alive has timed out.</summary>
     public static readonly LinkNotice Reset = new();
 
     private LinkNotice()

@@ -63,7 +63,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// <summary>A fingerprint of all events at this peer, in order.</summary>
     public ulong Trace => _trace;
 
-    /// <summary>The number of broadcast frames sent.</summary>
+    /// <summary>The number of broadcast frames sent. A pack counts as its number of messages.</summary>
     public int PayloadsSent { get; private set; }
 
     /// <summary>The number of lookups and other tasks from the simulation that have not ended.</summary>
@@ -87,7 +87,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         ScheduleTimer(before: Instant.Zero);
     }
 
-    /// <summary>Processes an event. Returns false if the peer is down.</summary>
+    /// <summary>Processes an event. Returns false if the peer is down and the event is not a command.</summary>
     public bool TryProcess(in SimulatedEvent item)
     {
         if (MustWait(item))

@@ -100,8 +100,8 @@ internal sealed record DesignEstimate(int Peers, Topology Topology, string Conne
     ];
 
     /// <summary>
-    /// Whether the expectations apply to a simulation: it must use the original design's latencies and have no faults, except
-    /// for the loss of at most one frame in a hundred.
+    /// Whether the expectations apply to a simulation: it must use the original design's latencies and parameters, lose at most one frame
+    /// in a hundred, and have none of the faults listed here.
     /// </summary>
     public static bool Covers(SimulationOptions options) =>
         options.Latency == LatencyOptions.Default

@@ -8,7 +8,7 @@ public static class SimulationReport
 {
     /// <summary>Formats every table that has content.</summary>
     /// <param name="options">The options of the planned runs.</param>
-    /// <param name="results">One result for each finished run, in the same order. There are fewer if the batch was stopped.</param>
+    /// <param name="results">One result for each run that started, in the same order. There are fewer if the batch was stopped.</param>
     public static string Format(IReadOnlyList<SimulationOptions> options, IReadOnlyList<SimulationResult> results)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -35,7 +35,7 @@ public sealed record SimulationResult
     /// <summary>The random seed.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>The number of broadcasts made. It is lower than requested if the run was stopped.</summary>
+    /// <summary>The number of broadcasts made. It is lower than requested if the run ended early, or if no publisher was up.</summary>
     public required int Broadcasts { get; init; }
 
     /// <summary>The share of peers reached, out of those that should be. Null without broadcasts.</summary>
@@ -53,7 +53,7 @@ public sealed record SimulationResult
     /// <summary>The number of messages delivered twice to a peer without a restart in between. Anything above 0 is a defect.</summary>
     public required long DeliveredTwice { get; init; }
 
-    /// <summary>The number of payload frames received per peer, including repair. The minimum is 1.00.</summary>
+    /// <summary>The number of payload frames received per peer, including repair. With full delivery, the minimum is 1.00.</summary>
     public required double? CopiesPerPeer { get; init; }
 
     /// <summary>The number of payload frames sent per peer, including those that were lost or sent to dead peers.</summary>
@@ -158,8 +158,7 @@ public sealed record SimulationResult
     public bool IsPartial { get; init; }
 
     /// <summary>
-    /// The latency distribution in ascending order, for plots. Null if nothing was delivered. It is not part of the JSON
-    /// output.
+    /// The latency distribution in ascending order, for plots. Null or empty if nothing was delivered. It is not part of the JSON output.
     /// </summary>
     [JsonIgnore]
     public IReadOnlyList<LatencyPoint>? LatencyCdf { get; init; }

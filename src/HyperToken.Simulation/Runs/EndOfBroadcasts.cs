@@ -38,7 +38,7 @@ internal sealed class EndOfBroadcasts
 
 /// <summary>
 /// Detects when all expected deliveries are complete. After the last broadcast, the set of missing deliveries only shrinks. So the search
-/// resumes at the last missing delivery, and checks each pair of peer and broadcast only once.
+/// resumes at the last missing delivery, and never checks earlier ones again.
 /// </summary>
 internal sealed class Arrivals
 {
@@ -94,7 +94,7 @@ internal sealed class PendingSubtrees(SimulationWorld world)
 {
     private int _waiting;
 
-    /// <summary>Whether no live peer is waiting. Call this only while the workers are paused.</summary>
+    /// <summary>Whether no live, honest peer is waiting. Call this only while the workers are paused.</summary>
     public bool AreNone()
     {
         var peers = world.Peers;

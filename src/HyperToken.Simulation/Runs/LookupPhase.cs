@@ -140,18 +140,18 @@ internal sealed class LookupPhase
     private static bool FindsLeaves(SimulationWorld world) => world.Options.Topology == Topology.Hybrid;
 }
 
-/// <summary>Knows all live peers and finds the ones that are really closest to an id. Lookups are measured against it.</summary>
+/// <summary>Finds the peers of a given set that are really closest to an id. Lookups are measured against it.</summary>
 internal sealed class ClosestPeers
 {
     private readonly PeerId[] _sorted;
 
     public ClosestPeers(IEnumerable<PeerId> alive) => _sorted = [.. alive.Order()];
 
-    /// <summary>Returns the live peers closest to an id, closest first, except <paramref name="except"/>.</summary>
+    /// <summary>Returns the peers closest to an id, closest first, except <paramref name="except"/>.</summary>
     public PeerId[] Of(PeerId target, int count, PeerId except)
     {
-        // All ids in a branch of the binary tree are closer to each other than to any id outside. Descend towards the target as
-        // long as the branch has enough peers.
+        // All ids in a branch of the binary tree are closer to each other than to any id outside. Descend towards the target as long as the
+        // branch has enough peers, plus one because it may contain the excluded peer.
         int first = 0, last = _sorted.Length;
         for (var bit = PeerId.Bits - 1; bit >= 0; bit--)
         {

@@ -227,8 +227,8 @@ internal sealed class SimulationRun
     }
 
     /// <summary>
-    /// Returns a random peer that is up at a time. It prefers peers that have had time to join after their return. If all peers
-    /// are down, the broadcast is skipped.
+    /// Returns a random peer that is up at a time. It prefers peers that have had time to join after their return. If all peers are down,
+    /// the broadcast is skipped.
     /// </summary>
     private int? OriginAt(int[] origins, Instant start, Instant at) =>
         OriginAt(origins, index => _churn?.IsUp(index, start, at, TimeToJoin) != false)

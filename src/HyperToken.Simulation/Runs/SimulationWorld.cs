@@ -115,6 +115,7 @@ internal sealed class SimulationWorld
     /// </summary>
     public Func<SimulationOptions, SimulationWorld> Copier()
     {
+        // The batch is reachable through this delegate. It is listed as its own replacement, so that the copies share it.
         var batch = Loop.ConcurrentRuns.Target!;
         var graph = new GraphCopy(this, replaced: PartsOf(Options, Settings, Links, _payload));
         return options =>

@@ -90,8 +90,8 @@ public sealed class ExpectationCheck
 internal static class PooledLatency
 {
     /// <summary>
-    /// Returns the latency that the given share of all deliveries did not exceed, in milliseconds. Null if a run has no
-    /// deliveries.
+    /// Returns the latency that the given share of all deliveries did not exceed, in milliseconds. Each run has the same weight. Null if a
+    /// run has no deliveries.
     /// </summary>
     public static double? Percentile(IReadOnlyCollection<SimulationResult> results, double share)
     {

@@ -17,7 +17,7 @@ public sealed class Expectations
     /// <summary>The comparison with another case (the runs that share a name in the scenario), or null.</summary>
     public Comparison? Comparison { get; }
 
-    /// <summary>Returns a description of each limit that a result exceeds, in order.</summary>
+    /// <summary>Returns a description of each limit that a result violates, in order.</summary>
     public IEnumerable<string> BrokenBy(SimulationResult result) => Limits.Select(limit => limit.BrokenBy(result)).OfType<string>();
 
     /// <summary>Combines two sets of expectations. Where both set a limit or a comparison, this one wins.</summary>
@@ -39,8 +39,7 @@ public sealed record Limit(ResultFigure Figure, LimitKind Kind, double Bound)
     private const double Noise = 1e-12;
 
     /// <summary>
-    /// Describes how a result exceeds the limit, such as <c>copiesPerPeer is 1.2, at most 1.005 allowed</c>. Returns null if it
-    /// does not.
+    /// Describes how a result violates the limit, such as <c>copiesPerPeer is 1.2, at most 1.005 allowed</c>. Returns null if it does not.
     /// </summary>
     public string? BrokenBy(SimulationResult result)
     {

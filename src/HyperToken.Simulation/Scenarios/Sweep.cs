@@ -8,7 +8,10 @@ public static class Sweep
     /// <summary>Settings that every result reports, whether or not they differ between runs.</summary>
     private static readonly HashSet<string> AlwaysNamed = ["topology", "plan", "build", "peers", "seed"];
 
-    /// <summary>Returns the names of all settings in which runs with the same <see cref="PlannedRun.Case"/> differ.</summary>
+    /// <summary>
+    /// Returns the names of all settings in which runs with the same <see cref="PlannedRun.Case"/> differ, except those that every result
+    /// reports anyway.
+    /// </summary>
     public static IReadOnlyList<string> Of(IReadOnlyList<PlannedRun> runs) =>
     [
         .. SimulationSettings.All

@@ -93,8 +93,8 @@ internal static class DeliveryInvariants
 }
 
 /// <summary>
-/// Checks broadcasts after repair has had time to work. Every peer that was up since a broadcast was published must have it.
-/// There are two exceptions: no live peer has the message any more, or a partition lasted longer than messages are kept.
+/// Checks broadcasts after repair has had time to work. Every peer that was up since a broadcast was published must have it. There are two
+/// exceptions: no live peer has the message any more, or a partition healed too late to repair the message before it expired.
 /// </summary>
 internal static class RepairInvariants
 {

@@ -95,7 +95,8 @@ internal sealed class PayloadLedger : IPayloadObserver
         _contents.GetOrAdd((frame.Header.Id, frame.Envelope.Count), static (_, envelope) => Read(envelope.OpenAll()), frame.Envelope);
 
     /// <summary>
-    /// Records an arrival, and returns whether the peer must now deliver. A large message is due with the last of its chunks.
+    /// Records an arrival, and returns whether the peer must now deliver. A large message is due once all its data chunks have arrived.
+    /// Parity chunks may complete it earlier, but that is not required.
     /// </summary>
     private bool Completes(int peer, Content content)
     {

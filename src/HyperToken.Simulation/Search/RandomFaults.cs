@@ -37,6 +37,8 @@ internal sealed class RandomFaults
         var node = _dice.OneOf([.. _service.Nodes]);
         var some = _dice.Chance(60) ? [node] : _service.Nodes.FindAll(each => each == node || _dice.Chance(60));
         var (names, length) = (string.Join('+', some), _dice.UpTo(_dice.OneOf(2, 15, 15, 60, 200)));
+
+        // The first fault is listed twice, which doubles its probability.
         var (name, begin) = _dice.OneOf<(string, Action)>(
             ($"{names} stopped", () => some.ForEach(each => Stop(each, length))),
             ($"{names} stopped", () => some.ForEach(each => Stop(each, length))),
@@ -76,7 +78,7 @@ internal sealed class RandomFaults
             _service.After((index * turn) + (ShutdownTimeout / 2), () => Stop(node, TimeSpan.Zero));
     }
 
-    /// <summary>Kills a node while its last messages are still in flight to the disk and to other nodes.</summary>
+    /// <summary>Kills a node while its last messages may still be in flight to the disk and to other nodes.</summary>
     private void Kill(ServiceNode node, TimeSpan length)
     {
         for (var burst = _dice.OneOf(0, 0, 3); burst > 0; burst--)
@@ -121,7 +123,9 @@ internal sealed class RandomFaults
         process.Do(() => Stop(process.Node, _dice.UpTo(15)));
     }
 
-    /// <summary>Restarts the node after a delay, unless another fault restarts it first.</summary>
+    /// <summary>
+    /// After a delay, kills the process if it still runs, and restarts the node. Does nothing if another fault restarts it first.
+    /// </summary>
     private void RestartAfter(ServiceNode node, TimeSpan delay)
     {
         var process = node.Process;

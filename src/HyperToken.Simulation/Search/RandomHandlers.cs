@@ -40,6 +40,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
         {
             Rules = keys == 0 && dice.Chance(50) ? null : rules,
             KeyOf = keys == 0 ? null : message => (int)(message.Number % (ulong)keys),
+            // An old release cannot read one topic message in every _unreadableEvery. The remainder 3 is arbitrary.
             CanRead = (message, process) =>
                 AreFixed || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !RunsOldRelease(process),
             React = React,
@@ -48,7 +49,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
 
     /// <summary>
     /// Retries parked messages or rewinds each subscription at random intervals, sometimes through a node that does not run the
-    /// subscription.
+    /// subscription. The operator does nothing if the failure rate is 0.
     /// </summary>
     public void ScheduleOperatorActions() => service.After(dice.UpTo(40), () =>
     {

@@ -52,7 +52,7 @@ internal sealed class RandomLoad(ulong seed)
         static TimeSpan Earlier(TimeSpan time) => TimeSpan.FromMilliseconds((long)time.TotalMilliseconds / 30);
     }
 
-    /// <summary>Makes one or two messages too long for a pack. Most of these are cut into chunks.</summary>
+    /// <summary>Makes one or two messages large. Most of these are cut into chunks.</summary>
     private SimulationOptions WithLarge(SimulationOptions scenario)
     {
         // Parity chunks are added from 50 chunks on. Messages of that size are cheap to simulate only in the trees of a small network.

@@ -87,8 +87,7 @@ internal static class RandomScenario
             Regions = !isMesh && Chance(35) ? Between(2, latency is RegionLatency ? 5 : 12) : null,
         };
 
-        // The crash window applies only to crashes after the first broadcast. Options with a window but no such crashes would be
-        // rejected.
+        // The crash window applies only to crashes after the first broadcast. The validator would reject it together with CrashBefore.
         return scenario is { Crash: > 0, CrashBefore: false }
             ? scenario
             : scenario with { CrashWindow = new SimulationOptions().CrashWindow };

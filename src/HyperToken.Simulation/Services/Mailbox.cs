@@ -30,6 +30,8 @@ internal sealed class Mailbox(INodeComponent component)
         if (_readAt <= now)
         {
             _readAt = Instant.Never;
+
+            // Signals that are posted during this loop wait for the next call.
             for (var count = _signals.Count; count > 0; count--)
                 component.Handle(_signals.Dequeue(), now);
         }

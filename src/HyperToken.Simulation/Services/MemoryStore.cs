@@ -22,7 +22,9 @@ internal sealed class MemoryStore : ILogStore
 
     public long Bytes => _streams.Values.SelectMany(stream => stream.Entries.From(0)).Sum(entry => (long)entry.Bytes.Length);
 
-    /// <summary>Records that a new process has opened the file.</summary>
+    /// <summary>
+    /// Records that a new process has opened the file. Group cursors, whose names begin with a line break, do not count as its own.
+    /// </summary>
     public void Open() => _hadCursors = _cursors.Keys.Any(key => !key.Name.StartsWith('\n'));
 
     /// <summary>Returns a backup of the file.</summary>

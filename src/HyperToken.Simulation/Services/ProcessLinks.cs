@@ -78,6 +78,7 @@ internal sealed class ProcessLinks(Service service, SimulatedProcess process)
 
     private void CloseIfBroken(SimulatedProcess other)
     {
+        // The link may have recovered since this timer was set. If it has broken again, a later timer is responsible.
         if (!_brokenSince.TryGetValue(other, out var since) || service.Now - since < service.LinkTimeout)
             return;
 

@@ -164,7 +164,9 @@ internal sealed class SimulatedProcess : IPeerOutput
         Parts.OnBroadcast(body);
     }
 
-    /// <summary>Joins through the first few nodes whenever one of them has no link, as discovery does.</summary>
+    /// <summary>
+    /// Joins through the first few nodes at the start, and whenever a missing link to one of them can be opened, as discovery does.
+    /// </summary>
     private void KeepJoined() => Do(() =>
     {
         var others = _service.Nodes.Where(node => node != Node && node.IsRunning).Take(5).Select(node => node.Process).ToArray();
@@ -176,6 +178,7 @@ internal sealed class SimulatedProcess : IPeerOutput
 
     private void OnTick(Instant due)
     {
+        // Timers cannot be cancelled, so ignore one that has been superseded.
         if (_armed != due)
             return;
 

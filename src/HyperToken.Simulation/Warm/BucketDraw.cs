@@ -31,7 +31,7 @@ internal ref struct BucketDraw
 
     public readonly ReadOnlySpan<int> Chosen => _chosen.AsSpan(0, _count);
 
-    /// <summary>Adds a peer unless it is present.</summary>
+    /// <summary>Adds a peer unless it is present or the bucket is full.</summary>
     public void TryAdd(int peer, ulong prefix)
     {
         if (IsFull || Chosen.Contains(peer))
@@ -48,7 +48,7 @@ internal ref struct BucketDraw
             TryAdd(peer, prefix);
     }
 
-    /// <summary>Fills the remaining places with the peers of a <see cref="Branch"/> that joined first.</summary>
+    /// <summary>Fills the rest of the bucket with the peers of a <see cref="Branch"/> that joined first.</summary>
     public void AddEarliest(Generation all, Branch branch)
     {
         if (branch.Count <= _chosen.Length - _count)
@@ -59,7 +59,7 @@ internal ref struct BucketDraw
             return;
         }
 
-        // The k earliest peers are always enough to fill up the places.
+        // The k earliest peers are always enough to fill the bucket.
         var earliest = new PriorityQueue<int, int>();
         for (var place = branch.First; place < branch.First + branch.Count; place++)
         {

@@ -7,7 +7,7 @@ namespace HyperToken.Simulation.Warm;
 /// <summary>
 /// Generates routing tables that look as if all peers had joined and run two maintenance rounds. A joining peer looks up points all over
 /// the id space, so it learns about existing peers evenly over the id range of a bucket. It also adopts some contacts from other peers'
-/// tables. Peers that join later fill the remaining places. Near buckets contain all existing peers.
+/// tables. The earliest of the other peers fill the rest of the bucket. Near buckets contain all existing peers.
 /// </summary>
 internal sealed class WarmTables
 {

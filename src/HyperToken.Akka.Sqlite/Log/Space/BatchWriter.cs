@@ -84,7 +84,10 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         WriteInParts(second, now);
     }
 
-    /// <summary>Frees space and commits a batch. Returns false if the batch has to be split.</summary>
+    /// <summary>
+    /// Frees space and commits a batch, or drops it with a warning if it is one entry that is known to be too large. Returns false if the
+    /// batch has to be split.
+    /// </summary>
     private bool TryCommit(LogBatch batch, long bytes, bool canSplit, Instant now)
     {
         space.RewindWal();

@@ -5,7 +5,8 @@ namespace HyperToken.Sqlite;
 
 /// <summary>
 /// Reserves the space that a log needs to keep working on a full disk. Even a deletion needs space in the -wal file, and only a checkpoint
-/// frees that space. So the main file is preallocated before a commit grows it, and the -wal file keeps a quarter of the total.
+/// frees that space. So the main file is preallocated before a commit grows it, and the -wal file keeps a quarter of the total, within a
+/// lower and an upper limit.
 /// </summary>
 internal sealed class DiskSpace
 {
@@ -91,6 +92,7 @@ internal sealed class DiskSpace
         return true;
     }
 
+    /// <summary>The space to reserve for the -wal file. A third of the main file is a quarter of the total.</summary>
     private long WalShareOf(long fileBytes) => Math.Clamp(fileBytes / 3 / WalStepBytes * WalStepBytes, MinWalBytes, _maxWalBytes);
 
     private bool TryReserveWal(long fileBytes)

@@ -19,12 +19,12 @@ internal static class WalRescue
     /// </summary>
     public static bool TryBegin(string path)
     {
-        // If space was freed in the meantime, closing the file has completed the checkpoint.
+        // If space was freed in the meantime, closing the connection has checkpointed and deleted the -wal file, so no rescue is needed.
         var walPath = $"{path}-wal";
         if (!File.Exists(walPath))
             return true;
 
-        // SQLite rebuilds this index, and deleting it frees 32 KiB of working space.
+        // SQLite rebuilds the -shm file, and deleting it frees 32 KiB of working space.
         File.Delete($"{path}-shm");
         int pageBytes;
         using (var wal = FileSpace.Open(walPath))
@@ -90,6 +90,8 @@ internal static class WalRescue
     {
         // This makes the new name durable before the frames change.
         frames.Flush(flushToDisk: true);
+
+        // Page number 0 marks a frame that an interrupted rescue has cleared.
         var (latest, seen) = (new List<(long, uint)>(), new HashSet<uint> { 0 });
         for (var position = frames.Length - frameBytes; position >= WalFormat.HeaderBytes; position -= frameBytes)
         {

@@ -81,6 +81,9 @@ internal sealed partial class CellNumbers
 
     private bool IsThousandsSeparator(char mark) => !_decimalMarks.Contains(mark) && _decimalMarks.Contains(OtherThan(mark));
 
+    /// <summary>
+    /// Records the decimal mark that a number implies. A repeated mark separates thousands, which implies the other mark.
+    /// </summary>
     private void DetectDecimalMark(string number, int line)
     {
         var last = number.AsSpan().LastIndexOfAny('.', ',');

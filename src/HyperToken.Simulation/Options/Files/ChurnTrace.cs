@@ -53,6 +53,7 @@ internal sealed record ChurnTrace
     /// <summary>Returns a peer's absences in order.</summary>
     public IEnumerable<Absence> AbsencesOf(int peer)
     {
+        // The key sorts before all absences of the peer and matches none, so the search always returns a complement.
         var first = ~_absences.BinarySearch(new Absence(Line: 0, peer, TimeSpan.MinValue, TimeSpan.MinValue), Absence.Order);
         return _absences.Skip(first).TakeWhile(each => each.Peer == peer);
     }

@@ -66,7 +66,7 @@ internal sealed class CsvTable
 
     private static string[]? CellsOf(string line, char separator)
     {
-        // The parser is slow, and only needed for quotes around a separator or another quote.
+        // TextFieldParser is slow, and only needed for quotes around a separator or another quote.
         var cells = line.Split(separator, StringSplitOptions.TrimEntries);
         for (var column = 0; column < cells.Length; column++)
         {

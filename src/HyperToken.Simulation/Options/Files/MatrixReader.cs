@@ -99,6 +99,7 @@ internal sealed class MatrixReader
         return _file.Error($"begins line {row.Line} with '{row[0]}', which is not a name in its first row{hint}");
     }
 
+    /// <summary>Converts a round trip in ms to a one-way latency in µs.</summary>
     private int MicrosIn(string cell, int line) => MatrixLayout.IsBlank(cell) ? Blank
         : _numbers.ReadTime(cell, MatrixLayout.Unit) is >= 0 and <= MatrixLayout.LongestMs and var roundTrip
             ? Math.Max(ShortestMicros, (int)(roundTrip * 500))

@@ -54,7 +54,7 @@ internal sealed class SettingFactory(SettingGroup group)
         Func<SimulationOptions, long?, SimulationOptions> set)
         => OptionalWhole(name, "N", description, range, (ByDefault, defaultDescription), get, set);
 
-    /// <summary>Creates the setting for the random seed, which is any 64-bit number. Several seeds make several runs.</summary>
+    /// <summary>Creates the setting for the random seed, which is any 64-bit number.</summary>
     public SimulationSetting Seed(string name, string description) => new(
         name,
         (options, text) =>

@@ -103,7 +103,7 @@ public enum SettingKind
     Flag = 2,
 }
 
-/// <summary>A group of settings. The help text shows the groups in this order.</summary>
+/// <summary>A group of settings. The help text shows the groups in the order of <c>SimulationSettings.All</c>.</summary>
 public enum SettingGroup
 {
     /// <summary>The peers and their organisation.</summary>

@@ -26,7 +26,7 @@ internal sealed record PlotAxis(string Title, double Min, double Max)
     /// <summary>Creates an axis from 0 to slightly above the largest value.</summary>
     public static PlotAxis FromZero(string title, IReadOnlyCollection<double> values) => new(title, 0, Math.Max(1, values.Max() * 1.08));
 
-    /// <summary>Creates an axis for some values, with a margin for the outermost markers.</summary>
+    /// <summary>Creates an axis for some values, with a margin for the outermost markers. A wide range makes it logarithmic.</summary>
     public static PlotAxis Around(string title, IReadOnlyCollection<double> values)
     {
         if (values.Min() > 0 && values.Max() / values.Min() > 30)

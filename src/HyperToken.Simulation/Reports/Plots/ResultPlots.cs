@@ -144,7 +144,10 @@ public static class ResultPlots
         return before.Share + ((after.Share - before.Share) * (time - before.Milliseconds) / (after.Milliseconds - before.Milliseconds));
     }
 
-    /// <summary>Creates an axis that ends at 100 %, where the differences are. A margin keeps points at 100 fully visible.</summary>
+    /// <summary>
+    /// Creates an axis from just below the lowest value to 100 %, or from 0 if that value is low. A margin keeps points at 100 fully
+    /// visible.
+    /// </summary>
     private static PlotAxis PercentAxis(double least)
     {
         var shown = Math.Max(0.1, (100 - least) * 1.25);

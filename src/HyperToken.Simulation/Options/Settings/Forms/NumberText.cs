@@ -16,13 +16,13 @@ internal static class NumberText
     public static long? ReadWhole(string text) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value : null;
 
-    /// <summary>Parses a time with an optional unit. Returns null if it is invalid or too long to represent.</summary>
+    /// <summary>Parses a time with an optional unit. Returns null if it is invalid or beyond <c>NumberRange.Seconds</c>.</summary>
     public static TimeSpan? ReadSeconds(string text) =>
         (Read(text) ?? Units.ParseDuration(text)?.TotalSeconds) is { } seconds && Math.Abs(seconds) <= NumberRange.Seconds.Max
             ? TimeSpan.FromSeconds(seconds)
             : null;
 
-    /// <summary>Parses a time with an optional unit. Returns null if it is invalid or too long to represent.</summary>
+    /// <summary>Parses a time with an optional unit. Returns null if it is invalid or beyond <c>NumberRange.Seconds</c>.</summary>
     public static TimeSpan? ReadMilliseconds(string text) =>
         (Read(text) ?? Units.ParseDuration(text)?.TotalMilliseconds) is { } milliseconds
         && Math.Abs(milliseconds) <= NumberRange.Seconds.Max * 1000
