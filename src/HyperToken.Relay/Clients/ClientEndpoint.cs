@@ -203,9 +203,11 @@ internal sealed class ClientEndpoint
         _relay.Tell(new RelayActor.Disconnected(connection, end, CloseContent.Of(socket)), ActorRefs.NoSender);
 
         // Give the client time to read the last frames. A relay that has stopped sends nothing more.
-        if (end == ReadEnd.Lost
-            || await Task.WhenAny(connection.Ended, Task.Delay(FinalSendTimeout, _memory.Stopped)).ConfigureAwait(false)
-                != connection.Ended)
+        if (end != ReadEnd.Lost)
+            await connection.Ended.WaitAsync(FinalSendTimeout, _memory.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A relay stops right after its last connection has ended, so the stop may have ended the wait although everything was sent.
+        if (end == ReadEnd.Lost || !connection.Ended.IsCompleted)
             connection.Abort();
         else if (end == ReadEnd.ProtocolError)
             await context.Features.GetRequiredFeature<ClientStream>().DrainAsync(DrainTimeout).ConfigureAwait(false);
