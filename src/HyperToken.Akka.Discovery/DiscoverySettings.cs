@@ -71,7 +71,10 @@ internal sealed record DiscoverySettings
 
     /// <summary>Parses an endpoint. Rejects an address without a port, which .NET would parse as port 0 (any port).</summary>
     private static IPEndPoint? ReadEndpoint(string text) =>
-        !IPAddress.TryParse(text, out _) && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint) ? endpoint : null;
+        (text.Contains("]:", StringComparison.Ordinal) || !IPAddress.TryParse(text, out _))
+        && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint)
+            ? endpoint
+            : null;
 
     /// <summary>Reads an optional value. Returns null if the setting is empty.</summary>
     private static TValue? Read<TValue>(SettingsReader section, string name, string allowed, Func<string, TValue?> read)

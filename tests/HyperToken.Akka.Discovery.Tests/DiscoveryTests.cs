@@ -132,6 +132,10 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
                 ServiceDirectory.For(network.Start($"akka.discovery.hypertoken.{setting}"))).Message);
 
     [Fact]
+    public void The_peer_should_accept_an_IPv6_endpoint() =>
+        Assert.Equal("[::1]:4100", $"{DiscoverySettings.Of(network.Start("akka.discovery.hypertoken.peer.listen = \"[::1]:4100\"")).Listen}");
+
+    [Fact]
     public void An_instance_that_others_could_not_reach_should_be_refused()
     {
         var directory = ServiceDirectory.For(network.Start());

@@ -42,6 +42,7 @@ public sealed class RoutingTable : IBucketsByDepth
     {
         _snapshot = snapshot;
         _restoredAt = now;
+        _isPartial = snapshot.IsPartial;
         Count = snapshot.Count;
     }
 

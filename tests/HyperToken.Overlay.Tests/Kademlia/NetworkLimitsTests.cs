@@ -96,6 +96,16 @@ public sealed class NetworkLimitsTests
         Assert.False(_table.Snapshot().IsPartial);
     }
 
+    [Fact]
+    public void A_restored_table_should_remember_that_it_has_rejected_contacts()
+    {
+        See(index => $"ws://203.0.113.{index % 256}");
+        var restored = new RoutingTable(_table.Snapshot(), new KademliaSettings(), Instant.Zero);
+
+        Assert.Equal(SeenOutcome.Added, restored.Seen(new Contact(Ids.Of(2_000), "ws://198.51.100.1"), Instant.Zero));
+        Assert.False(restored.Snapshot().IsComplete);
+    }
+
     private List<SeenOutcome> See(Func<int, string> address) =>
         [.. Enumerable.Range(1, 1_000).Select(index => _table.Seen(new Contact(Ids.Of(index), address(index)), Instant.Zero))];
 }
