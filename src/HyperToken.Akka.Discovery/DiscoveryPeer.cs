@@ -63,7 +63,7 @@ internal sealed class DiscoveryPeer
                 await _extension.StartPeerAsync(
                     new PeerOptions { Keys = keys, Address = address, Settings = _extension.Settings.WithoutLogFile })
                         .ConfigureAwait(false);
-            peer.IsPrivate = true;
+            peer.IsAuxiliary = true;
             listener?.Serve(peer);
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions
             {

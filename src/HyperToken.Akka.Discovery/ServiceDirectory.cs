@@ -105,8 +105,8 @@ public sealed class ServiceDirectory : IExtension
 
             if (deadline.IsCancellationRequested)
                 throw new TimeoutException(
-                    $"No peer has answered within {timeout.TotalSeconds:0.#} s when asked who offers {service.ServiceName}. {_peer.Obstacle}"
-                        .TrimEnd());
+                    $"No peer has answered within {timeout.TotalSeconds:0.#} s when asked who offers {service.ServiceName}."
+                    + $" {_peer.Obstacle}".TrimEnd());
 
             // No request got a response, for example because the peer has no contacts yet, so retry.
             await Task.Delay(RetryDelay, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -223,7 +223,7 @@ public sealed class HyperTokenExtension : IExtension
     /// <exception cref="InvalidOperationException">Several such peers are running.</exception>
     internal HyperTokenPeer? FindPeer()
     {
-        var reachable = Peers.Owners.OfType<HyperTokenPeer>().Where(peer => peer is { Keys: not null, IsPrivate: false }).ToArray();
+        var reachable = Peers.Owners.OfType<HyperTokenPeer>().Where(peer => peer is { Keys: not null, IsAuxiliary: false }).ToArray();
         return reachable.Length < 2 ? reachable.FirstOrDefault()
             : throw new InvalidOperationException(
                 $"{System.Name} runs {reachable.Length} peers, so the web application has to name the one it serves: "

@@ -80,7 +80,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal string? WhyAlone { get; set; }
 
     /// <summary>Whether <see cref="HyperTokenExtension.FindPeer"/> skips the peer, because a library started it for its own use.</summary>
-    internal bool IsPrivate { get; set; }
+    internal bool IsAuxiliary { get; set; }
 
     /// <summary>Whether a graceful shutdown was requested, so that the peer's stop is not a crash.</summary>
     internal bool IsLeaveRequested => _shutdown.IsRequested;

@@ -30,20 +30,20 @@ internal sealed class LimitLog
     public void WarnOfDuplicateKey(string message) => WarnOf(nameof(WarnOfDuplicateKey), message);
 
     /// <summary>Logs a warning that is not about a limit, at most once a minute for each kind of warning.</summary>
-    /// <param name="topic">The key under which the warning is rate-limited.</param>
+    /// <param name="kind">The key under which the warning is rate-limited.</param>
     /// <param name="message">The warning.</param>
-    public void WarnOf(string topic, string message)
+    public void WarnOf(string kind, string message)
     {
-        if (IsDue(topic))
+        if (IsDue(kind))
             _log.Warning("{Message}", message);
     }
 
-    private bool IsDue(string topic)
+    private bool IsDue(string kind)
     {
         var now = _time.GetTimestamp();
-        return _lastWarnedAt.TryAdd(topic, now)
-            || (_lastWarnedAt.TryGetValue(topic, out var last)
+        return _lastWarnedAt.TryAdd(kind, now)
+            || (_lastWarnedAt.TryGetValue(kind, out var last)
                 && _time.GetElapsedTime(last, now) >= WarningInterval
-                && _lastWarnedAt.TryUpdate(topic, now, last));
+                && _lastWarnedAt.TryUpdate(kind, now, last));
     }
 }

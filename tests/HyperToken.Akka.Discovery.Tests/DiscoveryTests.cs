@@ -133,7 +133,8 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
 
     [Fact]
     public void The_peer_should_accept_an_IPv6_endpoint() =>
-        Assert.Equal("[::1]:4100", $"{DiscoverySettings.Of(network.Start("akka.discovery.hypertoken.peer.listen = \"[::1]:4100\"")).Listen}");
+        Assert.Equal(
+            "[::1]:4100", $"{DiscoverySettings.Of(network.Start("akka.discovery.hypertoken.peer.listen = \"[::1]:4100\"")).Listen}");
 
     [Fact]
     public void An_instance_that_others_could_not_reach_should_be_refused()

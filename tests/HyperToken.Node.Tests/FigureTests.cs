@@ -79,7 +79,7 @@ public sealed class FigureTests
     {
         var broadcast = new TrackedBroadcast(expected);
         for (var i = 0; i < delivered; i++)
-            broadcast.DeliveredTo(i);
+            broadcast.RecordDelivery(i);
 
         for (var i = 0; i < copies; i++)
         {

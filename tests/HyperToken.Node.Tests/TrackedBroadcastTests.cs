@@ -40,10 +40,10 @@ public sealed class TrackedBroadcastTests
     {
         var broadcast = new TrackedBroadcast(peers: 3);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
-        broadcast.DeliveredTo(1);
+        broadcast.RecordDelivery(1);
         Assert.False(broadcast.AllDelivered.IsCompleted);
 
-        broadcast.DeliveredTo(2);
+        broadcast.RecordDelivery(2);
 
         Assert.True(broadcast.AllDelivered.IsCompleted);
         Assert.Equal(2, broadcast.Delivered);
@@ -53,8 +53,8 @@ public sealed class TrackedBroadcastTests
     public void AllDelivered_should_complete_even_if_deliveries_precede_the_return_of_the_publish_call()
     {
         var broadcast = new TrackedBroadcast(peers: 3);
-        broadcast.DeliveredTo(1);
-        broadcast.DeliveredTo(2);
+        broadcast.RecordDelivery(1);
+        broadcast.RecordDelivery(2);
         Assert.False(broadcast.AllDelivered.IsCompleted);
 
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
@@ -68,9 +68,9 @@ public sealed class TrackedBroadcastTests
         var broadcast = new TrackedBroadcast(peers: 3);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
-        Assert.False(broadcast.DeliveredTo(1));
-        Assert.True(broadcast.DeliveredTo(1));
-        Assert.False(broadcast.DeliveredTo(3));
+        Assert.False(broadcast.RecordDelivery(1));
+        Assert.True(broadcast.RecordDelivery(1));
+        Assert.False(broadcast.RecordDelivery(3));
 
         Assert.Equal(1, broadcast.Delivered);
         Assert.False(broadcast.AllDelivered.IsCompleted);
@@ -80,13 +80,13 @@ public sealed class TrackedBroadcastTests
     public void Deliveries_to_the_publisher_and_to_late_joiners_should_not_count()
     {
         var broadcast = new TrackedBroadcast(peers: 5);
-        broadcast.DeliveredTo(4);
+        broadcast.RecordDelivery(4);
         broadcast.Exclude(publisher: 0, peers: 3);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
-        Assert.False(broadcast.DeliveredTo(1));
-        Assert.False(broadcast.DeliveredTo(3));
-        Assert.True(broadcast.DeliveredTo(0));
+        Assert.False(broadcast.RecordDelivery(1));
+        Assert.False(broadcast.RecordDelivery(3));
+        Assert.True(broadcast.RecordDelivery(0));
 
         Assert.Equal((1, 2), (broadcast.Delivered, broadcast.Expected));
         Assert.False(broadcast.AllDelivered.IsCompleted);
@@ -98,8 +98,8 @@ public sealed class TrackedBroadcastTests
         var broadcast = new TrackedBroadcast(peers: 5);
         broadcast.OnKilled([1]);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 4);
-        broadcast.DeliveredTo(2);
-        broadcast.DeliveredTo(3);
+        broadcast.RecordDelivery(2);
+        broadcast.RecordDelivery(3);
         broadcast.OnKilled([1, 2]);
         Assert.False(broadcast.AllDelivered.IsCompleted);
 
@@ -108,7 +108,7 @@ public sealed class TrackedBroadcastTests
         Assert.True(broadcast.AllDelivered.IsCompleted);
         Assert.Equal((2, 2), (broadcast.Delivered, broadcast.Expected));
         Assert.Equal(2, broadcast.LatenciesMs().Length);
-        Assert.False(broadcast.DeliveredTo(4));
+        Assert.False(broadcast.RecordDelivery(4));
     }
 
     [Fact]
@@ -116,8 +116,8 @@ public sealed class TrackedBroadcastTests
     {
         var broadcast = new TrackedBroadcast(peers: 4);
         var since = Stopwatch.GetTimestamp() - Stopwatch.Frequency;
-        broadcast.DeliveredTo(3);
-        broadcast.DeliveredTo(1);
+        broadcast.RecordDelivery(3);
+        broadcast.RecordDelivery(1);
         broadcast.OnPublished(since, expected: 3);
 
         var latencies = broadcast.LatenciesMs();
@@ -136,7 +136,7 @@ public sealed class TrackedBroadcastTests
         {
             broadcast.OnSent();
             broadcast.OnSent();
-            broadcast.DeliveredTo(peer);
+            broadcast.RecordDelivery(peer);
             broadcast.OnReceived();
             broadcast.OnReceived();
             return ValueTask.CompletedTask;

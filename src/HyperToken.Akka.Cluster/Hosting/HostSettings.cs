@@ -27,7 +27,7 @@ internal sealed class HostSettings
         Role = options.Role ?? TextOf(section?.GetSection(nameof(Role)));
         Address = options.Address ?? TextOf(section?.GetSection(nameof(Address)));
         if (section is not null)
-            ReadSection(section, KnownSettings(), Root, ignoredKeys: [nameof(Role), nameof(Address)]);
+            ReadSection(section, KnownSettings(), Root, keysReadElsewhere: [nameof(Role), nameof(Address)]);
 
         SetOption("network-secret", nameof(options.NetworkSecret), options.NetworkSecret);
         SetOption("link.cluster-port", nameof(options.ClusterPort), options.ClusterPort);
@@ -131,23 +131,24 @@ internal sealed class HostSettings
         return text.All(char.IsAsciiLetter) && !defaultValue.Any(char.IsAsciiLetterUpper) ? text.ToLowerInvariant() : text;
     }
 
-    private void ReadSection(IConfigurationSection section, Dictionary<string, HoconValue> known, string path, string[] ignoredKeys)
+    private void ReadSection(IConfigurationSection section, Dictionary<string, HoconValue> known, string path, string[] keysReadElsewhere)
     {
         if (!string.IsNullOrEmpty(section.Value))
             throw new HyperTokenConfigurationException(section.Path, "one value", $"a section with {Names()}");
 
-        foreach (var child in section.GetChildren().Where(child => !ignoredKeys.Contains(child.Key, StringComparer.OrdinalIgnoreCase)))
+        foreach (var child in section.GetChildren().Where(child =>
+            !keysReadElsewhere.Contains(child.Key, StringComparer.OrdinalIgnoreCase)))
         {
             var name = known.Keys.FirstOrDefault(name => IsSame(child.Key, name))
                 ?? throw new HyperTokenConfigurationException(
-                    child.Path, "no setting", string.Join(", ", SuggestionsFor(child.Key).DefaultIfEmpty(Names())));
+                    child.Path, "not a setting", string.Join(", ", SuggestionsFor(child.Key).DefaultIfEmpty(Names())));
             if (known[name].GetObject() is { } inner)
-                ReadSection(child, inner.Items, $"{path}.{name}", ignoredKeys: []);
+                ReadSection(child, inner.Items, $"{path}.{name}", keysReadElsewhere: []);
             else if (ValueOf(child, name, known[name]) is { } value && !_settings.TryAdd($"{path}.{name}", (child.Path, value)))
                 throw new HyperTokenConfigurationException(child.Path, $"the same as {_settings[$"{path}.{name}"].Source}", "one spelling");
         }
 
-        string Names() => string.Join(", ", known.Keys.Select(PascalCase).Concat(ignoredKeys).Order(StringComparer.Ordinal));
+        string Names() => string.Join(", ", known.Keys.Select(PascalCase).Concat(keysReadElsewhere).Order(StringComparer.Ordinal));
 
         // Suggests the right path for a setting that was written one level too high.
         IEnumerable<string> SuggestionsFor(string written) =>

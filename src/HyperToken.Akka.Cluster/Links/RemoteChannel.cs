@@ -21,7 +21,7 @@ internal sealed class RemoteChannel : IByteChannel
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
     private readonly Pipe _in;
     private readonly Pipe _out;
-    private readonly int _bytes;
+    private readonly int _bufferBytes;
     private readonly Channel<ReadOnlyMemory<byte>> _arrived = Channel.CreateUnbounded<ReadOnlyMemory<byte>>(
         new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -42,7 +42,7 @@ internal sealed class RemoteChannel : IByteChannel
     /// <param name="bytes">The approximate buffer size for each direction, and the minimum size of the send window.</param>
     public RemoteChannel(Address node, int bytes)
     {
-        (Node, _bytes) = (node, bytes);
+        (Node, _bufferBytes) = (node, bytes);
 
         // Run the reader inline on the writing thread: its work costs less than waking another thread.
         var options = new PipeOptions(
@@ -102,7 +102,7 @@ internal sealed class RemoteChannel : IByteChannel
     public void Open(IActorRef remoteActor, bool acceptsBatchedAcks, SegmentLimits limits)
     {
         (_acceptsBatchedAcks, _limits) = (acceptsBatchedAcks, limits);
-        _sendWindow ??= new ReadCredit(MaxSegments, Math.Max(_bytes, limits.WindowBytes));
+        _sendWindow ??= new ReadCredit(MaxSegments, Math.Max(_bufferBytes, limits.WindowBytes));
         _remoteActor = remoteActor;
         _opened.TrySetResult();
     }

@@ -72,7 +72,7 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
                 if (isSent)
                     queue.RemoveAt(0);
                 else
-                    FailOverdue(queue);
+                    FailOverdueAndExcess(queue);
                 if (queue.Count == 0 && _pending.Remove(key))
                     return;
 
@@ -84,7 +84,7 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
     }
 
     /// <summary>Fails the messages that have timed out, and the oldest ones if the buffer is over its capacity.</summary>
-    private void FailOverdue(List<PendingPublish> queue)
+    private void FailOverdueAndExcess(List<PendingPublish> queue)
     {
         var failed = queue.Where((each, index) => each.IsOverdue || index < queue.Count - maxPending).ToHashSet();
         queue.RemoveAll(failed.Contains);

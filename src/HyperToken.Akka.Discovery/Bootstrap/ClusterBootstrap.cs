@@ -40,7 +40,7 @@ public sealed class ClusterBootstrap
     private readonly Dictionary<Address, long> _silentSince = [];
     private HashSet<Address> _reportedNodes = [];
     private HashSet<Address> _candidates = [];
-    private HashSet<Address> _joining = [];
+    private HashSet<Address> _seedNodes = [];
     private long _stableSince;
 
     private ClusterBootstrap(ActorSystem system)
@@ -191,11 +191,11 @@ public sealed class ClusterBootstrap
     {
         // Akka.Cluster retries by itself, so give it new seed nodes only if none of the previous ones is still a member.
         ReportWaiting("It is joining one.");
-        if (_joining.Overlaps(members))
+        if (_seedNodes.Overlaps(members))
             return;
 
         _log.Info("{Node} joins the cluster of {Members}", _cluster.SelfAddress, string.Join(", ", members));
-        _joining = members;
+        _seedNodes = members;
         _cluster.JoinSeedNodes(members);
     }
 

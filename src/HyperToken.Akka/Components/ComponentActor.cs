@@ -14,7 +14,7 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
     /// <summary>Keeps a component that crashes in every turn from occupying a CPU core.</summary>
     private static readonly TimeSpan PauseAfterCrash = TimeSpan.FromSeconds(1);
 
-    private static long _started;
+    private static long _nameSuffix;
 
     private DeadlineTimer _timer = null!;
     private bool _isTurnQueued;
@@ -25,7 +25,7 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
     public static IActorRef Start(ComponentHost host, ActorSystem system, string name, string dispatcher)
     {
         var props = Props.Create<ComponentActor>(host).WithDeploy(Deploy.Local).WithDispatcher(dispatcher);
-        return ((ExtendedActorSystem)system).SystemActorOf(props, $"hypertoken-{name}-{Interlocked.Increment(ref _started)}");
+        return ((ExtendedActorSystem)system).SystemActorOf(props, $"hypertoken-{name}-{Interlocked.Increment(ref _nameSuffix)}");
     }
 
     protected override void PreStart()

@@ -31,7 +31,9 @@ internal static class UnknownSettings
 
             if (!known.Items.TryGetValue(name, out var setting))
                 throw new HyperTokenConfigurationException(
-                    $"{path}.{name}", "no setting", string.Join(", ", known.Items.Keys.Union(externalKeys).Order(StringComparer.Ordinal)));
+                    $"{path}.{name}",
+                    "not a setting",
+                    string.Join(", ", known.Items.Keys.Union(externalKeys).Order(StringComparer.Ordinal)));
 
             if (value.GetObject() is not { } inner)
                 continue;

@@ -158,7 +158,7 @@ internal sealed class PeerLinks(
                 break;
             case SecondLink.Verdict.DuplicateIdentity:
                 limits.WarnOfDuplicateKey(
-                    $"{next.Remote} and {current.Remote} run with the same key. The second is refused; "
+                    $"{current.Remote} and {next.Remote} run with the same key. The second is refused; "
                     + "give each peer a key file of its own.");
                 next.Close(LinkCloseReason.Twin);
                 break;

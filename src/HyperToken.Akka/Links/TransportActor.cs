@@ -37,7 +37,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     private readonly Connector _connector;
     private readonly DialledLinks _dialled;
     private IActorRef? _drainRequester;
-    private int _started;
+    private int _nameSuffix;
 
     public TransportActor(PeerBlueprint blueprint, InProcessEndpoint self, LinkBook book)
     {
@@ -280,7 +280,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         // If both peers have dialled, there are two links for a moment.
         var name = LinkActor.NameOf(channel);
         Context.ActorOf(
-            LinkActor.Props(link, _settings.Link, Context.Parent), Context.Child(name).IsNobody() ? name : $"{name}-{++_started}");
+            LinkActor.Props(link, _settings.Link, Context.Parent), Context.Child(name).IsNobody() ? name : $"{name}-{++_nameSuffix}");
         return true;
     }
 

@@ -28,7 +28,7 @@ namespace HyperToken.Peers;
 /// </remarks>
 internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 {
-    private const string HasLeft = "The peer has left its network, so nobody would get the message.";
+    private const string HasLeftMessage = "The peer has left its network, so nobody would get the message.";
     private const int MaxChildRestarts = 10;
     private static readonly TimeSpan ChildRestartWindow = TimeSpan.FromSeconds(10);
 
@@ -237,7 +237,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 _blueprint.Memory.Subscribers.Remove(stopped);
                 break;
             case PeerRequests.Send when _links.HasLeft:
-                Sender.Tell(new Status.Failure(new PeerUnavailableException(HasLeft)));
+                Sender.Tell(new Status.Failure(new PeerUnavailableException(HasLeftMessage)));
                 break;
             case PeerRequests.Leave leave:
                 _departure.Request(Sender, _now + leave.Wait);
@@ -305,11 +305,11 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     private void Leave(IActorRef caller)
     {
-        _blueprint.Memory.Publications.Close(HasLeft);
+        _blueprint.Memory.Publications.Close(HasLeftMessage);
         _publisher.TakeAdmitted();
         _peer.Leave(_now, this);
         _links.HasLeft = true;
-        _publisher.Stop(new PeerUnavailableException(HasLeft));
+        _publisher.Stop(new PeerUnavailableException(HasLeftMessage));
         _children.Transport.Tell(new TransportActor.Drain(caller));
     }
 

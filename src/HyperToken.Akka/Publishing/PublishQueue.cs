@@ -27,7 +27,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     private PublishCapacity _capacity;
     private int _admittedBytes;
     private bool _isLeaving;
-    private IActorRef? _idlePeer;
+    private IActorRef? _idleActor;
     private Timer? _expiry;
     private bool _isBackPressured;
     private bool _isPaused;
@@ -76,7 +76,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             if (!TryAdmit(publication))
                 Enqueue(publication);
 
-            (peer, _idlePeer) = (_idlePeer, null);
+            (peer, _idleActor) = (_idleActor, null);
         }
 
         peer?.Tell(Filled.Instance, ActorRefs.NoSender);
@@ -133,8 +133,8 @@ internal sealed class PublishQueue(PublishSettings settings)
     {
         lock (_lock)
         {
-            _idlePeer = _admitted.Count == 0 && (Waiting == 0 || _isPaused) ? actor : null;
-            return _idlePeer is not null;
+            _idleActor = _admitted.Count == 0 && (Waiting == 0 || _isPaused) ? actor : null;
+            return _idleActor is not null;
         }
     }
 
@@ -176,7 +176,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             _backlog = _waiting.Count;
             _expiry?.Dispose();
             _expiry = ExpireAfter(settings.MaxWait);
-            _idlePeer?.Tell(Filled.Instance, ActorRefs.NoSender);
+            _idleActor?.Tell(Filled.Instance, ActorRefs.NoSender);
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed class Publisher(
     private readonly BroadcastAdmission _admission = new(peer.Messages, blueprint);
     private readonly PublishQueue _queue = blueprint.Memory.Publications;
     private readonly NodeParts _parts = blueprint.Memory.Parts;
-    private readonly Dictionary<MessageId, AcknowledgedPublication> _acknowledged = [];
+    private readonly Dictionary<MessageId, AcknowledgedPublication> _awaitingReach = [];
     private readonly Dictionary<MessageId, ProgressReports> _progress = [];
     private readonly List<(Publication Publication, EnvelopeBody Message)> _callers = [];
     private PackStream? _stream = new(self, blueprint.Clock, blueprint.Materializer);
@@ -208,7 +208,7 @@ internal sealed class Publisher(
     private void PublishAlone(AcknowledgedPublication publication, Instant now)
     {
         var (id, _) = peer.BroadcastAcknowledged(publication.Type, publication.Payload, publication.Limit, now, this);
-        _acknowledged[id] = publication;
+        _awaitingReach[id] = publication;
         if (MessageTraces.IsEnabled)
             MessageTraces.Published(id, publication.Type, peer.Self.Id.ShortId);
     }
@@ -265,21 +265,21 @@ internal sealed class Publisher(
         foreach (var (publication, _) in _callers)
             publication.Fail(new PeerUnavailableException($"The message may or may not arrive. {cause.Message}", cause.InnerException));
 
-        foreach (var publication in _acknowledged.Values)
+        foreach (var publication in _awaitingReach.Values)
             publication.Fail(cause);
 
         foreach (var progress in _progress.Values)
             progress.Fail(cause);
 
         _callers.Clear();
-        _acknowledged.Clear();
+        _awaitingReach.Clear();
         _progress.Clear();
     }
 
     /// <summary>Reports to the caller of an acknowledged broadcast how many peers it has reached.</summary>
     public void Answer(ReachKnown reach)
     {
-        if (_acknowledged.Remove(reach.Id, out var publication))
+        if (_awaitingReach.Remove(reach.Id, out var publication))
             publication.Reached(reach);
     }
 

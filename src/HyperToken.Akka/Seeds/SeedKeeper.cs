@@ -200,7 +200,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         var now = _clock.Now;
         var pending = new Queue<string>(
             addresses.Where(address => !_seeds.ContainsKey(address) && !_ownAddresses.Contains(address) && _backoff.MayDial(address, now)));
-        var joinedThrough = _seeds.Count;
+        var seedCountAtJoin = _seeds.Count;
         var remainingDials = MaxSeeds - _seeds.Count;
         var maxConcurrent = MaxSeeds;
         var dialling = new List<Task<(string Address, Contact? Seed, Exception? Failure)>>();
@@ -234,10 +234,10 @@ public sealed class SeedKeeper : IAsyncDisposable
             _seeds[address] = seed;
             maxConcurrent = MaxSeeds;
             if (!_hasJoined && await JoinAsync(address).ConfigureAwait(false))
-                joinedThrough = _seeds.Count;
+                seedCountAtJoin = _seeds.Count;
         }
 
-        if (_hasJoined && _seeds.Count > joinedThrough)
+        if (_hasJoined && _seeds.Count > seedCountAtJoin)
             await JoinThroughAllAsync().ConfigureAwait(false);
     }
 

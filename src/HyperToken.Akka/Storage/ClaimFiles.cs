@@ -12,7 +12,7 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
     /// <summary>
     /// The name of the database's type. It is in a separate package, so that applications without a claim file need not ship a database.
     /// </summary>
-    private const string Database = "HyperToken.Sqlite.SqliteClaims, HyperToken.Akka.Sqlite";
+    private const string DatabaseTypeName = "HyperToken.Sqlite.SqliteClaims, HyperToken.Akka.Sqlite";
 
     private readonly ConcurrentDictionary<string, Lazy<Task<IActorRef>>> _open = new();
     private readonly ConcurrentDictionary<string, ClaimFileState> _states = new();
@@ -52,7 +52,7 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
 
     private static IClaimDatabase Open(string path)
     {
-        var type = Type.GetType(Database)
+        var type = Type.GetType(DatabaseTypeName)
             ?? throw new ClaimFileException(
                 "The setting hypertoken.claims.file needs the package HyperToken.Akka.Sqlite. Add it to the application.");
         try

@@ -6,14 +6,14 @@ namespace HyperToken.Storage;
 /// <summary>Opens log files. The database is in a package of its own, because most applications do not have to ship one.</summary>
 internal static class LogFiles
 {
-    private const string Store = "HyperToken.Sqlite.SqliteLog, HyperToken.Akka.Sqlite";
+    private const string StoreTypeName = "HyperToken.Sqlite.SqliteLog, HyperToken.Akka.Sqlite";
 
     /// <param name="settings">The path and the limits.</param>
     /// <param name="warn">Called for problems from which the store has recovered.</param>
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public static ILogStore Open(LogSettings settings, StoreWarning warn)
     {
-        var type = Type.GetType(Store)
+        var type = Type.GetType(StoreTypeName)
             ?? throw new LogFileException(
                 "The setting hypertoken.log.path needs the package HyperToken.Akka.Sqlite. Add it to the application.");
         const BindingFlags Flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;

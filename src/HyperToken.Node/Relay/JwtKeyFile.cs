@@ -42,16 +42,16 @@ internal static class JwtKeyFile
         while (PemEncoding.TryFind(text.AsSpan(at), out var found))
         {
             var (start, end) = (at + found.Location.Start.Value, at + found.Location.End.Value);
-            CheckComments(at, start);
+            CheckTextBetweenKeys(at, start);
             keys.Add(PublicKeyOf(text[start..end]) ?? throw NoKey(start));
             at = end;
         }
 
-        CheckComments(at, text.Length);
+        CheckTextBetweenKeys(at, text.Length);
         return keys;
 
         // Rejects a damaged key or a secret between the keys. PEM allows any text there, so it would be skipped silently.
-        void CheckComments(int from, int to)
+        void CheckTextBetweenKeys(int from, int to)
         {
             foreach (var line in text[from..to].Split('\n'))
             {

@@ -53,18 +53,20 @@ internal sealed class SimulateCommand
 
     private SimulateCommand(SimulationRunner? simulator, FaultSearcher searcher) => (_simulator, _searcher) = (simulator, searcher);
 
-    private IReadOnlyList<Option> OutputOptions => [_scenario, _seeds, _plot, _report, _csv, _decimalComma, _json];
+    private IReadOnlyList<Option> InputOutputOptions => [_scenario, _seeds, _plot, _report, _csv, _decimalComma, _json];
 
     public static Command Create(SimulationRunner? simulator, FaultSearcher searcher)
     {
         var simulate = new SimulateCommand(simulator, searcher);
         var command = new Command(
             "simulate", "Simulates and measures networks of up to 10,000,000 peers, running the real protocol code in virtual time.");
-        foreach (var option in simulate._settings.Select(setting => setting.Value).Concat(simulate.OutputOptions).Append(simulate._search))
+        foreach (var option in simulate._settings.Select(setting => setting.Value)
+            .Concat(simulate.InputOutputOptions)
+            .Append(simulate._search))
             command.Options.Add(option);
 
         command.SetAction(simulate.Run);
-        command.Options.Add(new HelpOption { Action = new SimulateHelp(simulate.OutputOptions, simulate._search) });
+        command.Options.Add(new HelpOption { Action = new SimulateHelp(simulate.InputOutputOptions, simulate._search) });
         return command;
     }
 
@@ -98,7 +100,7 @@ internal sealed class SimulateCommand
     private Func<CancellationToken, int> PrepareSearch(ParseResult parsed, int seeds)
     {
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
-        var others = OutputOptions.Where(option => option != _json && parsed.GetResult(option) is { Implicit: false });
+        var others = InputOutputOptions.Where(option => option != _json && parsed.GetResult(option) is { Implicit: false });
         var settings = SearchSettings.Compose(seeds, [.. Given(parsed)], others.Select(option => option.Name), parsed.GetValue(_json));
         return new SearchRun(settings, _searcher, RunProgress.On(error), output, error).Run;
     }

@@ -7,7 +7,7 @@ using HyperToken.Simulation.Scenarios;
 namespace HyperToken.Node.Simulate;
 
 /// <summary>The help of <c>simulate</c>. It has too many options for one list, so they are grouped by subject.</summary>
-internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option search) : SynchronousCommandLineAction
+internal sealed class SimulateHelp(IReadOnlyList<Option> inputOutputOptions, Option search) : SynchronousCommandLineAction
 {
     private const int DescriptionColumn = 26;
 
@@ -30,7 +30,7 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
             .Select(group => $"{group.Key}:\n{Rows(group.Select(Row))}"))}}
 
         Input and output:
-        {{Rows(outputOptions.Select(Row))}}
+        {{Rows(inputOutputOptions.Select(Row))}}
 
         Several values:
           Give options comma-separated values to run every combination: --crash 0,0.1,0.3 --seeds 5.

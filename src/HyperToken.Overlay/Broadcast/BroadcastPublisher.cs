@@ -133,8 +133,8 @@ internal sealed class BroadcastPublisher(
     /// </summary>
     private TimeSpan BatchDelay(SendBuffer buffer)
     {
-        var isHeld = buffer.CommitGroup > 0 ? buffer.Count < buffer.CommitGroup : Queues is null && InFlight > 0;
-        var pause = isHeld ? SendBuffer.AckWait + tree.Timeouts.Lateness : Queues?.PauseFor(buffer) ?? TimeSpan.Zero;
+        var mustWait = buffer.CommitGroup > 0 ? buffer.Count < buffer.CommitGroup : Queues is null && InFlight > 0;
+        var pause = mustWait ? SendBuffer.AckWait + tree.Timeouts.Lateness : Queues?.PauseFor(buffer) ?? TimeSpan.Zero;
         return pause < SendBuffer.MaxPause ? pause : SendBuffer.MaxPause;
     }
 

@@ -24,10 +24,10 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     public static readonly TimeSpan NewcomerInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The delay before the routing table is searched for newcomers, because several often join together.</summary>
-    private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan NewcomerSearchDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>The number of neighbours to compare with: those closest to this peer that can keep claims.</summary>
-    public const int Neighbours = 2 * ClaimResult.MaxKeepers;
+    public const int NeighbourCount = 2 * ClaimResult.MaxKeepers;
 
     private const int KeepersForNewcomers = 2;
     private readonly Dictionary<PeerId, (Instant At, ulong Sequence)> _compared = [];
@@ -45,7 +45,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         if (_roundAt == Instant.Never)
             _roundAt = now + Interval;
 
-        NextDeadline = Instant.Min(NextDeadline, now + SearchInterval);
+        NextDeadline = Instant.Min(NextDeadline, now + NewcomerSearchDelay);
     }
 
     /// <summary>Treats a peer that has restarted since its last digest as a newcomer, because it may have lost its claims.</summary>
@@ -126,7 +126,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         // Peers of version 0.1 keep no claims, so select the neighbours from a larger set of contacts.
         _table = table;
         var closest = table.Closest(self, KeeperRange.CandidateCount, skipSuspects: true);
-        _nearby = [.. closest.Where(contact => contact.Plans.HasFlag(PlanSet.Claims)).Take(Neighbours)];
+        _nearby = [.. closest.Where(contact => contact.Plans.HasFlag(PlanSet.Claims)).Take(NeighbourCount)];
         _range = UsesKeeperRange ? KeeperRange.Of(self, closest) : KeeperRange.None;
     }
 

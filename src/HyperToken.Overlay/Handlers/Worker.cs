@@ -52,9 +52,9 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// Whether a waiting subscriber should call <see cref="Take"/>. If the worker is stuck, it should do so even without a ready message,
     /// because that call ends the state.
     /// </summary>
-    public bool HasWork => HasCapacity && (_queue.HasReady || _isStuck);
+    public bool HasWork => MayBeginAttempt && (_queue.HasReady || _isStuck);
 
-    private bool HasCapacity => _counts.Running < rules.MaxRunning && _counts.Open < rules.MaxUnconfirmed;
+    private bool MayBeginAttempt => _counts.Running < rules.MaxRunning && _counts.Open < rules.MaxUnconfirmed;
 
     public void Add(Job job, Instant now)
     {
@@ -76,8 +76,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <summary>Begins the next attempt. Returns null if no message is ready, or if the subscriber is at its limit.</summary>
     public Attempt? Take(Instant now)
     {
-        _isStuck &= !HasCapacity;
-        var attempt = HasCapacity && _queue.Take() is { } job ? job.Latest = new Attempt(job, now) : null;
+        _isStuck &= !MayBeginAttempt;
+        var attempt = MayBeginAttempt && _queue.Take() is { } job ? job.Latest = new Attempt(job, now) : null;
         if (attempt?.Job.IsNotice == true)
         {
             (attempt.IsOpen, attempt.IsRunning) = (false, false);

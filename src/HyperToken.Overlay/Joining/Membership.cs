@@ -41,7 +41,7 @@ internal sealed class Membership
     private bool _hasLostContacts;
     private bool _isJoinDue;
     private bool _isJoinReported = true;
-    private bool _isMesh;
+    private bool _isEnteringMesh;
     private bool _isRoundDue;
 
     public Membership(PeerId self, PeerSettings settings, RandomSource random, LookupStarter lookups)
@@ -88,7 +88,7 @@ internal sealed class Membership
     /// </summary>
     public void EnterMesh(IReadOnlyList<Contact> bootstrapPeers, Turn turn)
     {
-        _isMesh = true;
+        _isEnteringMesh = true;
         Join(bootstrapPeers, turn);
     }
 
@@ -96,7 +96,7 @@ internal sealed class Membership
     public void LeaveMesh()
     {
         _bootstrapPeers = [];
-        _isMesh = false;
+        _isEnteringMesh = false;
         _isJoinDue = false;
         _isJoinReported = true;
         _nextTry = _refreshDue = Instant.Never;
@@ -278,7 +278,7 @@ internal sealed class Membership
 
     private void ReportJoined(int lookups, int queries, Turn turn)
     {
-        turn.Signal(_isMesh ? MeshEntered.Instance : new JoinCompleted(turn.Neighbours.Table.Count, lookups, queries));
-        _isMesh = false;
+        turn.Signal(_isEnteringMesh ? MeshEntered.Instance : new JoinCompleted(turn.Neighbours.Table.Count, lookups, queries));
+        _isEnteringMesh = false;
     }
 }

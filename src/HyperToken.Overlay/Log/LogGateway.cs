@@ -11,9 +11,9 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 /// <param name="self">The peer.</param>
 /// <param name="feed">The peer's broadcasts.</param>
-/// <param name="unsent">The peer's memory if the log has a file, so that packs can be sized to share a commit. Otherwise null.</param>
+/// <param name="peerMemory">The peer's memory if the log has a file, so that packs can be sized to share a commit. Otherwise null.</param>
 /// <param name="output">Receives the signals for the log.</param>
-internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsent, INodeOutput output)
+internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerMemory, INodeOutput output)
 {
     private const int DefaultMaxBytes = 64 << 20;
 
@@ -79,7 +79,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
         if (update is { Envelopes: [], Evicted: [] } && _waits.Count == 0)
             return;
 
-        if (unsent?.Unsent is { } pack && pack.LastSentAt != _packLeftAt)
+        if (peerMemory?.Unsent is { } pack && pack.LastSentAt != _packLeftAt)
             (pack.CommitGroup, _packLeftAt) = (_publishers, pack.LastSentAt);
 
         Send(new BroadcastsKept(update, _waits, update.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length) + Overhead));

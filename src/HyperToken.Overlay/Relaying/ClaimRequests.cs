@@ -30,7 +30,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         if (!client.HasClaims || message.Type is not ("relay:claim" or "relay:find" or "relay:contradictions"))
             return false;
 
-        if (ClaimMessage.ReadRequest(message) is { } number)
+        if (ClaimMessage.ReadRequestNumber(message) is { } number)
         {
             Handle(new Request(client, message.Type, number), message, turn);
         }

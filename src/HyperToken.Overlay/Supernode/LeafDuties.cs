@@ -83,11 +83,11 @@ internal sealed class LeafDuties(
         if (Supernodes.RoundTripTo(from.Id, turn.Now) is { } roundTrip)
             turn.Signal(new SupernodeAnswered(from, roundTrip));
 
-        var wasAttached = Supernodes.Count;
+        var attachedBefore = Supernodes.Count;
         own.HasChanged |= Supernodes.OnRegistered(from, response, directory, turn);
         Supernodes.Fill(directory, turn);
         // Exchange digests with a new supernode, as after a reconnection: this leaf may have missed messages.
-        if (Supernodes.Count > wasAttached && _isJoinReported)
+        if (Supernodes.Count > attachedBefore && _isJoinReported)
             turn.Signal(new ContactReturned(from));
     }
 

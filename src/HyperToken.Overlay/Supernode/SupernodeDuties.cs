@@ -94,8 +94,8 @@ internal sealed class SupernodeDuties(
     /// <summary>Accepts a leaf, or refers it to other supernodes.</summary>
     public void Register(Contact from, RegisterFrame register, bool hasRoles, Turn turn)
     {
-        var (outcome, isNew) = Leaves.Register(from, register, turn.Now);
-        own.HasChanged |= isNew;
+        var (outcome, hasChanged) = Leaves.Register(from, register, turn.Now);
+        own.HasChanged |= hasChanged;
         var others = ReferralsFor(from, hasRoles);
         if (outcome == RegisterOutcome.Full && others.Count > 0)
             directory.CountReferral(others[0].Contact.Id);

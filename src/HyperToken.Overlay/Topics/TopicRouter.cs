@@ -60,8 +60,8 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>Whether objects may be routed: the router is ready, or has waited long enough for its cluster.</summary>
     public bool KnowsListeners => IsReady || _context.Now >= _startedAt + JoinTimeout;
 
-    /// <inheritdoc cref="SessionTable.Ended"/>
-    public long SessionsEnded => _sessions.Ended;
+    /// <inheritdoc cref="SessionTable.EndedCount"/>
+    public long SessionsEnded => _sessions.EndedCount;
 
     /// <inheritdoc cref="SessionTable.HasCapacity"/>
     public bool HasCapacity => _sessions.HasCapacity;

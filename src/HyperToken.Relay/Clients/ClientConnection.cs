@@ -234,7 +234,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     public bool IsDraining(Instant now) => IsCongested && Closing is null && now - _writingSince < _settings.BackPressureTimeout;
 
     /// <summary>Records that the writer has removed this connection from its flush list.</summary>
-    public void OnFlushed() => _isFlushScheduled = false;
+    public void OnFlushStarted() => _isFlushScheduled = false;
 
     /// <summary>Records that the pending write has completed. If the connection is lost, drops the queue.</summary>
     public void OnWriteCompleted(bool isLost)

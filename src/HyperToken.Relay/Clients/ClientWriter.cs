@@ -11,7 +11,7 @@ internal sealed class ClientWriter
 {
     private readonly IActorRef _relay;
     private readonly List<ClientConnection> _waiting = [];
-    private bool _isDue;
+    private bool _isFlushScheduled;
 
     /// <param name="relay">The relay's actor. It is notified when there is something to write, and when a pending write completes.</param>
     public ClientWriter(IActorRef relay) => _relay = relay;
@@ -39,10 +39,10 @@ internal sealed class ClientWriter
     /// <summary>Schedules a flush behind the messages that are now in the actor's mailbox.</summary>
     public void FlushSoon()
     {
-        if (_isDue)
+        if (_isFlushScheduled)
             return;
 
-        _isDue = true;
+        _isFlushScheduled = true;
         _relay.Tell(RelayActor.Flush.Instance, ActorRefs.NoSender);
     }
 
@@ -56,12 +56,12 @@ internal sealed class ClientWriter
             if (connection.HasOverflowed)
                 onOverflow(connection);
 
-            connection.OnFlushed();
+            connection.OnFlushStarted();
             Write(connection);
         }
 
         _waiting.Clear();
-        _isDue = false;
+        _isFlushScheduled = false;
     }
 
     /// <summary>Writes to one connection.</summary>

@@ -37,10 +37,10 @@ internal sealed class OverlayEndpoint
     /// <summary>
     /// Whether a request is for this endpoint: by <see cref="OverlayListener.Path"/>, or by subprotocol if a proxy has rewritten the path.
     /// </summary>
-    public static bool Matches(HttpContext context) => context.Request.Path == OverlayListener.Path || IsPeer(context);
+    public static bool Matches(HttpContext context) => context.Request.Path == OverlayListener.Path || OffersPeerProtocol(context);
 
     /// <summary>Whether a request offers the peers' subprotocol. Peers of earlier versions do not offer it.</summary>
-    public static bool IsPeer(HttpContext context) =>
+    public static bool OffersPeerProtocol(HttpContext context) =>
         context.WebSockets.IsWebSocketRequest && context.WebSockets.WebSocketRequestedProtocols.Contains(WebSocketDialler.Protocol);
 
     /// <summary>Handles a request. The task completes when the request's WebSocket has closed.</summary>
@@ -56,7 +56,7 @@ internal sealed class OverlayEndpoint
         if (await AdmitAsync(
             new CallerAddress(Settings.TrustedProxies).Of(context),
             () => HandshakeAsync(context),
-            link => EndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
+            link => WaitForEndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
             await PlainTextResponse.WriteAsync(context, status, reason).ConfigureAwait(false);
     }
 
@@ -117,7 +117,7 @@ internal sealed class OverlayEndpoint
     }
 
     /// <summary>Waits until the connection has ended, and ends it when a stopping web server has answered its last requests.</summary>
-    private async Task EndAsync(AcceptedLink link, HttpContext context)
+    private async Task WaitForEndAsync(AcceptedLink link, HttpContext context)
     {
         var ended = link.Socket.Ended;
         await ended.WaitAsync(HostStop.Of(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -141,7 +141,7 @@ internal sealed class OverlayEndpoint
         var socket = await context.WebSockets.AcceptWebSocketAsync(
             new WebSocketAcceptContext
             {
-                SubProtocol = IsPeer(context) ? WebSocketDialler.Protocol : null,
+                SubProtocol = OffersPeerProtocol(context) ? WebSocketDialler.Protocol : null,
                 KeepAliveInterval = link.KeepAlive,
                 KeepAliveTimeout = link.KeepAlive,
             }).ConfigureAwait(false);

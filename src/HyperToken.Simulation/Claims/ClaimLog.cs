@@ -27,7 +27,7 @@ internal sealed class ClaimLog
     private readonly int[] _findMicros;
     private readonly int[] _contacts;
     private readonly Instant[] _contradictedAt;
-    private readonly Instant[][] _announcedAt;
+    private readonly Instant[][] _notifiedAt;
 
     /// <summary>
     /// The contradicting claims: second claims for the same keys, by other authors. An entry is null if no keeper accepted the claim.
@@ -47,9 +47,9 @@ internal sealed class ClaimLog
         _contacts = new int[options.Claims];
         _contradictedAt = new Instant[options.SecondClaims];
         _secondClaims = new Claim?[options.SecondClaims];
-        _announcedAt = new Instant[options.SecondClaims][];
-        for (var i = 0; i < _announcedAt.Length; i++)
-            Array.Fill(_announcedAt[i] = new Instant[options.Peers], Instant.Never);
+        _notifiedAt = new Instant[options.SecondClaims][];
+        for (var i = 0; i < _notifiedAt.Length; i++)
+            Array.Fill(_notifiedAt[i] = new Instant[options.Peers], Instant.Never);
     }
 
     /// <summary>The number of pending first claims and searches. Contradicting claims do not count.</summary>
@@ -119,21 +119,21 @@ internal sealed class ClaimLog
     /// <summary>Records that a peer was notified of a contradiction.</summary>
     public void Contradicted(in PeerId key, int peer, Instant now)
     {
-        if (_numbers[key] is var number && number < _announcedAt.Length)
-            _announcedAt[number][peer] = Instant.Min(_announcedAt[number][peer], now);
+        if (_numbers[key] is var number && number < _notifiedAt.Length)
+            _notifiedAt[number][peer] = Instant.Min(_notifiedAt[number][peer], now);
     }
 
     /// <summary>Whether every live, honest peer was notified of all contradictions.</summary>
     public bool AreAllNotified(SimulationWorld world) => Array.TrueForAll(
-        _announcedAt,
+        _notifiedAt,
         notificationTimes => world.Alive.All(peer => IsHostile(world, peer.Index) || notificationTimes[peer.Index] != Instant.Never));
 
     /// <summary>
     /// Whether a peer has yet to be notified of a contradiction. A contradiction counts only if both claims found a keeper.
     /// </summary>
-    public bool AwaitsNotification(int peer) => Enumerable.Range(0, _announcedAt.Length)
+    public bool AwaitsNotification(int peer) => Enumerable.Range(0, _notifiedAt.Length)
         .Any(number =>
-            _secondClaims[number] is not null && _states[number] != ClaimState.Refused && _announcedAt[number][peer] == Instant.Never);
+            _secondClaims[number] is not null && _states[number] != ClaimState.Refused && _notifiedAt[number][peer] == Instant.Never);
 
     public ClaimFigures Figures(SimulationWorld world)
     {
@@ -142,11 +142,11 @@ internal sealed class ClaimLog
         var lost = _states.Count(state => state == ClaimState.Lost);
         var honest = world.Alive.Where(peer => !IsHostile(world, peer.Index)).ToArray();
         var notificationTimes = new List<int>();
-        for (var i = 0; i < _announcedAt.Length; i++)
+        for (var i = 0; i < _notifiedAt.Length; i++)
         {
             var since = _contradictedAt[i] > HealedAt ? _contradictedAt[i] : HealedAt;
-            notificationTimes.AddRange(honest.Where(peer => _announcedAt[i][peer.Index] != Instant.Never).Select(peer =>
-                (int)Math.Max(0, (_announcedAt[i][peer.Index] - since).TotalMicroseconds)));
+            notificationTimes.AddRange(honest.Where(peer => _notifiedAt[i][peer.Index] != Instant.Never).Select(peer =>
+                (int)Math.Max(0, (_notifiedAt[i][peer.Index] - since).TotalMicroseconds)));
         }
 
         notificationTimes.Sort();
@@ -158,7 +158,7 @@ internal sealed class ClaimLog
             (double)honest.Sum(peer => peer.Local!.Peer.ClaimKeysKept) / _options.Claims,
             _contacts.Max(),
             DeliveryStatistics.Percentiles(finds),
-            _announcedAt.Length == 0 ? null : (double)notificationTimes.Count / _announcedAt.Length / honest.Length,
+            _notifiedAt.Length == 0 ? null : (double)notificationTimes.Count / _notifiedAt.Length / honest.Length,
             DeliveryStatistics.Percentiles(notificationTimes));
     }
 

@@ -10,10 +10,10 @@ namespace HyperToken.Simulation.Engine;
 internal sealed class EventCalendar
 {
     // The number of upcoming windows in the ring buffer. Most frames arrive within these. Later events are mostly timers, and few.
-    private const int Ring = 4096;
+    private const int RingSize = 4096;
 
     // The last chunk of each window. It leads to the earlier ones.
-    private readonly EventChunk?[] _near = new EventChunk?[Ring];
+    private readonly EventChunk?[] _near = new EventChunk?[RingSize];
     private readonly Dictionary<long, EventChunk?> _far = [];
     private readonly ChunkPool _pool;
     private long _window;
@@ -25,8 +25,8 @@ internal sealed class EventCalendar
     /// <summary>Adds an event. Its window must be later than the last one taken.</summary>
     public void Add(long window, in SimulatedEvent item)
     {
-        ref var last = ref window - _window < Ring
-            ? ref _near[window % Ring]
+        ref var last = ref window - _window < RingSize
+            ? ref _near[window % RingSize]
             : ref CollectionsMarshal.GetValueRefOrAddDefault(_far, window, out _);
         if (last is null || last.IsFull)
             last = _pool.TakeAfter(last);
@@ -39,9 +39,9 @@ internal sealed class EventCalendar
     {
         _window = window;
         _far.Remove(window, out var far);
-        Collect(_near[window % Ring], chunks);
+        Collect(_near[window % RingSize], chunks);
         Collect(far, chunks);
-        _near[window % Ring] = null;
+        _near[window % RingSize] = null;
     }
 
     /// <summary>Returns all events that have not been taken.</summary>
@@ -105,8 +105,8 @@ internal sealed class ChunkPool
     /// <summary>Returns an empty chunk that follows the last one of a window, or its first if that is null.</summary>
     public EventChunk TakeAfter(EventChunk? last)
     {
-        var size = last is null ? 0 : Math.Min(SizeOf(last) + 1, Capacities.Length - 1);
-        var chunk = _free[size].TryPop(out var free) ? free : new EventChunk(Capacities[size]);
+        var sizeClass = last is null ? 0 : Math.Min(SizeClassOf(last) + 1, Capacities.Length - 1);
+        var chunk = _free[sizeClass].TryPop(out var free) ? free : new EventChunk(Capacities[sizeClass]);
         chunk.Previous = last;
         return chunk;
     }
@@ -114,10 +114,10 @@ internal sealed class ChunkPool
     public void Return(EventChunk chunk)
     {
         chunk.Clear();
-        _free[SizeOf(chunk)].Push(chunk);
+        _free[SizeClassOf(chunk)].Push(chunk);
     }
 
-    private static int SizeOf(EventChunk chunk) => Array.IndexOf(Capacities, chunk.Capacity);
+    private static int SizeClassOf(EventChunk chunk) => Array.IndexOf(Capacities, chunk.Capacity);
 }
 
 /// <summary>

@@ -66,7 +66,7 @@ internal static class ExpectationTable
             DifferenceReasons.MoreLatency,
             isTree ? DifferenceReasons.LessLatencyOfTree : DifferenceReasons.LessLatency));
         if (result is { Plan: BroadcastPlan.Supernode, Hops: not null })
-            reasons.Add(DifferenceReasons.LinksOf(result, Number(expected.P99)));
+            reasons.Add(DifferenceReasons.LatencyOfHops(result, Number(expected.P99)));
     }
 
     private static IEnumerable<string> Reason(double? measured, string expected, string more, string fewer)
@@ -139,7 +139,7 @@ internal static class DifferenceReasons
         "shorter p99: the tree plan picks a nearby contact for each subtree. The original design only estimated the figure.";
 
     /// <summary>Compares the expected latency with what a sum of link latencies can reach.</summary>
-    public static string LinksOf(SimulationResult result, double expectedP99) => string.Create(
+    public static string LatencyOfHops(SimulationResult result, double expectedP99) => string.Create(
         CultureInfo.InvariantCulture,
         $"p99 of {result.Topology.ToString().ToLowerInvariant()} with {result.Peers} peers: a copy makes {result.Hops!.Avg:0.0} hops. That "
         + $"many random links of 10 to 100 ms take {LinkSum.MeanOf(result.Hops.Avg):0} ms on average and "

@@ -92,7 +92,7 @@ internal sealed class Arrivals
 /// </summary>
 internal sealed class PendingSubtrees(SimulationWorld world)
 {
-    private int _waiting;
+    private int _lastWaitingPeer;
 
     /// <summary>Whether no live, honest peer is waiting. Call this only while the workers are paused.</summary>
     public bool AreNone()
@@ -100,10 +100,10 @@ internal sealed class PendingSubtrees(SimulationWorld world)
         var peers = world.Peers;
         for (var looked = 0; looked < peers.Length; looked++)
         {
-            if (peers[_waiting] is { IsHostile: false, Local.Peer.RegionsUnderWay: > 0 })
+            if (peers[_lastWaitingPeer] is { IsHostile: false, Local.Peer.RegionsUnderWay: > 0 })
                 return false;
 
-            _waiting = _waiting + 1 < peers.Length ? _waiting + 1 : 0;
+            _lastWaitingPeer = _lastWaitingPeer + 1 < peers.Length ? _lastWaitingPeer + 1 : 0;
         }
 
         return true;

@@ -211,7 +211,7 @@ internal sealed class SimulationRun
     private void ScheduleBroadcasts(int[] upAtStart, Instant start, BroadcastTimes times)
     {
         // A peer that will crash publishes nothing, because its message could be lost with it.
-        var origins = upAtStart.Where(index => WillBeUp(index) && !_world.Peers[index].IsHostile).ToArray();
+        var origins = upAtStart.Where(index => SurvivesCrashes(index) && !_world.Peers[index].IsHostile).ToArray();
         if (_options.Publishers is { } publishers && publishers < origins.Length)
         {
             _random.Shuffle(origins.AsSpan());
@@ -249,7 +249,7 @@ internal sealed class SimulationRun
         return null;
     }
 
-    private bool WillBeUp(int peer) => _crashes is null || _crashes[peer] == Instant.Never;
+    private bool SurvivesCrashes(int peer) => _crashes is null || _crashes[peer] == Instant.Never;
 
     private void ScheduleCrashes(Instant start)
     {

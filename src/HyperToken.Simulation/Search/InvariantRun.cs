@@ -46,8 +46,8 @@ internal sealed class InvariantRun
 
         var world = _run.World;
         var faultsEnd = EndOfFaults();
-        var drained = world.Loop.Now + DrainTimeout;
-        Until(() => world.Loop.Now >= drained || (world.Loop.Now >= faultsEnd && FramesInFlight == 0));
+        var drainDeadline = world.Loop.Now + DrainTimeout;
+        Until(() => world.Loop.Now >= drainDeadline || (world.Loop.Now >= faultsEnd && FramesInFlight == 0));
         var findings = new Findings(_scenario);
         DeliveryInvariants.Check(world, Ledger, findings);
 
@@ -181,7 +181,7 @@ internal static class CapacityInvariants
 /// <summary>Checks the routing tables after the faults have ended and two maintenance rounds have run.</summary>
 internal static class TableInvariants
 {
-    private const double NearestFound = 0.99;
+    private const double MinClosestFoundRate = 0.99;
 
     public static void Check(SimulationWorld world, PayloadLedger ledger, Findings findings)
     {
@@ -196,7 +196,7 @@ internal static class TableInvariants
 
         var figures = world.Lookups?.Figures();
         findings.Require(
-            figures is not null && figures.ClosestFoundRate >= NearestFound,
+            figures is not null && figures.ClosestFoundRate >= MinClosestFoundRate,
             "lookups find the nearest live peer in 99 % of cases",
             $"{figures?.ClosestFoundRate:0.###} of {figures?.Count ?? 0}, recall {figures?.Recall:0.###}");
     }

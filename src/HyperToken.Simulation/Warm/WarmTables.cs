@@ -59,15 +59,15 @@ internal sealed class WarmTables
             // before.
             var last = Math.Min(
                 _tables.Length, Math.Min(first + Step, first == 0 ? 1 : (int)BitOperations.RoundUpToPowerOf2((uint)first + 1)));
-            var known = first == 0 ? 0 : 1 << BitOperations.Log2((uint)first);
-            Parallel.For(first, last, Parallelism, peer => _tables[peer] = Of(peer, known));
+            var finishedTables = first == 0 ? 0 : 1 << BitOperations.Log2((uint)first);
+            Parallel.For(first, last, Parallelism, peer => _tables[peer] = Of(peer, finishedTables));
             report(first = last);
         }
 
         return _tables;
     }
 
-    private WarmTable Of(int peer, int known)
+    private WarmTable Of(int peer, int finishedTables)
     {
         var random = new RandomSource(Engine.Draw.Bits(_world.Options.Seed ^ Engine.Draw.Salt("table"), (ulong)peer, 0));
         var pool = (int)Math.Min(_tables.Length, ((peer + 1L) * PoolPercent / 100) + 1);
@@ -82,7 +82,7 @@ internal sealed class WarmTables
             (ownAll, var otherAll) = all.Split(ownAll, prefix, depth);
             var bucket = new BucketDraw(_k, prefix, depth);
             if (otherAll.Count > _k && otherEarly.Count > _k)
-                Fill(ref bucket, early, otherEarly, ownEarly, pool, known, random);
+                Fill(ref bucket, early, otherEarly, ownEarly, pool, finishedTables, random);
             if (!bucket.IsFull)
                 bucket.AddEarliest(all, otherAll);
 
@@ -97,13 +97,13 @@ internal sealed class WarmTables
         return new WarmTable(_network, peer, buckets);
     }
 
-    private void Fill(ref BucketDraw bucket, Generation early, Branch others, Branch own, int pool, int known, RandomSource random)
+    private void Fill(ref BucketDraw bucket, Generation early, Branch others, Branch own, int pool, int finishedTables, RandomSource random)
     {
         var adoptedShare = Math.Max(MinAdopted, AdoptedInFarthestBucket - (AdoptedDecreasePerDepth * bucket.Depth));
         for (var tries = TriesPerContact * _k; tries > 0 && !bucket.IsFull; tries--)
         {
             var isAdopted = random.Next(1024) < adoptedShare;
-            if (isAdopted && AdoptContact(early, own, bucket.Depth, known, random) is { } contact)
+            if (isAdopted && AdoptContact(early, own, bucket.Depth, finishedTables, random) is { } contact)
             {
                 bucket.TryAdd(contact, _world.Contacts[contact].Id.Prefix);
                 continue;
@@ -116,13 +116,13 @@ internal sealed class WarmTables
     }
 
     /// <summary>Returns a random contact from the same bucket of an earlier peer in <paramref name="own"/>, or null.</summary>
-    private int? AdoptContact(Generation early, Branch own, int depth, int known, RandomSource random)
+    private int? AdoptContact(Generation early, Branch own, int depth, int finishedTables, RandomSource random)
     {
         if (own.Count == 0)
             return null;
 
         var acquaintance = early[own.First + random.Next(own.Count)];
-        if (acquaintance >= known || _tables[acquaintance] is not { } table)
+        if (acquaintance >= finishedTables || _tables[acquaintance] is not { } table)
             return null;
 
         var size = table.SizeAt(depth);

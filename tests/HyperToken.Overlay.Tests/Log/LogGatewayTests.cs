@@ -14,7 +14,7 @@ public sealed class LogGatewayTests : INodeOutput
     public void A_slow_disk_should_hold_back_the_publisher_before_anything_is_dropped()
     {
         var feed = new LogFeed(new MessageMemory(new RepairSettings()), Instant.Zero, TimeSpan.Zero);
-        var (gateway, frame) = (new LogGateway(self: default, feed, unsent: null, this), new LogFrame(new LogMessage()));
+        var (gateway, frame) = (new LogGateway(self: default, feed, peerMemory: null, this), new LogFrame(new LogMessage()));
         gateway.OnFrame(from: default, frame, 40 << 20);
         Assert.Equal((false, 0), (gateway.MayPublish, gateway.Dropped));
 

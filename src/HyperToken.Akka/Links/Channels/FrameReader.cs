@@ -18,7 +18,7 @@ internal sealed class FrameReader
     private readonly int _maxFrameBytes;
     private ReadOnlySequence<byte> _buffer;
     private bool _holdsBuffer;
-    private bool _isLast;
+    private bool _isInputCompleted;
     private volatile bool _isAborted;
     private long _frames;
     private long _bytes;
@@ -53,14 +53,14 @@ internal sealed class FrameReader
                 // The frame is not complete yet: the next read waits for more bytes.
                 _input.AdvanceTo(_buffer.Start, _buffer.End);
                 _holdsBuffer = false;
-                if (_isLast)
+                if (_isInputCompleted)
                     return new FrameRead(default, StreamEnd.Gone);
             }
 
             var more = await _input.ReadAsync().ConfigureAwait(false);
             _buffer = more.Buffer;
             _holdsBuffer = true;
-            _isLast = more.IsCompleted;
+            _isInputCompleted = more.IsCompleted;
         }
     }
 

@@ -10,8 +10,8 @@ internal sealed class FolderQuota(string path, long? maxBytes)
     /// <summary>Even an empty file uses disk space, so every file counts as at least this size.</summary>
     private const int MinFileBytes = 4096;
 
-    private const long MaxReserveBytes = 1_000_000_000;
-    private const double ReserveShare = 0.05;
+    private const long MaxHeadroomBytes = 1_000_000_000;
+    private const double HeadroomShare = 0.05;
     private long? _usedBytes;
 
     /// <summary>Returns the total and the free bytes of the disk that holds a folder.</summary>
@@ -23,11 +23,11 @@ internal sealed class FolderQuota(string path, long? maxBytes)
     {
         bytes = Math.Max(bytes, MinFileBytes);
         var (total, free) = Disk(path);
-        var reserve = Math.Min((long)(total * ReserveShare), MaxReserveBytes);
+        var headroom = Math.Min((long)(total * HeadroomShare), MaxHeadroomBytes);
 
         // A total of 0 means that the disk's size is unknown.
-        if (total > 0 && free - bytes < reserve)
-            throw new IOException($"less than {Figure.Bytes(reserve)} of the disk would stay free. Free some disk space.");
+        if (total > 0 && free - bytes < headroom)
+            throw new IOException($"less than {Figure.Bytes(headroom)} of the disk would stay free. Free some disk space.");
         if (maxBytes is not { } limit)
             return;
 

@@ -67,7 +67,7 @@ internal sealed class BroadcastTracker
     /// <summary>Records that a peer's application received a broadcast, and counts duplicates.</summary>
     public void OnDelivered(MessageId id, int index)
     {
-        if (Find(id)?.DeliveredTo(index) == true)
+        if (Find(id)?.RecordDelivery(index) == true)
             Interlocked.Increment(ref _deliveredAgain);
     }
 

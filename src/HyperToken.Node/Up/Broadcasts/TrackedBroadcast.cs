@@ -76,7 +76,7 @@ internal sealed class TrackedBroadcast
     }
 
     /// <returns>True for a duplicate delivery, which must never happen. A delivery to the publisher counts as one.</returns>
-    public bool DeliveredTo(int index)
+    public bool RecordDelivery(int index)
     {
         if (index >= _deliveredAt.Length)
             return false;

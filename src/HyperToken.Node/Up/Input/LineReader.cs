@@ -13,10 +13,10 @@ namespace HyperToken.Node.Up.Input;
 /// </summary>
 internal sealed class LineReader : ILineSource
 {
-    private const int ReadAhead = 64;
+    private const int ReadAheadLines = 64;
     private const int ReadAheadBytes = 16 << 20;
     private readonly Channel<(string? Line, string? Problem)> _lines = Channel.CreateUnbounded<(string?, string?)>();
-    private readonly ReadCredit _readAheadCredit = new(ReadAhead, MemoryBudgets.OfProcess.Of(ReadAheadBytes));
+    private readonly ReadCredit _readAheadCredit = new(ReadAheadLines, MemoryBudgets.OfProcess.Of(ReadAheadBytes));
     private readonly int _maxBytes;
 
     /// <param name="source">The file or pipe.</param>

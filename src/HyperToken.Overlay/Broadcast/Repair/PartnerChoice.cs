@@ -25,7 +25,7 @@ internal static class PartnerChoice
         neighbours.Table.Count > 0 ? Draw(neighbours.Table, neighbours.Table.Count, random) : AnyLinked(neighbours, random);
 
     /// <summary>Returns the closest contact in round 0, the second closest in round 1, and so on, wrapping around.</summary>
-    public static Contact? Near(PeerNeighbours neighbours, int turn, RandomSource random)
+    public static Contact? Near(PeerNeighbours neighbours, int round, RandomSource random)
     {
         var table = neighbours.Table;
         if (table.Count == 0)
@@ -33,8 +33,8 @@ internal static class PartnerChoice
 
         // Sort only as many as this round needs.
         var closest = new Closest();
-        var found = table.Closest(table.Self, closest[..Math.Min(turn + 1, NearContacts)], skipSuspects: true);
-        return found == 0 ? null : closest[turn % found];
+        var found = table.Closest(table.Self, closest[..Math.Min(round + 1, NearContacts)], skipSuspects: true);
+        return found == 0 ? null : closest[round % found];
     }
 
     private static Contact? Draw(NeighbourSnapshot table, int count, RandomSource random)

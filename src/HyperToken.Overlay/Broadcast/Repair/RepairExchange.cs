@@ -96,7 +96,7 @@ internal sealed class RepairExchange : IPeerFeature
         if (_memory is { NewForLog: not null, Count: > 0 })
             OnNewMessage(turn);
 
-        if (PartnerChoice.Near(turn.Neighbours, turn: 0, _random) is { } near)
+        if (PartnerChoice.Near(turn.Neighbours, round: 0, _random) is { } near)
             OnContactReturned(near, turn.Now);
         if (PartnerChoice.Any(turn.Neighbours, _random) is { } any)
             OnContactReturned(any, turn.Now);

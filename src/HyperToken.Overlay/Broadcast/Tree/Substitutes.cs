@@ -55,10 +55,10 @@ internal sealed class Substitutes
         var point = task.Subtree.Point;
         foreach (var other in task.Message.Subtrees)
         {
-            if (other is { Phase: SubtreePhase.Served or SubtreePhase.Awaited, Delegate: { } child, NeedsCourier: false }
+            if (other is { Phase: SubtreePhase.Served or SubtreePhase.AwaitingCount, Delegate: { } sibling, NeedsCourier: false }
                 && other.Scope == task.Scope
-                && (nearest is null || point.CompareDistance(child.Id, nearest.Id) < 0))
-                nearest = child;
+                && (nearest is null || point.CompareDistance(sibling.Id, nearest.Id) < 0))
+                nearest = sibling;
         }
 
         return nearest;

@@ -44,15 +44,15 @@ internal sealed class SubtreeChecks
     public void Schedule(SubtreeTask task, Turn turn)
     {
         if (_settings.PeersPerCheck == 0
-            || task is not { Delegate: { } served, IsRepairOffer: false, Message.Held.IsChunk: false }
+            || task is not { Delegate: { } delegateContact, IsRepairOffer: false, Message.Held.IsChunk: false }
             || _open?.Count == MaxOpen)
             return;
 
         if (turn.Now >= _alertUntil && _random.Next(1 << 16) >= PeersIn(task, turn.Neighbours) / _settings.PeersPerCheck * (1 << 16))
             return;
 
-        var wait = _settings.CheckAfter + (2 * _timeouts.Of(served, turn.Neighbours)) + (4 * _timeouts.Lateness);
-        var check = new SubtreeCheck(task, served, turn.Now + wait);
+        var wait = _settings.CheckAfter + (2 * _timeouts.Of(delegateContact, turn.Neighbours)) + (4 * _timeouts.Lateness);
+        var check = new SubtreeCheck(task, delegateContact, turn.Now + wait);
         (_open ??= []).Add(check);
         NextDeadline = Instant.Min(NextDeadline, check.Deadline);
     }
@@ -143,11 +143,11 @@ internal sealed class SubtreeChecks
     }
 
     /// <summary>The check of one subtree, which a contact has acknowledged.</summary>
-    private sealed class SubtreeCheck(SubtreeTask task, Contact served, Instant deadline)
+    private sealed class SubtreeCheck(SubtreeTask task, Contact delegateContact, Instant deadline)
     {
         public SubtreeTask Task { get; } = task;
 
-        public Contact Delegate { get; } = served;
+        public Contact Delegate { get; } = delegateContact;
 
         /// <summary>The time at which to send the offer or, once it is sent, the deadline for the response.</summary>
         public Instant Deadline { get; set; } = deadline;

@@ -75,9 +75,9 @@ internal sealed class SubtreeFailover
     }
 
     /// <summary>Waits until a delegate that has acknowledged reports that its subtree is served.</summary>
-    public void Await(SubtreeTask task, Turn turn)
+    public void AwaitCount(SubtreeTask task, Turn turn)
     {
-        task.Phase = SubtreePhase.Awaited;
+        task.Phase = SubtreePhase.AwaitingCount;
         task.Offers = null;
         _timers.Set(task, turn.Now + ProbeInterval);
     }
@@ -170,7 +170,7 @@ internal sealed class SubtreeFailover
                 OfferToOthers(task, _settings.Offers, maxTries: 1, turn);
                 WaitForRound(task, turn);
                 break;
-            case SubtreePhase.Awaited:
+            case SubtreePhase.AwaitingCount:
                 BeginRound(task, turn);
                 SendOffer(task, task.Delegate!, turn);
                 WaitForRound(task, turn);
@@ -355,12 +355,12 @@ internal sealed class SubtreeFailover
         BeginRound(task, turn);
         if (OfferToOthers(task, _settings.Offers + 1, maxTries: 1, turn))
             WaitForRound(task, turn);
-        else if (task.Offers!.All.Length > _settings.Offers && Substitutes.FindSiblingDelegate(task) is { } child)
-            AskSibling(task, child, turn);
+        else if (task.Offers!.All.Length > _settings.Offers && Substitutes.FindSiblingDelegate(task) is { } sibling)
+            AskSibling(task, sibling, turn);
         else if (OfferToOthers(task, _settings.Offers + 1, task.IsComplete ? TriesInComplete : Tries, turn))
             WaitForRound(task, turn);
-        else if (Substitutes.FindSiblingDelegate(task) is { } anyChild)
-            AskSibling(task, anyChild, turn);
+        else if (Substitutes.FindSiblingDelegate(task) is { } anySibling)
+            AskSibling(task, anySibling, turn);
         else
             GiveUp(task);
     }
@@ -376,10 +376,10 @@ internal sealed class SubtreeFailover
     /// nearest delegate that has acknowledged knows other peers there. Asking the same contacts again would delay everything
     /// behind them.
     /// </summary>
-    private void AskSibling(SubtreeTask task, Contact child, Turn turn)
+    private void AskSibling(SubtreeTask task, Contact sibling, Turn turn)
     {
         task.Offers!.HasAskedSibling = true;
-        AskToServe(task, child, turn);
+        AskToServe(task, sibling, turn);
     }
 
     private void AskToServe(SubtreeTask task, Contact contact, Turn turn)

@@ -103,7 +103,7 @@ internal enum SubtreePhase : byte
     AskedToServe,
 
     /// <summary>The delegate has acknowledged, but has yet to report the count of reached peers that the origin wants.</summary>
-    Awaited,
+    AwaitingCount,
 
     /// <summary>The subtree is served or given up.</summary>
     Served,

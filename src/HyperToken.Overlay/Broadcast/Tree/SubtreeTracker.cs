@@ -49,7 +49,7 @@ internal sealed class SubtreeTracker(
         if (task.Message.Header.WantsReach && ack.Reached is null)
         {
             task.Delegate = from;
-            failover.Await(task, turn);
+            failover.AwaitCount(task, turn);
             own.OnProgress(task.Message, hasAnswered: true, turn.Now);
         }
         else

@@ -48,7 +48,7 @@ internal sealed class TreeMessage
         {
             var expected = 0;
             foreach (var subtree in Subtrees)
-                expected += subtree is { IsSilent: false, Phase: not (SubtreePhase.Served or SubtreePhase.Awaited) } ? 1 : 0;
+                expected += subtree is { IsSilent: false, Phase: not (SubtreePhase.Served or SubtreePhase.AwaitingCount) } ? 1 : 0;
 
             return expected;
         }
@@ -74,18 +74,18 @@ internal sealed class TreeMessage
     /// <param name="isServe">Whether the frame may answer a request to serve a subtree, which need not contain the contact.</param>
     public SubtreeTask? OpenSubtreeOf(Contact from, int height, bool isServe)
     {
-        SubtreeTask? own = null;
+        SubtreeTask? fallback = null;
         foreach (var subtree in Subtrees)
         {
             if (!subtree.IsOpen || subtree.Height != height)
                 continue;
             if (isServe && subtree.Phase == SubtreePhase.AskedToServe && subtree.Delegate?.Id == from.Id)
                 return subtree;
-            if (own is null && (subtree.Admits(from) || subtree.WasSentTo(from)))
-                own = subtree;
+            if (fallback is null && (subtree.Admits(from) || subtree.WasSentTo(from)))
+                fallback = subtree;
         }
 
-        return own;
+        return fallback;
     }
 
     /// <summary>Returns the open subtree that a contact was given or offered, or null.</summary>

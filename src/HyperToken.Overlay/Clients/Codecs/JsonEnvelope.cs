@@ -51,9 +51,9 @@ internal static class JsonEnvelope
         var id = JsonWriter.Quoted(fromPeerId);
         var message = new byte[body.Length - (slot.End - slot.Start) + key.Length + id.Length];
         var rest = message.AsSpan();
-        body[..slot.Start].MoveTo(ref rest);
-        key.MoveTo(ref rest);
-        id.MoveTo(ref rest);
+        body[..slot.Start].CopyAndAdvance(ref rest);
+        key.CopyAndAdvance(ref rest);
+        id.CopyAndAdvance(ref rest);
         body[slot.End..].CopyTo(rest);
         return message;
     }
@@ -62,12 +62,12 @@ internal static class JsonEnvelope
     {
         var reader = new Utf8JsonReader(bytes, new JsonReaderOptions { MaxDepth = ClientMessage.MaxDepth });
         reader.Read();
-        var last = (int)reader.BytesConsumed;
+        var previousEnd = (int)reader.BytesConsumed;
         var isFirst = true;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            ReadProperty(ref reader, ref fields, ref scan, last);
-            last = (int)reader.BytesConsumed;
+            ReadProperty(ref reader, ref fields, ref scan, previousEnd);
+            previousEnd = (int)reader.BytesConsumed;
             isFirst = false;
         }
 
@@ -79,14 +79,14 @@ internal static class JsonEnvelope
         return length;
     }
 
-    private static void ReadProperty(ref Utf8JsonReader reader, ref EnvelopeFields fields, ref SenderScan scan, int last)
+    private static void ReadProperty(ref Utf8JsonReader reader, ref EnvelopeFields fields, ref SenderScan scan, int previousEnd)
     {
         if (JsonText.Is(reader, "fromPeerId"u8))
         {
             reader.Read();
             var start = (int)reader.TokenStartIndex;
             reader.Skip();
-            scan.Found(start, (int)reader.BytesConsumed, last);
+            scan.Found(start, (int)reader.BytesConsumed, previousEnd);
         }
         else if (JsonText.Is(reader, "type"u8))
         {
@@ -109,14 +109,14 @@ internal static class JsonEnvelope
         {
             reader.Read();
             fields.DirectPeerIds = ReadStrings(ref reader);
-            RemoveField(reader, ref scan, last);
+            RemoveField(reader, ref scan, previousEnd);
         }
         else if (fields.HasModule && JsonText.Is(reader, "room:post"u8))
         {
             reader.Read();
             fields.Post = ReadPost(reader);
             reader.Skip();
-            RemoveField(reader, ref scan, last);
+            RemoveField(reader, ref scan, previousEnd);
         }
         else
         {
@@ -124,11 +124,11 @@ internal static class JsonEnvelope
         }
     }
 
-    private static void RemoveField(in Utf8JsonReader reader, ref SenderScan scan, int last)
+    private static void RemoveField(in Utf8JsonReader reader, ref SenderScan scan, int previousEnd)
     {
         // Keep the field if it is the first, because removing it would leave a leading comma.
-        if (last > 1)
-            scan.Remove(last, (int)reader.BytesConsumed);
+        if (previousEnd > 1)
+            scan.Remove(previousEnd, (int)reader.BytesConsumed);
     }
 
     private static PostNumbers? ReadPost(Utf8JsonReader reader)

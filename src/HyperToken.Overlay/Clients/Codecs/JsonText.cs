@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Clients;
 internal static class JsonText
 {
     /// <summary>The keys of interest have at most 13 characters, and each may be written as an escape of 6.</summary>
-    private const int MaxEscapedName = 13 * 6;
+    private const int MaxEscapedNameLength = 13 * 6;
 
     private static ReadOnlySpan<byte> Replacement => "\uFFFD"u8;
 
@@ -21,10 +21,10 @@ internal static class JsonText
         if (!reader.ValueIsEscaped)
             return raw.SequenceEqual(name);
 
-        if (raw.Length > MaxEscapedName)
+        if (raw.Length > MaxEscapedNameLength)
             return false;
 
-        Span<byte> text = stackalloc byte[MaxEscapedName];
+        Span<byte> text = stackalloc byte[MaxEscapedNameLength];
         return text[..Unescape(raw, text)].SequenceEqual(name);
     }
 

@@ -82,7 +82,7 @@ internal static class MessagePackEnvelope
 
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
-            var last = (int)reader.Consumed;
+            var previousEnd = (int)reader.Consumed;
             if (MessagePackValue.SkipKey(ref reader, ref hasBrokenText, out var name) is { } badKey)
                 return badKey;
 
@@ -95,7 +95,7 @@ internal static class MessagePackEnvelope
                 return error;
 
             if (name.SequenceEqual("fromPeerId"u8))
-                scan.Found(start, (int)reader.Consumed, last);
+                scan.Found(start, (int)reader.Consumed, previousEnd);
             else if (name.SequenceEqual("type"u8))
                 fields.Type = ReadString(ref value);
             else if (name.SequenceEqual("targetPeerId"u8))
@@ -105,7 +105,7 @@ internal static class MessagePackEnvelope
             else if (fields.HasModule && name.SequenceEqual("directPeerIds"u8))
             {
                 fields.DirectPeerIds = ReadStrings(ref value);
-                scan.Remove(last, (int)reader.Consumed);
+                scan.Remove(previousEnd, (int)reader.Consumed);
             }
         }
 

@@ -14,12 +14,12 @@ internal struct SenderScan
     /// <summary>Records a <c>fromPeerId</c> key in the message. The first gets the real id, and further ones are removed.</summary>
     /// <param name="start">The start of its value.</param>
     /// <param name="end">The end of its value.</param>
-    /// <param name="last">The end of whatever precedes the key.</param>
-    public void Found(int start, int end, int last)
+    /// <param name="previousEnd">The end of whatever precedes the key.</param>
+    public void Found(int start, int end, int previousEnd)
     {
         if (_isFound)
         {
-            Remove(last, end);
+            Remove(previousEnd, end);
             return;
         }
 

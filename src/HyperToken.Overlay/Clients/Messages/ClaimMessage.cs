@@ -11,11 +11,11 @@ internal static class ClaimMessage
     private const int MaxBytes = 8192;
 
     /// <summary>JavaScript's <c>Number.MAX_SAFE_INTEGER</c>.</summary>
-    private const double MaxRequest = 9_007_199_254_740_991;
+    private const double MaxRequestNumber = 9_007_199_254_740_991;
 
     /// <summary>Reads the number by which the client correlates the response; null if there is none.</summary>
-    public static double? ReadRequest(ClientMessage message) =>
-        ModuleMessage.TryOpen(message, MaxBytes, out var fields) ? ModuleMessage.ReadNumber(fields, "request"u8, MaxRequest) : null;
+    public static double? ReadRequestNumber(ClientMessage message) =>
+        ModuleMessage.TryOpen(message, MaxBytes, out var fields) ? ModuleMessage.ReadNumber(fields, "request"u8, MaxRequestNumber) : null;
 
     /// <summary>Reads the key whose claims the client wants; null if there is none.</summary>
     public static PeerId? ReadKey(ClientMessage message) =>

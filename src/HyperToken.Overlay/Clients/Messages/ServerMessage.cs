@@ -122,7 +122,7 @@ internal static class PeerMessage
 internal static class Splicing
 {
     /// <summary>Copies bytes to the start of a span and advances the span past them.</summary>
-    public static void MoveTo(this scoped ReadOnlySpan<byte> bytes, ref Span<byte> rest)
+    public static void CopyAndAdvance(this scoped ReadOnlySpan<byte> bytes, ref Span<byte> rest)
     {
         bytes.CopyTo(rest);
         rest = rest[bytes.Length..];

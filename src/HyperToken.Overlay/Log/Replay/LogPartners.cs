@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 internal sealed class LogPartners(LogContext context)
 {
-    private const int Neighbours = 5;
+    private const int NeighbourCount = 5;
     private const int DirectorySize = 3;
     private static readonly PeerId DirectoryId = HashOf("hypertoken log directory");
     private static readonly TimeSpan LookUpInterval = TimeSpan.FromSeconds(30);
@@ -178,7 +178,7 @@ internal sealed class LogPartners(LogContext context)
             context.Signal(new FindDirectory(DirectoryId));
         }
 
-        return Known.Where(peer => peer.IsLinked && Trusts(peer)).Take(Neighbours).Union((_directory ?? []).Where(Trusts));
+        return Known.Where(peer => peer.IsLinked && Trusts(peer)).Take(NeighbourCount).Union((_directory ?? []).Where(Trusts));
     }
 
     private IEnumerable<LogPeer> ChooseMembers()
@@ -191,7 +191,7 @@ internal sealed class LogPartners(LogContext context)
         var eligible =
             (_members ?? []).Where(member => linked[member.Node].LastOrDefault()?.SupportsLog ?? context.Now >= member.HasNoPeerUntil)
                 .ToArray();
-        var wanted = eligible.Take(Neighbours).Union(eligible.OrderBy(member => member.DirectoryRank).Take(DirectorySize)).ToArray();
+        var wanted = eligible.Take(NeighbourCount).Union(eligible.OrderBy(member => member.DirectoryRank).Take(DirectorySize)).ToArray();
         _unlinked = Array.FindAll(wanted, member => !linked.Contains(member.Node));
         return wanted.SelectMany(member => linked[member.Node].TakeLast(1));
     }

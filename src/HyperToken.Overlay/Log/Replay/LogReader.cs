@@ -48,13 +48,13 @@ internal sealed class LogReader(
     public void OnBroadcast(LogStream stream, LogEntry entry)
     {
         var track = Follow(stream);
-        var since = Start == default && entry.First <= track.Start ? context.StartedAt : Start.Since;
+        var since = Start == default && entry.First <= track.StartsAfter ? context.StartedAt : Start.Since;
         if (entry.Last <= track.Position.Read || entry.First > track.Position.Skipped || entry.At < since)
             return;
 
         // A reader with a start time finds its position again. Any other reader knows only the position at which it began.
-        track.Start = Start != default && track.Position.Read == 0 ? 0 : Math.Min(track.Start, entry.First - 1);
-        track.Seek(track.Position with { Skipped = track.Start });
+        track.StartsAfter = Start != default && track.Position.Read == 0 ? 0 : Math.Min(track.StartsAfter, entry.First - 1);
+        track.Seek(track.Position with { Skipped = track.StartsAfter });
     }
 
     /// <summary>Clears the start time, so that the reader reads new streams from their beginning.</summary>
@@ -118,7 +118,7 @@ internal sealed class LogReader(
     public void Skip(Track track, ulong last)
     {
         if (IsHistory(track) && Start.Since == Instant.Zero)
-            track.Start = last;
+            track.StartsAfter = last;
         else if (last != track.LastGapEnd)
             onGap(new LogGap(track.Stream.Publisher, track.Next, last));
 

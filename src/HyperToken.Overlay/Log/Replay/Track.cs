@@ -42,7 +42,7 @@ internal sealed class Track(LogStream stream)
     public ulong LastGapEnd { get; set; }
 
     /// <summary>The last message that was skipped because the reader began later.</summary>
-    public ulong Start { get; set; }
+    public ulong StartsAfter { get; set; }
 
     /// <summary>The messages ahead that the reader skips, because an earlier run of the subscription has confirmed them.</summary>
     public RangeSet Done { get; set; } = new();
@@ -61,7 +61,7 @@ internal sealed class Track(LogStream stream)
 
     public Lease Lease { get; } = new();
 
-    public void BeginAfter(ulong number) => Seek(Position with { Skipped = Start = number });
+    public void BeginAfter(ulong number) => Seek(Position with { Skipped = StartsAfter = number });
 
     /// <summary>Moves past the messages that are done. Returns true if there were any.</summary>
     public bool SkipDone()

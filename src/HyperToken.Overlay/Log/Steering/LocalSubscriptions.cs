@@ -11,7 +11,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     private const int MaxShownBytes = 16 << 10;
 
     /// <summary>Whether a cursor is behind or has parked messages, and may have no subscriber.</summary>
-    public bool HasIdleCursor => Idle().Any(UnattendedSubscriptionMonitor.IsUnattended);
+    public bool HasUnattendedCursor => Idle().Any(UnattendedSubscriptionMonitor.IsUnattended);
 
     /// <param name="request">The request.</param>
     /// <param name="isVisible">Whether the requesting node may see a subscription.</param>

@@ -36,7 +36,7 @@ internal sealed class UnattendedSubscriptionMonitor(
             return;
 
         _nextCheckAt = context.Now + Interval;
-        if ((IsReportingNode || !context.IsMember) && local.HasIdleCursor)
+        if ((IsReportingNode || !context.IsMember) && local.HasUnattendedCursor)
             survey.Begin(OnSurveyed);
         else
             Reports = [];

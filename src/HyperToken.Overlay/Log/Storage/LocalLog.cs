@@ -27,8 +27,8 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     /// </summary>
     public List<LogEntry> Read(LogStream stream, ulong from, int bytes)
     {
-        var inMemory = stream.InMemory.Find(from)?.First ?? ulong.MaxValue;
-        var entries = inMemory > from && file?.Read(stream, from, bytes) is [var first, ..] stored && first.First < inMemory
+        var firstInMemory = stream.InMemory.Find(from)?.First ?? ulong.MaxValue;
+        var entries = firstInMemory > from && file?.Read(stream, from, bytes) is [var first, ..] stored && first.First < firstInMemory
             ? stored
             : stream.InMemory.From(from);
         var run = new List<LogEntry>();

@@ -112,7 +112,7 @@ internal sealed class CursorLineage
         _head.Absorbed.Add(absorbed);
 
         // Mistaking an earlier lineage for a later one would skip messages, so both the clocks and the positions have to agree.
-        if (isOverruled || (!_isCreatedHere && other.Created > _head.Created && saved.Any(each => each.Value.Start > each.Key.Start)))
+        if (isOverruled || (!_isCreatedHere && other.Created > _head.Created && saved.Any(each => each.Value.Start > each.Key.StartsAfter)))
             return false;
 
         _reader.ForgetStart();
@@ -126,18 +126,18 @@ internal sealed class CursorLineage
     private void Rewind(Track track, CursorStream earlier)
     {
         var position = new Position(earlier.Read, earlier.Skipped);
-        var isUntouched = track is { Position.Read: 0, Done.IsEmpty: true } && track.Position.Skipped == track.Start;
+        var isUntouched = track is { Position.Read: 0, Done.IsEmpty: true } && track.Position.Skipped == track.StartsAfter;
         track.AwaitsEnd |= earlier.AwaitsEnd;
-        if (!isUntouched && position.Next > track.Start)
+        if (!isUntouched && position.Next > track.StartsAfter)
         {
-            track.Start = Math.Min(track.Start, earlier.Start);
+            track.StartsAfter = Math.Min(track.StartsAfter, earlier.Start);
             return;
         }
 
         // The earlier lineage may have delivered more than its copy records, so replayed messages are marked as possible duplicates.
-        track.Lease.Use(track.Start);
-        track.Done.Add(track.Start + 1, track.Position.Read);
-        track.Start = earlier.Start;
+        track.Lease.Use(track.StartsAfter);
+        track.Done.Add(track.StartsAfter + 1, track.Position.Read);
+        track.StartsAfter = earlier.Start;
         track.Seek(position);
         _reader.Follow(track.Stream);
     }

@@ -29,7 +29,7 @@ internal sealed class DeliveryWindow(LogContext context)
     /// order.
     /// </summary>
     public bool HasCapacity => _bytes.Open < _maxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
-        ? Added - Removed < limit
+        ? Added - OldestOpenIndex < limit
         : _open.Count - FailingCount < Size && _open.Count < MaxOpen);
 
     public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= _maxParkedBytes;
@@ -48,7 +48,7 @@ internal sealed class DeliveryWindow(LogContext context)
     public long Added { get; private set; }
 
     /// <summary>The number of messages opened before the oldest open one.</summary>
-    public long Removed => _open.First?.Value.Index ?? Added;
+    public long OldestOpenIndex => _open.First?.Value.Index ?? Added;
 
     /// <summary>The time at which the oldest open message became the oldest. Before that, it may only have waited for its turn.</summary>
     public Instant OldestSince { get; private set; }

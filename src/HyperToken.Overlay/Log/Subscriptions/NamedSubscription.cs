@@ -27,7 +27,7 @@ internal sealed class NamedSubscription
 
     /// <summary>Null until the cursor search has enough responses.</summary>
     private Running? _running;
-    private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
+    private (LogEntry Entry, EnvelopeBody[]? Messages)? _decoded;
     private Instant _resolveStartDeadline;
     private Instant _stoppedAt = Instant.Never;
     private bool _isAnnounced;
@@ -269,15 +269,15 @@ internal sealed class NamedSubscription
             if (budget == 0)
                 return;
 
-            if (!ReferenceEquals(_opened?.Entry, entry))
-                _opened = (entry, entry.Open());
+            if (!ReferenceEquals(_decoded?.Entry, entry))
+                _decoded = (entry, entry.Open());
 
-            if (_opened!.Value.Messages is not { } messages || (messages[0].Sequence, messages[^1].Sequence) != (entry.First, entry.Last))
+            if (_decoded!.Value.Messages is not { } messages || (messages[0].Sequence, messages[^1].Sequence) != (entry.First, entry.Last))
                 running.Reader.Skip(track, entry.Last);
             else if (!TryDeliver(messages.AsSpan((int)(track.Next - entry.First)), entry.At, track, running))
                 return;
 
-            _opened = null;
+            _decoded = null;
         }
     }
 
@@ -322,7 +322,7 @@ internal sealed class NamedSubscription
 
         var isTooOld = at + -delay < (dropped > 0 ? start.CreatedAt : start.Since);
         if (isTooOld && !track.AwaitsEnd)
-            track.Start = message.Sequence;
+            track.StartsAfter = message.Sequence;
         if (!isTooOld && dropped > 0)
             _subscriber.OnGap(new LogGap(message.Origin, First: 0, Last: dropped));
 
@@ -331,13 +331,13 @@ internal sealed class NamedSubscription
 
     private bool TryEnd(CursorWriter? writer)
     {
-        var open = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsInFlight) : 0;
-        var isDrained = open == 0 || _context.IsDueElseWake(_stoppedAt + DrainTimeout);
-        if (isDrained && !_isDrained && open > 0)
+        var inFlight = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsInFlight) : 0;
+        var isDrained = inFlight == 0 || _context.IsDueElseWake(_stoppedAt + DrainTimeout);
+        if (isDrained && !_isDrained && inFlight > 0)
         {
             _context.Warn(
                 $"stop {Key}",
-                $"Subscription {Key} stops with {open} unconfirmed messages, which will be redelivered as possible duplicates.");
+                $"Subscription {Key} stops with {inFlight} unconfirmed messages, which will be redelivered as possible duplicates.");
         }
 
         if (isDrained && !_isDrained)

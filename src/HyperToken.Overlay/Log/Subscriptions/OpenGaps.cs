@@ -61,7 +61,7 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
         if (_open.Count == 0)
             return;
 
-        foreach (var open in _open.Where(each => each.IsDelivered && window.Removed >= each.MessagesBefore))
+        foreach (var open in _open.Where(each => each.IsDelivered && window.OldestOpenIndex >= each.MessagesBefore))
             open.ReachedAt = Instant.Min(open.ReachedAt, context.Now);
 
         _open.RemoveAll(open => context.IsDueElseWake(open.ReachedAt + (isEnding ? TimeSpan.Zero : GracePeriod)));

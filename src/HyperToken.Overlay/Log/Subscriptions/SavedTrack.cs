@@ -35,7 +35,7 @@ internal static class SavedTrack
             Skipped = position.Skipped,
             Lease = track.Lease.Requested,
             IsSigned = track.Stream.IsSigned == true,
-            Start = track.Start,
+            Start = track.StartsAfter,
             AwaitsEnd = track.AwaitsEnd,
             Done = { done.Bounds.Take(2 * (DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked)) },
             Unreadable = { track.Unreadable.Bounds },
@@ -51,7 +51,7 @@ internal static class SavedTrack
         track.Seek(new Position(saved.Read, saved.Skipped));
 
         // An earlier release does not record where the subscription began, so it may have skipped everything up to its position.
-        (track.Start, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
+        (track.StartsAfter, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
         (track.Done, track.Unreadable) = (DoneOf(saved), RangeSet.Of(saved.Unreadable));
         track.Lease.Use(saved.Lease);
         foreach (var failure in saved.Failures)

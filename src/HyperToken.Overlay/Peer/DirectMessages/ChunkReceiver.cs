@@ -47,7 +47,7 @@ internal sealed class ChunkReceiver
             return;
         }
 
-        if (Find(id, chunk, turn.Now) is not { } reassembly)
+        if (FindOrStart(id, chunk, turn.Now) is not { } reassembly)
             return;
 
         reassembly.Chunks.Add(chunk, turn.Now);
@@ -77,7 +77,7 @@ internal sealed class ChunkReceiver
     }
 
     /// <summary>Returns the message that a chunk belongs to, or null if the chunk contradicts earlier ones or the buffer is full.</summary>
-    private Reassembly? Find(MessageId id, EnvelopeBody chunk, Instant now)
+    private Reassembly? FindOrStart(MessageId id, EnvelopeBody chunk, Instant now)
     {
         var isKnown = _reassemblies.TryGetValue(id, out var reassembly);
         if (isKnown && reassembly!.Chunks.Header.IsOfSameMessage(chunk.Chunk!))
@@ -103,10 +103,10 @@ internal sealed class ChunkReceiver
     private bool HasCapacityFor(EnvelopeBody chunk)
     {
         var all = _reassemblies.Values.Select(reassembly => reassembly.Chunks).ToList();
-        var own = all.FindAll(message => message.Origin == chunk.Origin);
+        var ofOrigin = all.FindAll(message => message.Origin == chunk.Origin);
         var length = chunk.Chunk!.Length;
         return Fits(length, all, MaxMessages, _settings.Repair.MaxBytes)
-            && Fits(length, own, MaxMessages / 2, MaxBytesPerOrigin(_settings));
+            && Fits(length, ofOrigin, MaxMessages / 2, MaxBytesPerOrigin(_settings));
     }
 
     /// <summary>Whether one more message is within the limits. The first message is accepted whatever its length.</summary>

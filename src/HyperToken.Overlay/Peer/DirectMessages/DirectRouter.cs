@@ -156,7 +156,7 @@ public sealed class DirectRouter : IPeerFeature
     {
         var isDelivered = frame.Outcome == RouteOutcome.Delivered;
         if (Find(frame.Id) is not { } route
-            || (route.Next?.Id != from.Id && !(isDelivered && route.HandOver is { WasSilent: true } && route.HasTried(from))))
+            || (route.LastTried?.Id != from.Id && !(isDelivered && route.HandOver is { WasSilent: true } && route.HasTried(from))))
             _counters.UnmatchedReplies++;
         else if (isDelivered)
             Close(route, SendOutcome.Delivered, turn);
@@ -171,7 +171,7 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Tries the next contact because the last one could not be reached.</summary>
     void IPeerFeature.OnSendFailed(Contact contact, Frame frame, Turn turn)
     {
-        if (frame is RouteFrame message && Find(message.Id) is { } route && route.Next?.Id == contact.Id)
+        if (frame is RouteFrame message && Find(message.Id) is { } route && route.LastTried?.Id == contact.Id)
             TryNext(route, turn);
     }
 

@@ -16,7 +16,7 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
 
     public List<Contact> Tried { get; } = [];
 
-    public Contact? Next => Tried.Count == 0 ? null : Tried[^1];
+    public Contact? LastTried => Tried.Count == 0 ? null : Tried[^1];
 
     /// <summary>The delivery through the supernodes of a target that is a leaf, or null while the message is still routed by id.</summary>
     public HandOver? HandOver { get; set; }

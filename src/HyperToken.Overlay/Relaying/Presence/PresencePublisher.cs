@@ -20,7 +20,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     private Instant _changesAt = Instant.Never;
     private Instant _heartbeatAt = Instant.Zero;
     private Instant _rosterAt = Instant.Never;
-    private Instant _nextRosterAt = Instant.Zero;
+    private Instant _rosterNotBefore = Instant.Zero;
 
     /// <summary>The number of messages with changes that were published.</summary>
     public ulong Version { get; private set; }
@@ -67,7 +67,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     public void PublishRosterSoon(Instant now)
     {
         if (_rosterAt == Instant.Never)
-            _rosterAt = now < _nextRosterAt ? _nextRosterAt : now;
+            _rosterAt = now < _rosterNotBefore ? _rosterNotBefore : now;
     }
 
     /// <summary>Publishes everything that is due.</summary>
@@ -89,7 +89,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     private void PublishRoster(RelayTurn turn)
     {
         PublishChanges(turn);
-        (_rosterAt, _nextRosterAt) = (Instant.Never, turn.Now + RosterInterval);
+        (_rosterAt, _rosterNotBefore) = (Instant.Never, turn.Now + RosterInterval);
         var pages = PagesOf(clients.All.Select(client => StateOf(client))).DefaultIfEmpty([]).ToArray();
         for (var i = 0; i < pages.Length; i++)
         {

@@ -19,7 +19,7 @@ internal sealed class RoomState
     private const int EntryCost = 160;
 
     /// <summary>The latest plausible time, in the year 2248. Without a limit, one huge stamp could block all later writes.</summary>
-    private const double MaxTime = 1L << 43;
+    private const double MaxPlausibleTime = 1L << 43;
 
     private static readonly Comparer<StateEntry> ByAge = Comparer<StateEntry>.Create((one, other) =>
         one.Stamp != other.Stamp ? one.Stamp.CompareTo(other.Stamp) : string.CompareOrdinal(one.Key, other.Key));
@@ -52,7 +52,7 @@ internal sealed class RoomState
         Math.Max(date.ToUnixTimeMilliseconds(), Math.Floor(stamp) + 1) + (random % 1024 / 1024.0);
 
     /// <summary>Whether a stamp or a member's rank (its time of joining) is a plausible time, or not far above the highest known.</summary>
-    public static bool IsPlausible(double stamp, double highest) => stamp > 0 && stamp <= Math.Max(MaxTime, highest + (1 << 20));
+    public static bool IsPlausible(double stamp, double highest) => stamp > 0 && stamp <= Math.Max(MaxPlausibleTime, highest + (1 << 20));
 
     /// <summary>Whether pages can read an entry.</summary>
     public static bool IsValid(StateEntry entry) =>

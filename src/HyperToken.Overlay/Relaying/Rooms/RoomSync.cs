@@ -29,7 +29,7 @@ internal sealed class RoomSync(
     private static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(100);
 
     private ulong _number;
-    private bool _hasHistory;
+    private bool _hasCompletedSync;
     private Instant _nextAt;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -58,7 +58,7 @@ internal sealed class RoomSync(
         // Base the number on the clock, so that a restarted relay does not reuse numbers.
         (queue.Source, _number) = (relay, Math.Max(_number + 1, (ulong)turn.Now.Micros));
         var known = rooms.All.Where(room => !room.State.IsEmpty).Select(room => room.Fingerprint).Take(PageBytes / sizeof(ulong));
-        var request = new SyncStart { Known = { known }, WantsHistory = start.IsSynchronizing && !_hasHistory, Offers = offers };
+        var request = new SyncStart { Known = { known }, WantsHistory = start.IsSynchronizing && !_hasCompletedSync, Offers = offers };
         SendRequest(new SyncMessage { Start = request }, turn);
     }
 
@@ -136,7 +136,7 @@ internal sealed class RoomSync(
             Apply(post, turn.Now);
 
         if (page.IsLast)
-            (queue.Source, _hasHistory, _nextAt) = (null, true, start.IsSynchronizing ? turn.Now : turn.Now + SyncInterval);
+            (queue.Source, _hasCompletedSync, _nextAt) = (null, true, start.IsSynchronizing ? turn.Now : turn.Now + SyncInterval);
         else
             SendRequest(new SyncMessage { WantsMore = true }, turn);
     }

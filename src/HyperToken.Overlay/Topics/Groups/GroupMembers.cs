@@ -16,7 +16,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     /// <summary>The results that are delayed, because their dispatcher would redeliver the message immediately.</summary>
     private readonly PriorityQueue<(OpenTask Task, Outcome Outcome), Instant> _delayed = new();
-    private Instant _expireAt;
+    private Instant _nextExpiryCheckAt;
 
     /// <summary>The messages that members hold and have yet to confirm, unless their dispatcher has revoked them.</summary>
     public IEnumerable<OpenTask> Open => _open.Values.Where(task => !IsExpired(task));
@@ -148,10 +148,10 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     private void ForgetExpired()
     {
-        if (context.Now < _expireAt)
+        if (context.Now < _nextExpiryCheckAt)
             return;
 
-        _expireAt = context.Now + context.Log.ConfirmTimeout;
+        _nextExpiryCheckAt = context.Now + context.Log.ConfirmTimeout;
         foreach (var task in _open.Values.Where(each => IsExpired(each) && context.Now - each.At >= 4 * context.Log.ConfirmTimeout))
             GiveBack(task);
     }

@@ -51,7 +51,7 @@ internal sealed class Registry(TopicContext context)
     /// <summary>Returns the other nodes that get a topic through their sessions, and whether any listener needs its broadcast.</summary>
     public (TopicNode[] Nodes, bool NeedsBroadcast) ReceiversOf(string topic)
     {
-        var needsBroadcast = _byName.ContainsKey(AllTopics) || (_absentLogs.Count > 0 && (IsAbsent(topic) || IsAbsent(AllTopics)));
+        var needsBroadcast = _byName.ContainsKey(AllTopics) || (_absentLogs.Count > 0 && (HasAbsentLog(topic) || HasAbsentLog(AllTopics)));
         _found.Clear();
         Search(CollectionsMarshal.AsSpan(_byName.GetValueOrDefault(topic)));
         Search(_patterns.Matching(topic));
@@ -72,7 +72,7 @@ internal sealed class Registry(TopicContext context)
 
     /// <summary>Whether a log wants a topic, or did before it went offline.</summary>
     public bool IsLogged(string topic) =>
-        IsAbsent(topic) || IsAbsent(AllTopics) || Named(topic).Exists(IsOfLog) || Named(AllTopics).Exists(IsOfLog);
+        HasAbsentLog(topic) || HasAbsentLog(AllTopics) || Named(topic).Exists(IsOfLog) || Named(AllTopics).Exists(IsOfLog);
 
     /// <summary>Adds, changes or ends a registration. Returns true if it is new.</summary>
     public bool Set(TopicNode node, Registration registration, int count)
@@ -100,20 +100,20 @@ internal sealed class Registry(TopicContext context)
     {
         if (_absentLogs.Count >= MaxAbsentLogs)
         {
-            foreach (var expired in _absentLogs.Keys.Where(each => !IsAbsent(each)).ToArray())
+            foreach (var expired in _absentLogs.Keys.Where(each => !HasAbsentLog(each)).ToArray())
                 _absentLogs.Remove(expired);
         }
 
         // If the table is full, all topics are broadcast, so that the log still misses nothing.
         topic = _absentLogs.Count < MaxAbsentLogs || _absentLogs.ContainsKey(topic) ? topic : AllTopics;
-        LogsVersion += IsAbsent(topic) ? 0 : 1;
+        LogsVersion += HasAbsentLog(topic) ? 0 : 1;
         _absentLogs[topic] = Instant.Max(_absentLogs.GetValueOrDefault(topic), context.Now + stillFor);
     }
 
     private static bool IsOfLog(Listener listener) =>
         listener.Registration is { NeedsBroadcast: true, Kind: not RegistrationKind.OlderPeer };
 
-    private bool IsAbsent(string topic) => _absentLogs.GetValueOrDefault(topic) > context.Now;
+    private bool HasAbsentLog(string topic) => _absentLogs.GetValueOrDefault(topic) > context.Now;
 
     private List<Listener> Named(string name) => _byName.GetValueOrDefault(name) ?? [];
 

@@ -44,7 +44,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     public bool HasOverflowed { get; private set; }
 
     /// <summary>The number of sessions that have ended.</summary>
-    public long Ended { get; private set; }
+    public long EndedCount { get; private set; }
 
     public Instant NextDeadline => _paused.TryPeek(out _, out var until) ? Instant.Min(until, _advanceAt) : _advanceAt;
 
@@ -292,7 +292,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     {
         _nodes.Remove(node.Id);
         node.IsGone = true;
-        Ended++;
+        EndedCount++;
 
         // A leaving node's last packet acknowledges everything that it received, so items still in flight are undelivered.
         handler.OnEnded(node, [.. hasLeft ? node.Session!.InFlight : [], .. node.Session!.Unsent]);
