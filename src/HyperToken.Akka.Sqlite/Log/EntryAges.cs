@@ -35,7 +35,8 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
     {
         (Running, _marks) = table.Read();
 
-        // Once a mark's entry is gone, an earlier version may have given lower ids to new entries. The next mark covers the old entries.
+        // Drop marks whose entry is gone: earlier releases reused ids, so such a mark could expire new entries. The next mark covers the
+        // old entries.
         _marks.RemoveAll(mark => entries.ReadChecksum(mark.LastId) != mark.Checksum);
     }
 

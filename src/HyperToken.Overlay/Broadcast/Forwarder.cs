@@ -68,7 +68,7 @@ internal sealed class Forwarder(
 
     /// <summary>
     /// Serves this peer's part of the network. A leaf sends all chunks of a large message to the same supernode, which hands each
-    /// to another peer. Otherwise it would have to send the whole message many times.
+    /// to another peer. Otherwise the supernode would have to send the whole message many times.
     /// </summary>
     private void Serve(HeldMessage held, EnvelopeBody body, Contact from, in HopHeader header, Turn turn)
     {

@@ -34,7 +34,7 @@ public sealed class Contact
     /// The address at which the peer accepts links: <see cref="InProcessAddress"/>, a URL of at most 256 characters, or
     /// <see cref="NoAddress"/>.
     /// </param>
-    /// <param name="mode">Whether other peers may rely on this one.</param>
+    /// <param name="mode">Whether the peer routes and forwards for others, or is a leaf.</param>
     /// <param name="plans">The broadcast plans that the peer can forward.</param>
     /// <param name="sequence">The version of this record. It grows with every change, and the highest version wins.</param>
     /// <exception cref="ArgumentException">The address is too long, or it is empty although the peer is not a leaf.</exception>
@@ -72,7 +72,7 @@ public sealed class Contact
     /// <summary>Whether other peers can open a link to this one. A peer that cannot be dialled always stays a leaf.</summary>
     public bool IsDialable => Address.Length > 0;
 
-    /// <summary>Whether other peers may rely on this one.</summary>
+    /// <summary>Whether the peer routes and forwards for others, or is a leaf.</summary>
     public ContactMode Mode { get; }
 
     /// <summary>The broadcast plans that the peer can forward.</summary>
@@ -112,7 +112,7 @@ public sealed class Contact
     /// <param name="address">
     /// The address at which the peer accepts links: a URL of at most 256 characters, or <see cref="NoAddress"/>.
     /// </param>
-    /// <param name="mode">Whether other peers may rely on this one.</param>
+    /// <param name="mode">Whether the peer routes and forwards for others, or is a leaf.</param>
     /// <param name="plans">The broadcast plans that the peer can forward.</param>
     /// <param name="sequence">The version of the record. It must be higher than any earlier one of this peer, restarts included.</param>
     /// <exception cref="ArgumentException">The address is too long, or it is empty although the peer is not a leaf.</exception>
@@ -175,7 +175,7 @@ public sealed class Contact
     public override string ToString() => IsDialable ? $"{Id.ShortId}@{Address}" : Id.ShortId;
 }
 
-/// <summary>Whether other peers may rely on a peer.</summary>
+/// <summary>Whether the peer routes and forwards for others, or is a leaf.</summary>
 public enum ContactMode
 {
     /// <summary>The peer takes part fully: it enters routing tables, answers lookups and forwards broadcasts.</summary>

@@ -64,7 +64,7 @@ internal sealed class LogComponent : INodeComponent
         _chunks = new ChunkCollector(context);
         _requests = new LogRequests(context);
         if (context.ChecksSignatures)
-            _signatures = new SignatureChecks(new ContactVerifier(new PeerCounters()), context.Peer.Signatures, new PeerCounters());
+            _signatures = new SignatureChecks(new ContactVerifier(new PeerCounters()), context.PeerSettings.Signatures, new PeerCounters());
 
         _ends = new StreamEnds(context, _catalog, _partners);
         _copies = new DiskCopies(context, _catalog, _file, _partners, _requests);

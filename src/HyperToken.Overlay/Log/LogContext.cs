@@ -12,10 +12,10 @@ namespace HyperToken.Overlay.Log;
 /// <param name="Self">The peer.</param>
 /// <param name="Member">Its address in a cluster, or empty.</param>
 /// <param name="Settings">The settings of the log.</param>
-/// <param name="Peer">The settings of the peer.</param>
+/// <param name="PeerSettings">The settings of the peer.</param>
 /// <param name="Output">The host.</param>
 /// <remarks>The log's times are stored in files, so they count from 1970 and not from the start of the peer.</remarks>
-internal sealed record LogContext(Contact Self, string Member, LogSettings Settings, PeerSettings Peer, INodeOutput Output)
+internal sealed record LogContext(Contact Self, string Member, LogSettings Settings, PeerSettings PeerSettings, INodeOutput Output)
     : ComponentContext(Output)
 {
     private long _deliveries;
@@ -39,10 +39,10 @@ internal sealed record LogContext(Contact Self, string Member, LogSettings Setti
 
     public LogCounters Counters { get; } = new();
 
-    public bool ChecksSignatures => Self.IsSigned && Peer.Signatures != SignaturePolicy.Off;
+    public bool ChecksSignatures => Self.IsSigned && PeerSettings.Signatures != SignaturePolicy.Off;
 
     /// <summary>The maximum size of a response to a read request.</summary>
-    public int PageBytes => Math.Min(256 << 10, Peer.Broadcast.MaxFramePayloadBytes);
+    public int PageBytes => Math.Min(256 << 10, PeerSettings.Broadcast.MaxFramePayloadBytes);
 
     public long NextDelivery() => ++_deliveries;
 

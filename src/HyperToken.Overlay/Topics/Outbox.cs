@@ -136,7 +136,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
 
         retained.IsBroadcast = true;
         context.Counters.Broadcast++;
-        var fits = payload.Length + LateBytes <= context.Peer.Broadcast.MaxPayloadBytes;
+        var fits = payload.Length + LateBytes <= context.PeerSettings.Broadcast.MaxPayloadBytes;
         output.Broadcast(fits ? new LateBroadcast(context.Now - retained.At, Dropped: 0).AddTo(payload.Span) : payload);
     }
 

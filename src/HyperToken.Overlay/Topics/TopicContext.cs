@@ -7,12 +7,12 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>The settings and services that all parts of one <see cref="TopicComponent"/> share.</summary>
-/// <param name="Contact">The peer.</param>
+/// <param name="Contact">This peer's contact.</param>
 /// <param name="Self">This node, as other nodes know it.</param>
-/// <param name="Peer">The settings of the peer.</param>
-/// <param name="Log">The settings of its log.</param>
+/// <param name="PeerSettings">The settings of the peer.</param>
+/// <param name="LogSettings">The settings of its log.</param>
 /// <param name="Output">The host.</param>
-internal sealed record TopicContext(Contact Contact, TopicNode Self, PeerSettings Peer, LogSettings Log, INodeOutput Output)
+internal sealed record TopicContext(Contact Contact, TopicNode Self, PeerSettings PeerSettings, LogSettings LogSettings, INodeOutput Output)
     : ComponentContext(Output)
 {
     /// <summary>The maximum number of links that the peer keeps.</summary>
@@ -21,7 +21,7 @@ internal sealed record TopicContext(Contact Contact, TopicNode Self, PeerSetting
     public TopicCounters Counters { get; } = new();
 
     /// <summary>The retention limits of broadcasts. They also apply to selective topics, which go only to nodes with subscribers.</summary>
-    public RepairSettings Repair => Peer.Broadcast.Repair;
+    public RepairSettings Repair => PeerSettings.Broadcast.Repair;
 
     public void Drop(int count, string subject, string message)
     {

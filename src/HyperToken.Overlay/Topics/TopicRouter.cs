@@ -329,7 +329,7 @@ internal sealed class TopicRouter : ISessionHandler
 
     private TopicMessage? Read(TopicNode from, ReadOnlySpan<byte> payload)
     {
-        var message = payload.Length > _context.Peer.Broadcast.MaxPayloadBytes ? null : TopicMessage.TryRead(payload);
+        var message = payload.Length > _context.PeerSettings.Broadcast.MaxPayloadBytes ? null : TopicMessage.TryRead(payload);
         if (message is null)
             DropMalformed(from);
 

@@ -67,6 +67,7 @@ public sealed class FaultSearch
         return [.. findings.OrderBy(finding => unchecked(finding.Seed - firstSeed))];
     }
 
+    /// <summary>Runs a second simulation from the same seed: a small application with all kinds of subscriptions.</summary>
     private static IEnumerable<FaultFinding> ExamineService(SimulationOptions scenario)
     {
         var run = new RandomService(scenario.Seed);

@@ -33,7 +33,8 @@ internal static class Node
         return app;
     }
 
-    public static Task JoinedAsync(this WebApplication node) => ClusterPeer.Of(node.Services.GetRequiredService<ActorSystem>()).Tried;
+    public static Task FirstJoinAttemptAsync(this WebApplication node) =>
+        ClusterPeer.Of(node.Services.GetRequiredService<ActorSystem>()).Tried;
 
     /// <summary>Takes the user from the query string. A real auction uses the authenticated user, as SignalR does by default.</summary>
     private sealed class BidderFromQuery : IUserIdProvider

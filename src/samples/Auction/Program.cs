@@ -12,7 +12,7 @@ WebApplication[] nodes = [.. Enumerable.Range(0, 3).Select(index => Node.Create(
 foreach (var node in nodes)
 {
     await node.StartAsync();
-    await node.JoinedAsync();
+    await node.FirstJoinAttemptAsync();
 }
 
 Console.WriteLine($"The auction is open. Each node has the page: {string.Join(' ', nodes.SelectMany(node => node.Urls))}");

@@ -82,7 +82,7 @@ internal sealed class TopicReader(ExtendedActorSystem system)
         if (message.SerializerId != _jsonId)
             return ArrayOf(message.Content);
 
-        // A process that only reads would not learn of a malformed name otherwise.
+        // Warn of this process's malformed stable type names here too, because it may never publish.
         if (StableNameSearch.Names.Problem is { } problem)
             HyperTokenExtension.For(system).Limits.WarnOf(nameof(StableNames), problem);
 

@@ -282,7 +282,7 @@ internal sealed class LogReader(
     private bool IsHistory(Track track) =>
         track.Position.Read == 0 && Start.Since < Start.CreatedAt && track.Stream.FirstAt < Start.CreatedAt
         && (track.Stream.LastAt < Start.CreatedAt
-            || (track.Next == 1 && context.Now - Start.CreatedAt < context.Peer.Broadcast.Repair.Window));
+            || (track.Next == 1 && context.Now - Start.CreatedAt < context.PeerSettings.Broadcast.Repair.Window));
 }
 
 /// <summary>Where a new reader begins in streams that it has not read yet. A reader that resumes from a cursor uses the default.</summary>

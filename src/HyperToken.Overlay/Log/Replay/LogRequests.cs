@@ -50,7 +50,7 @@ internal sealed class LogRequests(LogContext context)
 
     private void Send(LogPeer to, LogMessage message)
     {
-        if ((message.KeepCursor ?? message.Kept?.Cursor)?.CalculateSize() > context.Peer.Broadcast.MaxFramePayloadBytes)
+        if ((message.KeepCursor ?? message.Kept?.Cursor)?.CalculateSize() > context.PeerSettings.Broadcast.MaxFramePayloadBytes)
             context.Warn(nameof(Send), "hypertoken.max-frame takes effect: a cursor is too long to be sent to other members");
         else if (to.SupportsLog)
             context.Signal(new SendLogFrame(to.Contact.Id, new LogFrame(message)));

@@ -89,7 +89,7 @@ internal sealed class PageFetcher(
         if (page.Entries is [var part] && (page.Rest > 0 || partialEntry is not null))
         {
             (partialEntry ??= new ArrayBufferWriter<byte>()).Write(part.Content.Span);
-            var fits = partialEntry.WrittenCount + page.Rest <= (2L * context.Peer.Broadcast.MaxPayloadBytes) + context.PageBytes;
+            var fits = partialEntry.WrittenCount + page.Rest <= (2L * context.PeerSettings.Broadcast.MaxPayloadBytes) + context.PageBytes;
             if (page.Rest > 0 && fits && part.Content.Length >= PageSender.MinBytes)
             {
                 Ask(from, hole, partialEntry);
@@ -121,10 +121,11 @@ internal sealed class PageFetcher(
     private LogEntry? Check(LogPeer from, LogStream stream, PageEntry received, ReadOnlyMemory<byte> bytes)
     {
         var entry = new LogEntry(stream.Id, First: 0, Last: 0, context.TimeOf(received.Age), bytes, received.IsChunked);
-        if (entry.Open() is not { } messages || messages.Any(message => message.Payload.Length > context.Peer.Broadcast.MaxPayloadBytes))
+        if (entry.Open() is not { } messages
+            || messages.Any(message => message.Payload.Length > context.PeerSettings.Broadcast.MaxPayloadBytes))
             return null;
 
-        entry.IsVouchedFor = context.Peer.IsInClosedCluster && stream.NeedsSignatures
+        entry.IsVouchedFor = context.PeerSettings.IsInClosedCluster && stream.NeedsSignatures
             && from.Node is not null && from.Abilities.HasFlag(LinkAbilities.ClosedCluster);
         var isGenuine = signatures is null || entry.IsVouchedFor
             || entry.Envelopes().All(envelope => IsGenuine(envelope, entry.IsChunked ? envelope.OpenAll() : messages));

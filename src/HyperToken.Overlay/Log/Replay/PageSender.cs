@@ -67,7 +67,7 @@ internal sealed class PageSender(
         {
             // A peer outside this node's members-only cluster would reject the unsigned entry as forged. That peer asks the publisher next,
             // which signs the entry.
-            if (context.Peer.IsInClosedCluster && stream.NeedsSignatures && !reader.Abilities.HasFlag(LinkAbilities.ClosedCluster)
+            if (context.PeerSettings.IsInClosedCluster && stream.NeedsSignatures && !reader.Abilities.HasFlag(LinkAbilities.ClosedCluster)
                 && !entry.HasSignature)
                 break;
 

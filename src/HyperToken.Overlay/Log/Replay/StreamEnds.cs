@@ -103,7 +103,7 @@ internal sealed class StreamEnds
             return StreamEnd.Unknown;
 
         // Outside a cluster, nothing declares a peer dead, so also wait for as long as the peer would retain its messages.
-        var limit = _context.Settings.GapTimeout + (_context.IsMember ? TimeSpan.Zero : _context.Peer.Broadcast.Repair.Window);
+        var limit = _context.Settings.GapTimeout + (_context.IsMember ? TimeSpan.Zero : _context.PeerSettings.Broadcast.Repair.Window);
         return _context.Now >= Instant.Max(Instant.Max(lastSeenAt + CrashThreshold, stream.GrewAt), _connectedSince) + limit
             ? StreamEnd.Lost
             : StreamEnd.Watched;

@@ -111,7 +111,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
 
         // A subscription that runs and is behind saves its cursor twice within this time. Cursors of an earlier release, which lack
         // HasStarts, do not say whether it runs.
-        var isFresh = copy.From is not null && context.Now - copy.At < context.Peer.Broadcast.Repair.Window / 2;
+        var isFresh = copy.From is not null && context.Now - copy.At < context.PeerSettings.Broadcast.Repair.Window / 2;
         return new SubscriptionInfo
         {
             Name = cursor.Name,

@@ -43,7 +43,7 @@ internal sealed class ChunkCollector(LogContext context)
     /// </summary>
     public void Expire()
     {
-        var limits = context.Peer.Broadcast.Repair;
+        var limits = context.PeerSettings.Broadcast.Repair;
         var bytes = _messages.Values.Sum(chunks => (long)chunks.Place.Length);
         foreach (var (key, chunks) in _messages.OrderBy(each => each.Value.LatestAt).ToArray())
         {

@@ -61,7 +61,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     /// </summary>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent()
     {
-        var limits = context.Peer.Broadcast.Repair;
+        var limits = context.PeerSettings.Broadcast.Repair;
         var (recent, bytes) = (new Queue<LogEntry>(), 0L);
         foreach (var stream in catalog.All.Where(each => each.IsOwn).OrderBy(each => each.LastAt))
         {

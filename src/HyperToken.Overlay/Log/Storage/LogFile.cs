@@ -79,7 +79,7 @@ internal sealed class LogFile
 
     public void Append(LogStream stream, LogEntry entry)
     {
-        if (Failure is not null && _bytes > _context.Peer.Broadcast.Repair.MaxBytes)
+        if (Failure is not null && _bytes > _context.PeerSettings.Broadcast.Repair.MaxBytes)
         {
             stream.LastDropped = Math.Max(stream.LastDropped, entry.Last);
             _context.Counters.Dropped++;
@@ -178,7 +178,7 @@ internal sealed class LogFile
     private void WriteSoon()
     {
         // An entry must reach the file before it is evicted from memory.
-        var limits = _context.Peer.Broadcast.Repair;
+        var limits = _context.PeerSettings.Broadcast.Repair;
         var isLarge = _bytes > limits.MaxBytes / 16 || _entries.Count > limits.MaxMessages / 16;
         if (Failure is null)
             _writeAt = Instant.Min(_writeAt, isLarge ? _context.Now : _context.Now + Linger);

@@ -13,7 +13,7 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
     private Backlogs? _backlogs;
     private long _bytes;
 
-    private Broadcast.Repair.RepairSettings Limits => context.Peer.Broadcast.Repair;
+    private Broadcast.Repair.RepairSettings Limits => context.PeerSettings.Broadcast.Repair;
 
     private int Count => _recent.Count + _overdue.Count;
 

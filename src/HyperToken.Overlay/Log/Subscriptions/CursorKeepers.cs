@@ -177,7 +177,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     public bool HandOver(IEnumerable<KeptCopy> copies, LogPeer to)
     {
         var due = copies.Where(each =>
-            MayAccess(each.Cursor.Name, to) && each.Bytes <= context.Peer.Broadcast.MaxFramePayloadBytes && each.HandedTo.Add(to));
+            MayAccess(each.Cursor.Name, to) && each.Bytes <= context.PeerSettings.Broadcast.MaxFramePayloadBytes && each.HandedTo.Add(to));
         foreach (var copy in due.Take(MaxHandOvers - to.CursorsInFlight))
         {
             to.CursorsInFlight++;

@@ -95,7 +95,7 @@ internal sealed class CursorWriter(
         var failures = cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => !each.IsParked).ToArray();
         foreach (var failure in failures.Skip(MaxCauses))
             failure.Cause = "";
-        if (failures.Length == 0 || cursor.CalculateSize() <= context.Peer.Broadcast.MaxFramePayloadBytes / 2)
+        if (failures.Length == 0 || cursor.CalculateSize() <= context.PeerSettings.Broadcast.MaxFramePayloadBytes / 2)
             return;
 
         foreach (var saved in cursor.Streams)
@@ -115,7 +115,7 @@ internal sealed class CursorWriter(
     /// Whether to save an unchanged cursor again. Keepers retain a backlog only for a cursor that they have received recently.
     /// </summary>
     private bool IsRefreshDue(Instant savedAt, bool isDelivering) =>
-        isDelivering && context.Now - savedAt > context.Peer.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.All.Any());
+        isDelivering && context.Now - savedAt > context.PeerSettings.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.All.Any());
 
     /// <summary>Estimates how far the subscription will advance in one or two seconds, at its own pace and at the publisher's.</summary>
     private ulong Forecast(Track track)

@@ -12,8 +12,8 @@ internal sealed class DeliveryWindow(LogContext context)
 
     public const int MaxParked = 1000;
 
-    private readonly int _maxBytes = context.Peer.Memory.Of(16 << 20);
-    private readonly int _maxParkedBytes = context.Peer.Memory.Of(64 << 20);
+    private readonly int _maxBytes = context.PeerSettings.Memory.Of(16 << 20);
+    private readonly int _maxParkedBytes = context.PeerSettings.Memory.Of(64 << 20);
     private readonly LinkedList<Delivery> _open = [];
     private readonly LinkedList<Delivery> _parked = [];
     private readonly Dictionary<long, LinkedListNode<Delivery>> _byNumber = [];

@@ -129,7 +129,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
 
         var copy = _copies[cursor.Name] = new KeptCopy(cursor, cursor.CalculateSize(), from, context.Now);
         _bytes += copy.Bytes - (old?.Bytes ?? 0);
-        while (_copies.Count > MaxCursors || _bytes > context.Peer.Memory.Of(MaxBytes))
+        while (_copies.Count > MaxCursors || _bytes > context.PeerSettings.Memory.Of(MaxBytes))
         {
             var (name, oldest) = _copies.MinBy(each => each.Value.At);
             _copies.Remove(name);

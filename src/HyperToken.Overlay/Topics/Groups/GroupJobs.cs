@@ -120,14 +120,14 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     }
 
     private bool HasCapacity(Listener member) =>
-        LoadOf(member) is var load && load.Open < (member.Node.HasWorkers ? load.Capacity ?? 1 : context.Log.SubscriberWindow);
+        LoadOf(member) is var load && load.Open < (member.Node.HasWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
 
     /// <summary>Returns false if the job has to wait. During a rolling update, a member that can read it may yet join.</summary>
     private bool TryDispatch(GroupJob job, Listener[] members)
     {
         if (Choose(job, members) is { } member)
             tasks.Assign(job, member);
-        else if (context.IsDueElseWake(job.AddedAt + context.Log.GapTimeout)
+        else if (context.IsDueElseWake(job.AddedAt + context.LogSettings.GapTimeout)
             && group.Members.All(each => job.UnreadableOn?.Contains(each.Node) == true))
             Settle(job, Outcome.Unreadable);
         else

@@ -75,7 +75,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             context.Warn($"failed {task.Group}",
                 $"A message of {task.Group} has failed or is unreadable here, and will be redelivered. Its dispatcher " +
                 $"{task.Dispatcher.Name} runs an earlier version, which neither counts attempts nor parks. {outcome.Cause}");
-            var pause = outcome.Kind == OutcomeKind.Parked ? context.Log.ConfirmTimeout : outcome.RetryDelay;
+            var pause = outcome.Kind == OutcomeKind.Parked ? context.LogSettings.ConfirmTimeout : outcome.RetryDelay;
             _delayed.Enqueue((task, outcome.Kind == OutcomeKind.Unreadable ? Outcome.Returned : Outcome.Abandoned),
                 context.Now + Worker.MaxWait + pause);
         }
@@ -144,15 +144,15 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// Whether a task without a lease has timed out. A dispatcher of an earlier version silently revokes a message after the confirmation
     /// time-out.
     /// </summary>
-    private bool IsExpired(OpenTask task) => !task.HasLease && context.Now - task.At >= context.Log.ConfirmTimeout;
+    private bool IsExpired(OpenTask task) => !task.HasLease && context.Now - task.At >= context.LogSettings.ConfirmTimeout;
 
     private void ForgetExpired()
     {
         if (context.Now < _nextExpiryCheckAt)
             return;
 
-        _nextExpiryCheckAt = context.Now + context.Log.ConfirmTimeout;
-        foreach (var task in _open.Values.Where(each => IsExpired(each) && context.Now - each.At >= 4 * context.Log.ConfirmTimeout))
+        _nextExpiryCheckAt = context.Now + context.LogSettings.ConfirmTimeout;
+        foreach (var task in _open.Values.Where(each => IsExpired(each) && context.Now - each.At >= 4 * context.LogSettings.ConfirmTimeout))
             GiveBack(task);
     }
 

@@ -123,7 +123,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
         if (assignment.Job.Owner.LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < assignment.Number)
             assignment.Since = Instant.Max(assignment.Since, at);
 
-        return assignment.Since + context.Log.ConfirmTimeout;
+        return assignment.Since + context.LogSettings.ConfirmTimeout;
     }
 
     private void Check(Assignment assignment)

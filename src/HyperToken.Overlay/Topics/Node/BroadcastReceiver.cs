@@ -25,10 +25,10 @@ internal sealed class BroadcastReceiver
         (_context, _subscribers, _output) = (context, subscribers, output);
 
         // A peer that catches up fetches messages from before its start. Subscribers receive them even if later messages arrived first.
-        _inbox = new TopicInbox(OrderTimeout, newUntil: context.Peer.Broadcast.CatchUp ? Instant.Zero : context.Now + StartupPeriod)
+        _inbox = new TopicInbox(OrderTimeout, newUntil: context.PeerSettings.Broadcast.CatchUp ? Instant.Zero : context.Now + StartupPeriod)
         {
             StartedAt = context.Now,
-            Memory = context.Peer.Memory,
+            Memory = context.PeerSettings.Memory,
         };
         _deliverInOrder = message => Deliver(message, isAtOnce: false);
     }

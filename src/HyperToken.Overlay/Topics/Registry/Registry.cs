@@ -154,7 +154,8 @@ internal sealed class Registry(TopicContext context)
 
         CountChange(registration);
         if (registration.NeedsBroadcast)
-            AddAbsentLog(registration.Name, registration.Kind == RegistrationKind.OlderPeer ? context.Repair.Window : context.Log.KeepFor);
+            AddAbsentLog(
+                registration.Name, registration.Kind == RegistrationKind.OlderPeer ? context.Repair.Window : context.LogSettings.KeepFor);
     }
 
     private void CountChange(Registration registration) =>

@@ -234,7 +234,8 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// </summary>
     private byte[] TakeSegment(ulong segmentNumber)
     {
-        var segment = new byte[Math.Min(UnsentBytes, Math.Clamp(context.Peer.Broadcast.MaxPayloadBytes - HeaderBytes, 1, MaxSegmentBytes))];
+        var segment = new byte[Math.Min(
+            UnsentBytes, Math.Clamp(context.PeerSettings.Broadcast.MaxPayloadBytes - HeaderBytes, 1, MaxSegmentBytes))];
         UnsentBytes -= segment.Length;
         for (var remaining = segment.AsSpan(); !remaining.IsEmpty;)
         {
