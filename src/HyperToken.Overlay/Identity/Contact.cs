@@ -28,6 +28,8 @@ public sealed class Contact
     private const int SequenceAt = PlansAt + 1;
     private const int AddressAt = SequenceAt + 8;
 
+    private readonly PeerId _id;
+
     /// <summary>Describes a peer.</summary>
     /// <param name="id">The peer's id.</param>
     /// <param name="address">
@@ -53,7 +55,7 @@ public sealed class Contact
         if (address.Length == 0 && mode != ContactMode.Leaf)
             throw new ArgumentException("A peer without an address must be a leaf, because other peers cannot dial it.", nameof(address));
 
-        Id = id;
+        _id = id;
         Address = address;
         Mode = mode;
         Plans = plans;
@@ -64,7 +66,10 @@ public sealed class Contact
         : this(source.Id, source.Address, source.Mode, source.Plans, source.Sequence) => Proof = proof;
 
     /// <summary>The peer's id.</summary>
-    public PeerId Id { get; }
+    public PeerId Id => _id;
+
+    /// <summary>The first 64 bits of the id, without copying the rest.</summary>
+    internal ulong Prefix => _id.Prefix;
 
     /// <summary>The address at which the peer accepts links, or <see cref="NoAddress"/>.</summary>
     public string Address { get; }

@@ -13,6 +13,8 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
     private const long LeftOut = long.MaxValue;
 
     private readonly PeerId _target = target;
+    private readonly bool _hasExcept = except is not null;
+    private readonly PeerId _except = except?.Id ?? default;
     private readonly Span<Contact> _result = result;
 
     /// <summary>Adds buckets in order of their distance from the target until the result is full.</summary>
@@ -66,7 +68,11 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
     {
         // The first 62 bits of the distances decide nearly every comparison.
         for (var i = 0; i < entries.Length; i++)
-            keys[i] = IsLeftOut(entries[i]) ? LeftOut : (long)((entries[i].Contact.Id.Prefix ^ _target.Prefix) >> 2);
+            keys[i] = (long)((entries[i].Contact.Prefix ^ _target.Prefix) >> 2);
+
+        // A separate loop, because the one above has to be short for its cache misses to overlap.
+        for (var i = 0; i < entries.Length; i++)
+            keys[i] = IsLeftOut(entries[i]) ? LeftOut : keys[i];
 
         var filled = 0;
         for (var first = 0; first < entries.Length; first += Vector<long>.Count)
@@ -92,5 +98,5 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         return filled;
     }
 
-    private bool IsLeftOut(in TableEntry entry) => (skipSuspects && entry.IsSuspect) || (except is not null && entry.IsOf(except.Id));
+    private bool IsLeftOut(in TableEntry entry) => (skipSuspects && entry.IsSuspect) || (_hasExcept && entry.IsOf(_except));
 }

@@ -7,7 +7,11 @@ namespace HyperToken.Overlay.Kademlia;
 /// (Maymounkov and Mazières 2002, sections 2.2 and 4.1). A live contact is never evicted for a newcomer, because contacts that
 /// have been online for long are the likeliest to stay.
 /// </summary>
-internal sealed class KBucket
+/// <remarks>
+/// This is a mutable struct, to save a cache miss for each bucket that a query reads: modify it in place in its table. The default value
+/// stands for a bucket that the table has not loaded from its snapshot.
+/// </remarks>
+internal struct KBucket
 {
     private static readonly TableEntry[] None = [];
 
@@ -32,20 +36,22 @@ internal sealed class KBucket
     {
     }
 
-    public int Count => _count;
+    public readonly bool IsLoaded => _entries is not null;
 
-    public int WaitingCount => _replacementCount;
+    public readonly int Count => _count;
+
+    public readonly int WaitingCount => _replacementCount;
 
     /// <summary>The time at which a contact last entered the bucket or a lookup last refreshed it.</summary>
     public Instant Touched { get; set; }
 
     /// <summary>Whether the last <see cref="View"/> is out of date. Changes to the last-seen times and order alone do not count.</summary>
-    public bool HasChanged => _view is null;
+    public readonly bool HasChanged => _view is null && IsLoaded;
 
-    public ReadOnlySpan<TableEntry> Entries => _entries.AsSpan(0, _count);
+    public readonly ReadOnlySpan<TableEntry> Entries => _entries.AsSpan(0, _count);
 
     /// <summary>The newcomers in the replacement cache.</summary>
-    public ReadOnlySpan<TableEntry> Waiting => _replacements.AsSpan(0, _replacementCount);
+    public readonly ReadOnlySpan<TableEntry> Waiting => _replacements.AsSpan(0, _replacementCount);
 
     /// <summary>
     /// Returns the contacts in an array that never changes. Until the bucket changes, it is the same array. If the bucket's own array has
@@ -53,7 +59,7 @@ internal sealed class KBucket
     /// </summary>
     public TableEntry[] View() => _view ??= _count == _entries.Length ? _entries : Entries.ToArray();
 
-    public bool Contains(in PeerId id) => IndexOf(_entries, _count, id) >= 0;
+    public readonly bool Contains(in PeerId id) => IndexOf(_entries, _count, id) >= 0;
 
     public SeenOutcome Seen(Contact contact, KademliaSettings settings, Instant now)
     {

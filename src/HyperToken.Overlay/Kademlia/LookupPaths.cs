@@ -32,22 +32,26 @@ internal struct LookupPaths
             Begin(count);
     }
 
-    /// <summary>
-    /// Continues a path with the closest of the first <paramref name="count"/> contacts in a response, if it is closer than the responder.
-    /// </summary>
-    public void Follow(in PeerId from, IReadOnlyList<Contact> contacts, int count)
+    /// <summary>Returns the closest contact in a response, or the responder if none is closer.</summary>
+    public readonly PeerId NextAfter(in PeerId responder, ReadOnlySpan<Contact> response)
+    {
+        var (target, closest) = (_candidates.Target, responder);
+        foreach (var contact in response)
+        {
+            if (target.CompareDistance(contact.Id, closest) < 0)
+                closest = contact.Id;
+        }
+
+        return closest;
+    }
+
+    /// <summary>Continues a path with a candidate.</summary>
+    public void Follow(in PeerId next)
     {
         if (_count <= 1)
             return;
 
-        var (target, closest) = (_candidates.Target, from);
-        for (var i = 0; i < count; i++)
-        {
-            if (target.CompareDistance(contacts[i].Id, closest) < 0)
-                closest = contacts[i].Id;
-        }
-
-        if (_candidates.IndexOf(closest) is >= 0 and var index)
+        if (_candidates.IndexOf(next) is >= 0 and var index)
             _candidates[index].IsOnPath = true;
 
         if (_needsMoreStarts)

@@ -11,13 +11,17 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     private readonly TableEntry[]?[] _byDepth;
     private readonly IBucketSource? _source;
 
-    private NeighbourSnapshot(PeerId self, int k, TableEntry[]?[] byDepth, int count, IBucketSource? source)
+    // One bit for each depth whose bucket is full and has no suspect.
+    private readonly uint _healthyDepths;
+
+    private NeighbourSnapshot(PeerId self, int k, TableEntry[]?[] byDepth, int count, IBucketSource? source, uint healthyDepths = 0)
     {
         Self = self;
         K = k;
         _byDepth = byDepth;
         Count = count;
         _source = source;
+        _healthyDepths = healthyDepths;
     }
 
     /// <summary>The id of the peer that owns the table.</summary>
@@ -86,8 +90,17 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     }
 
     /// <summary>Creates a table that gets each bucket from a source when it is first read.</summary>
-    internal static NeighbourSnapshot From(PeerId self, int k, IBucketSource source) =>
-        new(self, k, new TableEntry[source.Depths][], Enumerable.Range(0, source.Depths).Sum(source.SizeAt), source);
+    internal static NeighbourSnapshot From(PeerId self, int k, IBucketSource source)
+    {
+        var (count, healthy) = (0, 0u);
+        for (var depth = 0; depth < source.Depths; depth++)
+        {
+            count += source.SizeAt(depth);
+            healthy |= source.SizeAt(depth) >= k ? BitOf(depth) : 0;
+        }
+
+        return new NeighbourSnapshot(self, k, new TableEntry[source.Depths][], count, source, healthy);
+    }
 
     /// <summary>Returns the contacts of a bucket, least recently seen first.</summary>
     /// <param name="index">The bucket, 0 to 255.</param>
@@ -140,23 +153,34 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     internal int SizeAt(int depth) => depth < _byDepth.Length ? _byDepth[depth]?.Length ?? _source!.SizeAt(depth) : 0;
 
     /// <summary>Returns the next snapshot of a table. It shares the unchanged buckets with this one.</summary>
-    /// <param name="buckets">The table's buckets by depth. Null stands for one that has never changed.</param>
+    /// <param name="buckets">The table's buckets by depth.</param>
     /// <param name="changed">A range of depths that contains all changed buckets.</param>
     /// <param name="count">The number of contacts in the table.</param>
     /// <param name="isPartial">See <see cref="IsPartial"/>.</param>
-    internal NeighbourSnapshot With(ReadOnlySpan<KBucket?> buckets, Range changed, int count, bool isPartial)
+    internal NeighbourSnapshot With(Span<KBucket> buckets, Range changed, int count, bool isPartial)
     {
         var views = new TableEntry[]?[Math.Max(_byDepth.Length, buckets.Length)];
         _byDepth.CopyTo(views, 0);
         views.AsSpan(_byDepth.Length).Fill([]);
+        var healthy = _healthyDepths;
         for (var depth = changed.Start.Value; depth < changed.End.Value; depth++)
         {
-            if (buckets[depth] is { HasChanged: true } bucket)
-                views[depth] = bucket.View();
+            if (!buckets[depth].HasChanged)
+                continue;
+
+            var entries = views[depth] = buckets[depth].View();
+            var isHealthy = entries.Length >= K && !Array.Exists(entries, static entry => entry.IsSuspect);
+            healthy = isHealthy ? healthy | BitOf(depth) : healthy & ~BitOf(depth);
         }
 
-        return new NeighbourSnapshot(Self, K, views, count, _source) { IsPartial = isPartial };
+        return new NeighbourSnapshot(Self, K, views, count, _source, healthy) { IsPartial = isPartial };
     }
+
+    /// <summary>
+    /// Whether the bucket for an id is known to be full and without suspects. This is asked for every frame, so it does not read the
+    /// bucket. If it returns false, the caller has to.
+    /// </summary>
+    internal bool IsBucketHealthy(in PeerId id) => (_healthyDepths & BitOf(Self.DistanceTo(id).LeadingZeros)) != 0;
 
     /// <summary>Returns the entry of the contact with this id, or null.</summary>
     internal TableEntry? EntryOf(in PeerId id)
@@ -172,6 +196,9 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
 
     /// <summary>Returns the bucket for an id.</summary>
     internal ReadOnlySpan<TableEntry> BucketOf(scoped in PeerId id) => View(Self.DistanceTo(id).LeadingZeros);
+
+    /// <summary>Returns a depth's bit, or 0 for depths at which a bucket would only fill among billions of peers.</summary>
+    private static uint BitOf(int depth) => depth < 32 ? 1u << depth : 0;
 
     private int FindNearHeight()
     {
@@ -198,7 +225,7 @@ internal interface IBucketSource
 
     int SizeAt(int depth);
 
-    /// <summary>Returns the same entries on every call, from any thread.</summary>
+    /// <summary>Returns the same entries on every call, from any thread. None of them is a suspect.</summary>
     TableEntry[] EntriesAt(int depth);
 }
 

@@ -21,7 +21,7 @@ internal sealed class NetworkLimits(KademliaSettings settings)
     /// <param name="contact">The contact.</param>
     /// <param name="bucket">Its bucket.</param>
     /// <param name="buckets">All buckets.</param>
-    public bool Rejects(Contact contact, KBucket bucket, IBucketsByDepth buckets)
+    public bool Rejects(Contact contact, in KBucket bucket, IBucketsByDepth buckets)
     {
         // Broadcasts could not reach the subtree of an empty bucket, so its first contact may come from any network.
         if (ReferenceEquals(contact.Address, Contact.InProcessAddress) || bucket.Count == 0 || bucket.Contains(contact.Id)

@@ -134,11 +134,14 @@ public sealed class NodeLookup
         if (candidate.State == CandidateState.Late)
             _lateResponseAt = now;
 
-        var count = Math.Min(contacts.Count, _settings.WantedFor(_width));
-        for (var i = 0; i < count; i++)
-            AddCandidate(contacts[i], Math.Min(candidate.Depth + 1, byte.MaxValue));
+        var accepted = (contacts as Contact[] ?? [.. contacts]).AsSpan(0, Math.Min(contacts.Count, _settings.WantedFor(_width)));
 
-        _paths.Follow(from, contacts, count);
+        // This comes first because it reads all contacts in a short loop, where their cache misses overlap.
+        var nextOnPath = _paths.NextAfter(from, accepted);
+        foreach (var contact in accepted)
+            AddCandidate(contact, Math.Min(candidate.Depth + 1, byte.MaxValue));
+
+        _paths.Follow(nextOnPath);
         return time;
     }
 

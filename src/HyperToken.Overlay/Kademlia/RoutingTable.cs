@@ -11,7 +11,7 @@ public sealed class RoutingTable : IBucketsByDepth
 {
     private readonly KademliaSettings _settings;
     private readonly DormantList _dormant;
-    private KBucket?[] _buckets = [];
+    private KBucket[] _buckets = [];
     private NeighbourSnapshot _snapshot;
     private readonly Instant _restoredAt;
     private readonly NetworkLimits _limits;
@@ -44,6 +44,7 @@ public sealed class RoutingTable : IBucketsByDepth
         _restoredAt = now;
         _isPartial = snapshot.IsPartial;
         Count = snapshot.Count;
+        LowestBucket = snapshot.LowestBucket;
     }
 
     /// <summary>The id of the peer that owns the table.</summary>
@@ -63,7 +64,7 @@ public sealed class RoutingTable : IBucketsByDepth
     public int Count { get; private set; }
 
     /// <summary>The lowest bucket that may have contacts, or 256 if no contact was ever seen.</summary>
-    public int LowestBucket => Math.Min(PeerId.Bits - _buckets.Length, _snapshot.LowestBucket);
+    public int LowestBucket { get; private set; } = PeerId.Bits;
 
     /// <summary>The contacts that were evicted after failing.</summary>
     public DormantList Dormant => _dormant;
@@ -72,25 +73,24 @@ public sealed class RoutingTable : IBucketsByDepth
     public bool HasChanged => _changed is not null;
 
     /// <summary>Whether a bucket has a contact with this id.</summary>
-    public bool Contains(in PeerId id) => Existing(DepthOf(id)) is { } bucket ? bucket.Contains(id) : _snapshot.Contains(id);
+    public bool Contains(in PeerId id) => IsLoaded(DepthOf(id)) ? _buckets[DepthOf(id)].Contains(id) : _snapshot.Contains(id);
 
     /// <summary>Whether the bucket for this id has capacity for another contact.</summary>
-    public bool HasRoomFor(in PeerId id) =>
-        (Existing(DepthOf(id)) is { } bucket ? bucket.Count : _snapshot.SizeAt(DepthOf(id))) < _settings.K;
+    public bool HasRoomFor(in PeerId id) => SizeAt(DepthOf(id)) < _settings.K;
 
     /// <summary>Whether the contact is in a bucket whose replacement cache is not empty.</summary>
-    internal bool HasReplacementFor(in PeerId id) => Existing(DepthOf(id)) is { WaitingCount: > 0 } bucket && bucket.Contains(id);
+    internal bool HasReplacementFor(in PeerId id) => IsLoaded(DepthOf(id)) && _buckets[DepthOf(id)].WaitingCount > 0 && Contains(id);
 
     /// <summary>Records that a contact has just proven to be alive.</summary>
     public SeenOutcome Seen(Contact contact, Instant now)
     {
         ArgumentNullException.ThrowIfNull(contact);
-        var index = Self.DistanceTo(contact.Id).BucketIndex;
-        if (index < 0 || contact.Mode == ContactMode.Leaf)
+        if (contact.Id == Self || contact.Mode == ContactMode.Leaf)
             return SeenOutcome.Ignored;
 
         _dormant.Remove(contact.Id);
-        var bucket = BucketFor(index);
+        var depth = DepthOf(contact.Id);
+        ref var bucket = ref Load(depth);
         if (_limits.Rejects(contact, bucket, this))
         {
             _isPartial = true;
@@ -101,7 +101,7 @@ public sealed class RoutingTable : IBucketsByDepth
         if (outcome == SeenOutcome.Added)
             Count++;
 
-        NoteChange(bucket, contact.Id);
+        NoteChange(depth);
         return outcome;
     }
 
@@ -111,11 +111,12 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <param name="now">The current time.</param>
     public FailedOutcome Failed(in PeerId id, bool refused, Instant now)
     {
-        if (MutableBucketOf(id) is not { } bucket)
+        var depth = DepthOf(id);
+        if (SizeAt(depth) == 0)
             return default;
 
-        var outcome = bucket.Failed(Self, id, refused, _settings.MaxFailures, now);
-        NoteChange(bucket, id);
+        var outcome = Load(depth).Failed(Self, id, refused, _settings.MaxFailures, now);
+        NoteChange(depth);
         if (outcome.Evicted is not null)
         {
             _dormant.Add(outcome.Evicted);
@@ -132,28 +133,30 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <returns>Whether the contact is in the table and was not a suspect before.</returns>
     public bool Suspect(in PeerId id)
     {
-        if (MutableBucketOf(id) is not { } bucket || !bucket.Suspect(id))
+        var depth = DepthOf(id);
+        if (SizeAt(depth) == 0 || !Load(depth).Suspect(id))
             return false;
 
-        NoteChange(bucket, id);
+        NoteChange(depth);
         return true;
     }
 
     /// <summary>Records a measured round trip.</summary>
     public void Measured(in PeerId id, TimeSpan roundTrip)
     {
-        if (MutableBucketOf(id) is not { } bucket)
+        var depth = DepthOf(id);
+        if (SizeAt(depth) == 0)
             return;
 
-        bucket.Measured(id, roundTrip);
-        NoteChange(bucket, id);
+        Load(depth).Measured(id, roundTrip);
+        NoteChange(depth);
     }
 
     /// <summary>Returns the least recently seen contact of a bucket, or null if the bucket is empty.</summary>
     /// <param name="bucket">The bucket, 0 to 255.</param>
     public TableEntry? LeastRecentlySeen(int bucket)
     {
-        var entries = Existing(PeerId.Bits - 1 - bucket) is { } found ? found.Entries : _snapshot.Bucket(bucket);
+        var entries = EntriesAt(PeerId.Bits - 1 - bucket);
         return entries.IsEmpty ? null : entries[0];
     }
 
@@ -168,13 +171,12 @@ public sealed class RoutingTable : IBucketsByDepth
 
     int IBucketsByDepth.Depths => PeerId.Bits - LowestBucket;
 
-    ReadOnlySpan<TableEntry> IBucketsByDepth.AtDepth(int depth) =>
-        Existing(depth) is { } bucket ? bucket.Entries : _snapshot.View(depth);
+    ReadOnlySpan<TableEntry> IBucketsByDepth.AtDepth(int depth) => EntriesAt(depth);
 
     /// <summary>Records that a lookup has refreshed a bucket.</summary>
     /// <param name="bucket">The bucket, 0 to 255.</param>
     /// <param name="now">The current time.</param>
-    public void Touch(int bucket, Instant now) => BucketFor(bucket).Touched = now;
+    public void Touch(int bucket, Instant now) => Load(PeerId.Bits - 1 - bucket).Touched = now;
 
     /// <summary>
     /// Returns the non-empty bucket that has gone untouched the longest, or -1 if all were touched since
@@ -185,9 +187,9 @@ public sealed class RoutingTable : IBucketsByDepth
         var found = -1;
         for (var index = PeerId.Bits - 1; index >= LowestBucket; index--)
         {
-            var bucket = Existing(PeerId.Bits - 1 - index);
-            var touched = bucket?.Touched ?? _restoredAt;
-            if (touched >= before || (bucket?.Count ?? _snapshot.SizeAt(PeerId.Bits - 1 - index)) == 0)
+            var depth = PeerId.Bits - 1 - index;
+            var touched = IsLoaded(depth) ? _buckets[depth].Touched : _restoredAt;
+            if (touched >= before || SizeAt(depth) == 0)
                 continue;
 
             before = touched;
@@ -207,32 +209,32 @@ public sealed class RoutingTable : IBucketsByDepth
         return _snapshot = _snapshot.With(_buckets, first..(last + 1), Count, _isPartial);
     }
 
-    private void NoteChange(KBucket bucket, in PeerId id)
+    private void NoteChange(int depth)
     {
-        if (!bucket.HasChanged)
-            return;
-
-        var depth = DepthOf(id);
-        _changed = _changed is var (first, last) ? (Math.Min(first, depth), Math.Max(last, depth)) : (depth, depth);
+        if (_buckets[depth].HasChanged)
+            _changed = _changed is var (first, last) ? (Math.Min(first, depth), Math.Max(last, depth)) : (depth, depth);
     }
 
-    private KBucket BucketFor(int index)
+    /// <summary>Returns a bucket for modification. On first use it takes its contacts from the snapshot.</summary>
+    private ref KBucket Load(int depth)
     {
-        var depth = PeerId.Bits - 1 - index;
         if (depth >= _buckets.Length)
+        {
             Array.Resize(ref _buckets, Math.Min(PeerId.Bits, Math.Max(depth + 1, _buckets.Length + 4)));
+            LowestBucket = Math.Min(LowestBucket, PeerId.Bits - _buckets.Length);
+        }
 
-        return _buckets[depth] ??= new KBucket(_snapshot.View(depth), _restoredAt);
+        if (!IsLoaded(depth))
+            _buckets[depth] = new KBucket(_snapshot.View(depth), _restoredAt);
+
+        return ref _buckets[depth];
     }
 
-    /// <summary>Returns the bucket for an id in a form that can be modified. Returns null instead of allocating an empty bucket.</summary>
-    private KBucket? MutableBucketOf(in PeerId id)
-    {
-        var depth = DepthOf(id);
-        return Existing(depth) ?? (_snapshot.SizeAt(depth) > 0 ? BucketFor(PeerId.Bits - 1 - depth) : null);
-    }
+    private bool IsLoaded(int depth) => depth < _buckets.Length && _buckets[depth].IsLoaded;
 
-    private KBucket? Existing(int depth) => depth < _buckets.Length ? _buckets[depth] : null;
+    private int SizeAt(int depth) => IsLoaded(depth) ? _buckets[depth].Count : _snapshot.SizeAt(depth);
+
+    private ReadOnlySpan<TableEntry> EntriesAt(int depth) => IsLoaded(depth) ? _buckets[depth].Entries : _snapshot.View(depth);
 
     private int DepthOf(in PeerId id) => Self.DistanceTo(id).LeadingZeros;
 }

@@ -13,6 +13,9 @@ internal sealed class ContactSet : ILinkedContacts
 
     private Contact?[] _slots = new Contact?[InitialSize];
 
+    // The length of the array, less one. With this copy, the CPU can fetch a slot without waiting for the start of the array.
+    private int _mask = InitialSize - 1;
+
     public int Count { get; private set; }
 
     public Contact? Find(in PeerId id)
@@ -30,7 +33,7 @@ internal sealed class ContactSet : ILinkedContacts
     public void Set(Contact contact)
     {
         // Keep a third of the slots free, so that searches stay short.
-        if (3 * (Count + 1) > 2 * _slots.Length)
+        if (3 * (Count + 1) > 2 * (_mask + 1))
             Grow();
 
         var slot = SlotOf(contact.Id);
@@ -78,6 +81,7 @@ internal sealed class ContactSet : ILinkedContacts
     {
         var old = _slots;
         _slots = new Contact?[2 * old.Length];
+        _mask = _slots.Length - 1;
         foreach (var contact in old)
         {
             if (contact is null)
@@ -91,9 +95,9 @@ internal sealed class ContactSet : ILinkedContacts
         }
     }
 
-    private int SlotOf(in PeerId id) => id.GetHashCode() & (_slots.Length - 1);
+    private int SlotOf(in PeerId id) => id.GetHashCode() & _mask;
 
-    private int Next(int slot) => (slot + 1) & (_slots.Length - 1);
+    private int Next(int slot) => (slot + 1) & _mask;
 
-    private int Distance(int from, int to) => (to - from) & (_slots.Length - 1);
+    private int Distance(int from, int to) => (to - from) & _mask;
 }

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Claims;
@@ -21,7 +20,7 @@ public sealed class LocalPeer
     private readonly RandomSource _random;
     private readonly RoutingTableComponent _table;
     private SupernodeComponent? _role;
-    private List<LookupComponent>? _lookups;
+    private LookupSet _lookups = new();
     private readonly SignalPump _pump;
     private Instant? _deadline;
 
@@ -68,7 +67,7 @@ public sealed class LocalPeer
     public SupernodeComponent? Role => _role;
 
     /// <summary>The number of running lookups.</summary>
-    public int RunningLookups => _lookups?.Count ?? 0;
+    public int RunningLookups => _lookups.Count;
 
     /// <summary>The number of contacts that were evicted after failing and are still pinged from time to time.</summary>
     public int DormantCount => _table.DormantCount;
@@ -194,8 +193,8 @@ public sealed class LocalPeer
 
         if (_role is not null && _role.NextDeadline <= now)
             _role.Advance(now, _pump);
-        if (_lookups is { Count: > 0 })
-            AdvanceLookups(now);
+        if (_lookups.NextDeadline <= now)
+            _lookups.Advance(now, _pump);
 
         _pump.Release(now);
     }
@@ -209,30 +208,9 @@ public sealed class LocalPeer
         return message;
     }
 
-    private Instant EarliestDeadline()
-    {
-        var next = Instant.EarliestOf(Peer.NextDeadline, Peer.PackDueAt, _table.NextDeadline, _role?.NextDeadline ?? Instant.Never);
-        if (_lookups is not { Count: > 0 })
-            return next;
-
-        foreach (var lookup in _lookups)
-            next = Instant.Min(next, lookup.NextDeadline);
-
-        return next;
-    }
-
-    /// <summary>Advances the lookups that are due. It iterates over a copy, because some of them end and are removed.</summary>
-    private void AdvanceLookups(Instant now)
-    {
-        foreach (var lookup in _lookups!.ToArray())
-        {
-            if (lookup.NextDeadline > now)
-                continue;
-
-            lookup.Advance(now, _pump);
-            RemoveIfCompleted(lookup);
-        }
-    }
+    private Instant EarliestDeadline() =>
+        Instant.EarliestOf(
+            Peer.NextDeadline, Peer.PackDueAt, _table.NextDeadline, _role?.NextDeadline ?? Instant.Never, _lookups.NextDeadline);
 
     private void Dispatch(PeerSignal signal, PeerPart to, Instant now)
     {
@@ -253,45 +231,16 @@ public sealed class LocalPeer
         switch (signal)
         {
             case LookupRequested request:
-                var lookup = new LookupComponent(Peer.Self.Id, request, _settings.Kademlia);
-                (_lookups ??= []).Add(lookup);
-                lookup.Start(now, _pump);
-                RemoveIfCompleted(lookup);
+                _lookups.Start(new LookupComponent(Peer.Self.Id, request, _settings.Kademlia), now, _pump);
                 break;
-            case QueryAnswered answer:
-                if (FindLookup(LookupComponent.NumberOf(answer.Request)) is { } asked)
-                    Handle(asked, signal, now);
-                else
+            case QueryAnswered response:
+                if (!_lookups.TryHandle(response, now, _pump))
                     Peer.CountUnmatchedReply();
                 break;
             default:
-                foreach (var running in _lookups?.ToArray() ?? [])
-                    Handle(running, signal, now);
+                _lookups.Handle(signal, now, _pump);
                 break;
         }
-    }
-
-    private LookupComponent? FindLookup(uint number)
-    {
-        foreach (var lookup in CollectionsMarshal.AsSpan(_lookups))
-        {
-            if (lookup.Number == number)
-                return lookup;
-        }
-
-        return null;
-    }
-
-    private void Handle(LookupComponent lookup, PeerSignal signal, Instant now)
-    {
-        lookup.Handle(signal, now, _pump);
-        RemoveIfCompleted(lookup);
-    }
-
-    private void RemoveIfCompleted(LookupComponent lookup)
-    {
-        if (lookup.IsCompleted)
-            _lookups?.Remove(lookup);
     }
 
     /// <summary>Queues signals while a component runs, so that no component is re-entered, and dispatches them in order.</summary>

@@ -29,6 +29,7 @@ internal sealed class PeerDispatcher(
     private readonly PeerCounters _counters = lookups.Counters;
     private readonly ActiveStrategy _strategy = features.Strategy;
     private readonly ResponseTimeouts _timeouts = features.Broadcasts.Timeouts;
+    private readonly PayloadReceiver _payloads = features.Broadcasts.Receiver;
 
     /// <summary>The peer's own contact record.</summary>
     public Contact Self { get; private set; } = self;
@@ -83,7 +84,8 @@ internal sealed class PeerDispatcher(
     /// </summary>
     public void BeforeLinkOpens(Instant now, IPeerOutput output)
     {
-        if (features.Outbox.IsIsolated)
+        // The first condition is part of the second, and cheaper.
+        if (neighbours.Linked.Count == 0 && features.Outbox.IsIsolated)
             features.Outbox.SendAllPacks(features.BeginTurn(now, output));
     }
 
@@ -164,7 +166,7 @@ internal sealed class PeerDispatcher(
     /// </summary>
     private FrameVerdict DispatchPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)
     {
-        var outcome = features.Broadcasts.Receiver.OnPayload(from, frame, trust, turn);
+        var outcome = _payloads.OnPayload(from, frame, trust, turn);
         features.Broadcasts.ReportDistrusted(turn);
         switch (outcome)
         {

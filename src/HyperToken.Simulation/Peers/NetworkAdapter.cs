@@ -154,7 +154,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     public void OnOpened(int other, Instant now)
     {
-        _peer!.Handle(world.OpenedTo(other), now);
+        _peer!.Handle(new LinkOpened(world.Contacts[other]), now);
         if (_links is not null)
             TrackLink(world.Contacts[other], now);
     }
@@ -185,7 +185,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         // The link may have been closed meanwhile, and another one to the same peer may still be opening.
         var contact = world.Contacts[dialled.Other];
         if (HasLink(contact) && _links!.OpenAt(contact.Id, now) == now && !_peer!.Peer.Neighbours.HasLink(contact.Id))
-            _peer.Handle(world.OpenedTo(dialled.Other), now);
+            _peer.Handle(new LinkOpened(contact), now);
     }
 
     /// <summary>Tracks a new link, and closes others if there are too many.</summary>

@@ -27,6 +27,9 @@ internal sealed class SimulatedPeer : IPeerOutput
     private NetworkAdapter _network;
     private long _processingUntil;
     private uint _starts;
+
+    // Half of all frames are responses, whose receiver need not be looked up.
+    private (Contact? Contact, int Index) _lastSender;
     private readonly HostileFilter? _hostile;
 
     public SimulatedPeer(SimulationWorld world, Worker worker, int index)
@@ -151,7 +154,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     private void Send(Contact to, Frame frame)
     {
-        var receiver = _world.Directory.IndexOf(to.Id);
+        var receiver = ReferenceEquals(to, _lastSender.Contact) ? _lastSender.Index : _world.Directory.IndexOf(to.Id);
         if (_world.Deliveries is not null)
             _worker.Traffic.Sent(frame, _world.Links.CrossesRegions(Index, receiver));
         if (frame is BroadcastFrame broadcast)
@@ -285,6 +288,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     private void OnFrame(in SimulatedEvent item, Frame frame)
     {
         var from = (item.IsFromLeaf ? _world.LeafContacts : _world.Contacts)[item.Sender];
+        _lastSender = (from, item.Sender);
         _worker.Traffic.CountReceived(frame);
         _network.OnFrame(from, item);
         if (_hostile?.Delays(frame) == true)

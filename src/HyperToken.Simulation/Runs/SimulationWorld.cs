@@ -16,7 +16,6 @@ namespace HyperToken.Simulation.Runs;
 /// <summary>The state that all peers of a simulation share, and the peers themselves.</summary>
 internal sealed class SimulationWorld
 {
-    private readonly LinkOpened?[] _opened;
     private readonly Instant[] _goneSince;
     private readonly byte[] _payload;
 
@@ -42,7 +41,6 @@ internal sealed class SimulationWorld
             ? [.. Contacts.Select(peer =>
                 new Contact(peer.Id, peer.Address, ContactMode.Leaf, peer.Plans, peer.Sequence).With(peer.Region))]
             : Contacts;
-        _opened = new LinkOpened?[options.Peers];
         _goneSince = new Instant[options.Peers];
         Array.Fill(_goneSince, Instant.Never);
         Directory = new PeerDirectory(Contacts);
@@ -151,9 +149,6 @@ internal sealed class SimulationWorld
 
         return total;
     }
-
-    /// <summary>Returns the signal that a link to this peer is open. All peers share it.</summary>
-    public LinkOpened OpenedTo(int peer) => _opened[peer] ??= new LinkOpened(Contacts[peer]);
 
     /// <summary>
     /// Generates the bytes from which all payloads are sliced. The array is never empty, because <see cref="GraphCopy"/> shares empty

@@ -9,7 +9,7 @@ public sealed class KBucketTests
     private const int Bucket = 200;
     private static readonly PeerId Self = Ids.Of(0);
     private static readonly KademliaSettings Settings = new(K: 4) { ReplacementCacheSize = 2, MaxFailures = 3 };
-    private readonly KBucket _bucket = new();
+    private KBucket _bucket = new();
 
     [Fact]
     public void The_contact_seen_last_should_stand_last()

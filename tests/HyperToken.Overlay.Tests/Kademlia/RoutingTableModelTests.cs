@@ -213,6 +213,9 @@ public sealed class RoutingTableModelTests
             // Refreshing a contact creates no new snapshot, so its order may be outdated.
             var published = snapshot.Bucket(bucket).ToArray().Select(entry => (entry.Contact.Id, (int)entry.Failures)).ToHashSet();
             Assert.True(published.SetEquals(expected.Select(member => (member.Id, member.Failures))));
+
+            var isHealthy = expected.Count == Settings.K && expected.All(member => member.Failures == 0);
+            Assert.Equal(isHealthy && bucket >= PeerId.Bits - 32, snapshot.IsBucketHealthy(Ids.InBucket(Self, bucket, 0)));
         }
     }
 }

@@ -61,11 +61,16 @@ internal sealed class SeenContacts
             return;
 
         var table = turn.Neighbours.Table;
-        var known = table.EntryOf(contact.Id);
-        if (known is { IsSuspect: true })
-            Conditions?.OnSuspectResponded();
+        var canWait = table.IsBucketHealthy(contact.Id);
+        if (!canWait)
+        {
+            var known = table.EntryOf(contact.Id);
+            if (known is { IsSuspect: true })
+                Conditions?.OnSuspectResponded();
 
-        var canWait = known is { } entry ? !entry.IsSuspect : !table.HasRoomFor(contact.Id);
+            canWait = known is { } entry ? !entry.IsSuspect : !table.HasRoomFor(contact.Id);
+        }
+
         var isNoted = canWait ? _waiting.TryAdd(contact) : TryReport(contact);
         if (!isNoted)
             return;
