@@ -11,7 +11,13 @@ namespace HyperToken.Overlay.Relaying;
 /// so peers that are not relays receive it too.
 /// </summary>
 internal sealed class OverlaySender(
-    PeerId self, RelaySettings settings, PresencePublisher presence, RemoteRelayList relays, LetterSender letters, RelayCounters counters)
+    PeerId self,
+    RelaySettings settings,
+    PresencePublisher presence,
+    RemoteRelayList relays,
+    RelayStartup startup,
+    LetterSender letters,
+    RelayCounters counters)
 {
     /// <summary>The maximum overhead in bytes of wrapping a client's message for another relay: ids, a room and their lengths.</summary>
     private const int MaxEnvelopeBytes = 200;
@@ -31,7 +37,7 @@ internal sealed class OverlaySender(
         {
             turn.Output.Publish(TypeOf(message), message.Bytes, client.Id);
         }
-        else if (relays.HasKnownAny)
+        else if (startup.MayHaveOtherRelays)
         {
             var broadcast = new RoomBroadcast { Room = client.Room, Client = client.Id, Message = ContentOf(message) };
             if (client.Member is { } member)
@@ -45,7 +51,7 @@ internal sealed class OverlaySender(
     public void Publish(RelayClient client, ClientMessage message, RoomWrites writes, RelayTurn turn)
     {
         presence.PublishChanges(turn);
-        if (relays.HasKnownAny && Fits(client, message))
+        if (startup.MayHaveOtherRelays && Fits(client, message))
             turn.Publish(new RelayMessage { Writes = writes });
     }
 

@@ -64,7 +64,7 @@ public sealed class RelayComponent
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
         _start = new RelayStartup(settings, _relays, syncs, posts);
         _sync = new RoomSync(settings, _rooms, Snapshots, syncs, _start, _letterSender, Counters);
-        var sender = new OverlaySender(self, settings, _presence, _relays, _letterSender, Counters);
+        var sender = new OverlaySender(self, settings, _presence, _relays, _start, _letterSender, Counters);
         var members = new MemberRequests(settings, secrets, _rooms, _moves, stream, _module, sender, Counters);
         _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _start, _relays, Counters);
         _router = new ClientRouter(settings, _clients, _rooms, _roomRequests, members, _claims, _module, _letterReceiver, sender, Counters);

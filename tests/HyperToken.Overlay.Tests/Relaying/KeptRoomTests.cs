@@ -306,6 +306,23 @@ public sealed class KeptRoomTests
         Assert.Equal([Joined(member), $$"""{"type":"room:joined","roomCode":"{{code}}"}"""], client.Take()[^2..]);
     }
 
+    [Fact]
+    public void A_broadcast_reaches_other_relays_that_a_new_relay_has_not_heard_from_yet()
+    {
+        var reader = Enter(_x);
+        var late = _network.Start(2);
+        late.ReceiveDelay = TimeSpan.FromSeconds(15);
+        late.Component.Start(_network.Now, hasNetwork: true);
+        var writer = Enter(late);
+        Run(9);
+        Assert.Equal(0, late.Component.Relays);
+
+        writer.Broadcast();
+        Run(30);
+
+        Assert.Equal([1], reader.PayloadsBySender[writer.Id]);
+    }
+
     private void Start(RoomSettings rooms)
     {
         _network = VirtualNetwork.ForRelays(settings: new RelaySettings { Rooms = rooms });

@@ -35,7 +35,18 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
     public void Advance() => Component.Advance(Now, this);
 
-    public void ReceiveBroadcast(EnvelopeBody message) => IfAlive(() => Component.Hear(message, Now, this));
+    /// <summary>How long messages from other relays wait before this relay reads them, as on an overloaded machine.</summary>
+    public TimeSpan? ReceiveDelay { get; set; }
+
+    public void ReceiveBroadcast(EnvelopeBody message)
+    {
+        if (ReceiveDelay is { } delay)
+            _network.After(delay, Read);
+        else
+            Read();
+
+        void Read() => IfAlive(() => Component.Hear(message, Now, this));
+    }
 
     public FakeClient Connect(string? session = null) => new(this, session);
 

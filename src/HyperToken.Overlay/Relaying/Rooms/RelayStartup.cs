@@ -20,9 +20,16 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly HashSet<string> _created = [];
+    private bool _hasNetwork;
     private Instant _startedAt;
     private Instant _rediscoveryDeadline;
     private Instant _discoveryEndsAt = Instant.Never;
+
+    /// <summary>
+    /// Whether other relays may need this relay's room messages. A relay that started with a network assumes so even before it has found
+    /// one, because the start-up phase can time out first.
+    /// </summary>
+    public bool MayHaveOtherRelays => _hasNetwork || relays.HasKnownAny;
 
     public bool IsSynchronizing { get; private set; }
 
@@ -34,7 +41,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
     public void Begin(Instant now, bool hasNetwork)
     {
-        (_startedAt, _rediscoveryDeadline) = (now, now + RediscoveryTimeout);
+        (_startedAt, _rediscoveryDeadline, _hasNetwork) = (now, now + RediscoveryTimeout, hasNetwork);
         if (!hasNetwork)
             return;
 
