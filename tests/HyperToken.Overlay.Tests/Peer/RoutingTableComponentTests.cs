@@ -18,6 +18,17 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
+    public void A_maintenance_round_should_end_when_the_peer_becomes_a_leaf()
+    {
+        See(Rivals[0]);
+        Handle(ProbeAll.Instance);
+        Assert.Empty(_output.Take<ProbesFinished>());
+
+        Handle(MeshUnwanted.Instance);
+        Assert.Single(_output.Take<ProbesFinished>());
+    }
+
+    [Fact]
     public void A_refusal_should_evict_at_once_and_let_the_next_one_in()
     {
         FillThenWait(TimeSpan.FromSeconds(1));

@@ -186,6 +186,10 @@ public sealed class RoutingTableComponent
         _probes = new ProbeSet(_settings);
         _suspects = default;
         _snapshots.Publish(_table, now, output);
+
+        // A leaf ignores pongs, so the round would never end by itself.
+        if (_round is { } round)
+            EndRound(round, now, output);
     }
 
     private void Restore(in TableEntry entry)
@@ -339,13 +343,16 @@ public sealed class RoutingTableComponent
         {
             round.SendPings(_probes, now, output);
             if (round.IsFinished)
-            {
-                _round = null;
-                _snapshots.Publish(_table, now, output);
-                output.Signal(new ProbesFinished(round.Pinged, round.Failed));
-            }
+                EndRound(round, now, output);
         }
 
         _snapshots.PublishIfDue(_table, now, output);
+    }
+
+    private void EndRound(RoundOfProbes round, Instant now, IPeerOutput output)
+    {
+        _round = null;
+        _snapshots.Publish(_table, now, output);
+        output.Signal(new ProbesFinished(round.Pinged, round.Failed));
     }
 }
