@@ -122,7 +122,10 @@ public sealed class AdminEndpoint : IDisposable
 
             var method = IsChange(http) ? HttpMethods.Post : HttpMethods.Get;
             if (!HttpMethods.Equals(http.Request.Method, method))
+            {
+                http.Response.Headers.Allow = method;
                 throw new AdminException(StatusCodes.Status405MethodNotAllowed, $"only {method} is answered");
+            }
 
             using var lease = _limits.Enter();
             if (!lease.IsAcquired)

@@ -27,7 +27,6 @@ internal sealed record AdminResponse(int Status, string ContentType, byte[] Cont
     private static Dictionary<string, string> HeadersOf(int status) => status switch
     {
         StatusCodes.Status401Unauthorized => new() { ["WWW-Authenticate"] = "Bearer" },
-        StatusCodes.Status405MethodNotAllowed => new() { ["Allow"] = "GET" },
         StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable => new() { ["Retry-After"] = "1" },
         _ => [],
     };

@@ -14,7 +14,6 @@ public sealed class AdminServer : IAsyncDisposable
     private const int MaxConnections = 64;
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
     private readonly WebApplication _application;
     private readonly AdminEndpoint _endpoint;
 
@@ -69,7 +68,7 @@ public sealed class AdminServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the port. Requests in flight have two seconds to complete.</summary>
+    /// <summary>Closes the port, and aborts the requests in flight.</summary>
     public async ValueTask DisposeAsync()
     {
         await _application.DisposeAsync().ConfigureAwait(false);
@@ -84,7 +83,6 @@ public sealed class AdminServer : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = ShutdownTimeout);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

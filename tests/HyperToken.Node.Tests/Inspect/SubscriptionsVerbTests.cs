@@ -163,7 +163,9 @@ public sealed class SubscriptionsVerbTests : IAsyncLifetime
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.PostAsync(url, content: null)).StatusCode);
         http.DefaultRequestHeaders.Add("Authorization", $"Bearer {Token}");
-        Assert.Equal(HttpStatusCode.MethodNotAllowed, (await http.GetAsync(url)).StatusCode);
+        using var wrongMethod = await http.GetAsync(url);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, wrongMethod.StatusCode);
+        Assert.Equal(["POST"], wrongMethod.Content.Headers.Allow);
         http.DefaultRequestHeaders.Add("Sec-Fetch-Site", "cross-site");
         Assert.Equal(HttpStatusCode.Forbidden, (await http.PostAsync(url, content: null)).StatusCode);
 
