@@ -59,8 +59,7 @@ internal sealed class UnattendedSubscriptionMonitor(
         var name = key.IsGroup || info.Name.Node == context.Settings.NodeName ? key.DisplayName : $"{key.Name} (of {info.Name.Node})";
         return new SubscriptionReport(
             key.DisplayTopic, name, SubscriptionState.NoSubscriber, info.Behind, TimeSpan.FromMilliseconds(info.DelayMillis),
-            Unconfirmed: 0,
-                Gaps: 0)
+            Unconfirmed: 0, Gaps: 0)
         {
             Failing = info.Failing,
             Parked = info.Parked,
