@@ -101,7 +101,7 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
         string[] others =
             [.. _members.Keys.Where(member => member.Address != _cluster.SelfAddress).Select(member => member.Address.ToString()).Order()];
         if (_lastReported?.SequenceEqual(others) != true)
-            peer.Tell(new NodeMessage(new MembersChanged(_lastReported = others)), ActorRefs.NoSender);
+            peer.Tell(new ExternalSignal(new ClusterMembersChanged(_lastReported = others)), ActorRefs.NoSender);
     }
 
     private sealed record Exited(UniqueAddress Member, long At) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

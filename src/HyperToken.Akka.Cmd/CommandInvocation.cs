@@ -6,7 +6,8 @@ namespace HyperToken.Commands;
 internal sealed class CommandInvocation(IEnumerable<Tuple<string, string>> arguments, HyperTokenExtension overlay)
 {
     /// <summary>The peers that run in the actor system, sorted by id.</summary>
-    public IReadOnlyList<HyperTokenPeer> Running => [.. overlay.Running.OrderBy(peer => peer.Id.ToString(), StringComparer.Ordinal)];
+    public IReadOnlyList<HyperTokenPeer> RunningPeers =>
+        [.. overlay.RunningPeers.OrderBy(peer => peer.Id.ToString(), StringComparer.Ordinal)];
 
     /// <summary>The peer that the command names, or the only one.</summary>
     /// <exception cref="InspectionException">There is no such peer, or there are several.</exception>
@@ -16,7 +17,7 @@ internal sealed class CommandInvocation(IEnumerable<Tuple<string, string>> argum
         {
             // Tables abbreviate ids with an ellipsis, which users may copy along with the prefix.
             var idPrefix = ValueOf(HyperTokenPalette.PeerSwitch).TrimEnd('…');
-            var running = Running;
+            var running = RunningPeers;
             HyperTokenPeer[] named =
                 [.. running.Where(peer => peer.Id.ToString().StartsWith(idPrefix, StringComparison.OrdinalIgnoreCase))];
             return named switch

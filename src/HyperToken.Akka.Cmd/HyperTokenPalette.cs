@@ -25,7 +25,7 @@ internal static class HyperTokenPalette
 
     public static IReadOnlyList<PaletteCommand> Commands { get; } =
     [
-        new("peers", "Lists the HyperToken peers of this process.", [], invocation => PeerList.OfAsync(invocation.Running)),
+        new("peers", "Lists the HyperToken peers of this process.", [], invocation => PeerList.OfAsync(invocation.RunningPeers)),
         Query("status", "peer", "Shows the peer's identity and its state in the network."),
         new("network", "Shows the whole network: every peer, its role and its load.", [Peer], NetworkAsync),
         Query("table", "table", "Shows the peer's routing table, with the state of each contact."),

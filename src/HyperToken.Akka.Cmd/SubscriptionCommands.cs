@@ -9,9 +9,10 @@ internal static class SubscriptionCommands
     private static readonly PaletteArgument Name = new("-n", "name", "The name of the subscription or the group, or its key.");
     private static readonly PaletteArgument Topic = new("-t", "topic", "Only subscriptions to this topic or pattern.", IsMandatory: false);
     private static readonly PaletteArgument Node = new("-o", "node", "Only subscriptions on this node.", IsMandatory: false);
-    private static readonly PaletteArgument Id = new("-i", SubscriptionVerb.Id, "The first or the last digits of the message's id.");
+    private static readonly PaletteArgument Id = new(
+        "-i", SubscriptionVerb.IdArgument, "The first or the last digits of the message's id.");
     private static readonly PaletteArgument IdOrAll = Id with { Help = $"{Id.Help} For all parked messages: all." };
-    private static readonly PaletteArgument Since = new("-s", SubscriptionVerb.Since, $"The time: {PastTime.Allowed}.");
+    private static readonly PaletteArgument Since = new("-s", SubscriptionVerb.SinceArgument, $"The time: {PastTime.AllowedFormats}.");
 
     /// <param name="peer">The argument that chooses the peer.</param>
     public static IEnumerable<PaletteCommand> All(PaletteArgument peer) =>
@@ -25,8 +26,8 @@ internal static class SubscriptionCommands
 
     private static PaletteArgument[] NeededBy(SubscriptionVerb verb) => verb.ValueName switch
     {
-        SubscriptionVerb.Id => [Name, verb.IsChange ? IdOrAll : Id],
-        SubscriptionVerb.Since => [Name, Since],
+        SubscriptionVerb.IdArgument => [Name, verb.IsChange ? IdOrAll : Id],
+        SubscriptionVerb.SinceArgument => [Name, Since],
         _ => verb == SubscriptionVerb.List ? [] : [Name],
     };
 

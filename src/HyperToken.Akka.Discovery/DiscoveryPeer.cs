@@ -29,7 +29,7 @@ internal sealed class DiscoveryPeer
     public Task Started => _dedicated ?? Task.CompletedTask;
 
     /// <summary>Why the dedicated peer has not joined its network; null if it has.</summary>
-    public string? Obstacle => _dedicated is { IsCompletedSuccessfully: true } ? _dedicated.Result.Peer.NotReadyReason : null;
+    public string? NotReadyReason => _dedicated is { IsCompletedSuccessfully: true } ? _dedicated.Result.Peer.NotReadyReason : null;
 
     /// <summary>Returns the peer. For a dedicated peer, waits for its first attempt to join.</summary>
     /// <exception cref="InvalidOperationException">The application has started no peer, or several.</exception>
@@ -51,7 +51,7 @@ internal sealed class DiscoveryPeer
     private async Task<(HyperTokenPeer Peer, SeedKeeper Keeper)> StartAsync()
     {
         var keys = KeyPair.Generate();
-        var listener = _settings.Listen is { } endpoint ? await OverlayListener.StartAsync(endpoint).ConfigureAwait(false) : null;
+        var listener = _settings.ListenEndpoint is { } endpoint ? await OverlayListener.StartAsync(endpoint).ConfigureAwait(false) : null;
         try
         {
             if (listener is null && _settings.Address is not null)

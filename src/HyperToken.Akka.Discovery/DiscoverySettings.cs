@@ -18,7 +18,7 @@ internal sealed record DiscoverySettings
     public required string? Secret { get; init; }
 
     /// <summary>Where the peer listens; null if nobody can connect to it.</summary>
-    public required IPEndPoint? Listen { get; init; }
+    public required IPEndPoint? ListenEndpoint { get; init; }
 
     /// <summary>The advertised address; null to advertise the listening address.</summary>
     public required string? Address { get; init; }
@@ -30,7 +30,7 @@ internal sealed record DiscoverySettings
     public required BootstrapSettings Bootstrap { get; init; }
 
     /// <summary>Whether discovery starts a dedicated peer instead of using the application's.</summary>
-    public bool HasOwnPeer => Listen is not null || Seeds.Count > 0 || ContactsPath is not null;
+    public bool HasOwnPeer => ListenEndpoint is not null || Seeds.Count > 0 || ContactsPath is not null;
 
     private static Config DefaultConfig { get; } = ConfigurationFactory.FromResource<DiscoverySettings>(
         "HyperToken.Discovery.reference.conf");
@@ -49,7 +49,7 @@ internal sealed record DiscoverySettings
         return new DiscoverySettings
         {
             Secret = reader.Secret("secret", NetworkSecret.MinLength) ?? NetworkSecretOf(system),
-            Listen = Read(peer, "listen", "an IP address and a port, such as 10.0.0.5:4100", ReadEndpoint),
+            ListenEndpoint = Read(peer, "listen", "an IP address and a port, such as 10.0.0.5:4100", ReadEndpoint),
             Address = Read(peer, "address", "ws://host:port/overlay or wss://…", PeerAddress.Parse),
             Seeds = peer.List("seeds", SeedSource.Forms, text => SeedSource.TryParse(text, out _) ? text : null),
             ContactsPath = Read(peer, "contacts", "a path", text => text),
@@ -94,6 +94,6 @@ internal sealed record BootstrapSettings(string Service, int RequiredNodes, Time
 {
     public static BootstrapSettings Read(SettingsReader section, string systemName) => new(
         section.Text("service") is { Length: > 0 } name ? name : systemName,
-        section.Int("required-nodes", 1, ServiceKeys.Slots),
+        section.Int("required-nodes", 1, ServiceKeys.SlotsPerPage),
         section.Duration("stable-for", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(5)));
 }

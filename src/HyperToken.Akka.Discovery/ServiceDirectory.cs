@@ -67,7 +67,7 @@ public sealed class ServiceDirectory : IExtension
     {
         ArgumentNullException.ThrowIfNull(service);
         ArgumentNullException.ThrowIfNull(instance);
-        ServiceKeys.Check(instance);
+        ServiceKeys.ValidateInstance(instance);
         var registration = new ServiceRegistration(this, service, instance, _log);
         _leaving.Add(registration, () => registration.DisposeAsync().AsTask(), registration.Stopped);
         return registration;
@@ -106,7 +106,7 @@ public sealed class ServiceDirectory : IExtension
             if (deadline.IsCancellationRequested)
                 throw new TimeoutException(
                     $"No peer has answered within {timeout.TotalSeconds:0.#} s when asked who offers {service.ServiceName}."
-                    + $" {_peer.Obstacle}".TrimEnd());
+                    + $" {_peer.NotReadyReason}".TrimEnd());
 
             // No request got a response, for example because the peer has no contacts yet, so retry.
             await Task.Delay(RetryDelay, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -115,7 +115,7 @@ public sealed class ServiceDirectory : IExtension
 
     /// <summary>Warns that clocks differ, at most once a minute.</summary>
     internal void WarnOfClockSkew(string finding) =>
-        _extension.Limits.WarnOf(nameof(WarnOfClockSkew), $"Services may not find each other: {finding}. Synchronise the clocks.");
+        _extension.LimitLog.WarnOf(nameof(WarnOfClockSkew), $"Services may not find each other: {finding}. Synchronise the clocks.");
 
     internal Task<ClaimResult> FindAsync(byte[] key, CancellationToken stop) => AskAsync(peer => peer.FindClaimAsync(key), stop);
 
@@ -153,7 +153,7 @@ public sealed class ServiceDirectory : IExtension
                 return [];
         }
 
-        return await Task.WhenAll(ServiceKeys.SlotsIn(page).Select(slot => FindInSlotAsync(Keys.SlotOf(service, slot), stop)))
+        return await Task.WhenAll(ServiceKeys.SlotsIn(page).Select(slot => FindInSlotAsync(Keys.SlotKeyOf(service, slot), stop)))
             .ConfigureAwait(false);
     }
 
@@ -189,7 +189,7 @@ public sealed class ServiceDirectory : IExtension
     /// tombstone.
     /// </summary>
     private async Task<bool> HasLeftAsync(Claim claim, CancellationToken stop) =>
-        await TryFindAsync(Keys.TombstoneOf(claim.Author), stop).ConfigureAwait(false) is { } left
+        await TryFindAsync(Keys.TombstoneKeyOf(claim.Author), stop).ConfigureAwait(false) is { } left
         && left.Claims.Any(tombstone => tombstone.Author == claim.Author);
 
     /// <summary>Returns the claims for a key, or null if the request timed out or this peer has stopped.</summary>

@@ -28,7 +28,7 @@ internal sealed class ServiceKeys
     /// The number of slots in a page. Lookups ask for all of them, because instances stop in any order. Cluster bootstrap also limits its
     /// lists of nodes by this number.
     /// </summary>
-    public const int Slots = 32;
+    public const int SlotsPerPage = 32;
 
     /// <summary>
     /// The number of pages. An instance that has left keeps its slot until its claim expires, so restarts need more slots than there are
@@ -56,7 +56,7 @@ internal sealed class ServiceKeys
     }
 
     /// <summary>Returns the key under which an instance claims a slot.</summary>
-    public byte[] SlotOf(Lookup service, int slot) => Hash(writer =>
+    public byte[] SlotKeyOf(Lookup service, int slot) => Hash(writer =>
     {
         writer.Write("slot");
         writer.Write(service.ServiceName);
@@ -66,20 +66,20 @@ internal sealed class ServiceKeys
     });
 
     /// <summary>Returns the numbers of the slots in a page.</summary>
-    public static IEnumerable<int> SlotsIn(int page) => Enumerable.Range(page * Slots, Slots);
+    public static IEnumerable<int> SlotsIn(int page) => Enumerable.Range(page * SlotsPerPage, SlotsPerPage);
 
     /// <summary>Returns the key of a page's mark: an empty claim that shows that the page is in use.</summary>
     public byte[] PageMarkKeyOf(Lookup service, int page) => Hash(writer =>
     {
         writer.Write("mark");
-        writer.Write(SlotOf(service, page * Slots));
+        writer.Write(SlotKeyOf(service, page * SlotsPerPage));
     });
 
     /// <summary>
     /// Creates the key pair that signs a mark. All instances derive the same pair, so that their marks renew each other instead of
     /// contradicting.
     /// </summary>
-    public KeyPair CreateAuthorOf(byte[] mark)
+    public KeyPair CreateMarkSigner(byte[] mark)
     {
         // Clear the highest bit, because a private key must be below the order of the curve.
         var number = HMACSHA256.HashData(_hmacKey, mark);
@@ -89,7 +89,7 @@ internal sealed class ServiceKeys
     }
 
     /// <summary>Returns the key of the tombstone that an instance claims when it leaves.</summary>
-    public byte[] TombstoneOf(PeerId author) => Hash(writer =>
+    public byte[] TombstoneKeyOf(PeerId author) => Hash(writer =>
     {
         writer.Write("left");
         writer.Write(author.ToByteArray());
@@ -98,7 +98,7 @@ internal sealed class ServiceKeys
     /// <summary>Encrypts the address of an instance.</summary>
     /// <param name="key">The claim key of the slot.</param>
     /// <param name="author">The author of the claim.</param>
-    /// <param name="instance">The instance. See <see cref="Check"/>.</param>
+    /// <param name="instance">The instance. See <see cref="ValidateInstance"/>.</param>
     public byte[] Seal(byte[] key, in PeerId author, ServiceDiscovery.ResolvedTarget instance)
     {
         var plain = new byte[PortBytes + Encoding.UTF8.GetByteCount(instance.Host)];
@@ -143,7 +143,7 @@ internal sealed class ServiceKeys
 
     /// <summary>Validates the host and port of an instance.</summary>
     /// <exception cref="ArgumentException">The host is neither a name nor an IP address, or the port is out of range.</exception>
-    public static void Check(ServiceDiscovery.ResolvedTarget instance)
+    public static void ValidateInstance(ServiceDiscovery.ResolvedTarget instance)
     {
         if (!IsHost(instance.Host))
             throw new ArgumentException($"'{instance.Host}' is neither the name nor the IP address of a host.", nameof(instance));

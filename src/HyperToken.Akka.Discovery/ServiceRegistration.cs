@@ -157,7 +157,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
             return null;
 
         var mark = _directory.Keys.PageMarkKeyOf(_service, page);
-        using var author = _directory.Keys.CreateAuthorOf(mark);
+        using var author = _directory.Keys.CreateMarkSigner(mark);
         return ProblemOf(
             await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop)
                 .ConfigureAwait(false));
@@ -172,7 +172,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
         {
             foreach (var keys in ServiceKeys.SlotsIn(page)
                 .Shuffle()
-                .Select(slot => _directory.Keys.SlotOf(_service, slot))
+                .Select(slot => _directory.Keys.SlotKeyOf(_service, slot))
                 .Chunk(SlotsAtOnce))
             {
                 var results = await Task.WhenAll(keys.Select(key => _directory.FindAsync(key, stop))).ConfigureAwait(false);
@@ -197,7 +197,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
             try
             {
                 // A claim cannot be withdrawn, so add a second one as a tombstone. It must outlive the claim on the slot.
-                if (await ClaimAsync(_directory.Keys.TombstoneOf(_author.Id), [], Lifetime + MaxClockSkew, deadline.Token)
+                if (await ClaimAsync(_directory.Keys.TombstoneKeyOf(_author.Id), [], Lifetime + MaxClockSkew, deadline.Token)
                     .ConfigureAwait(false) is { Keepers: 0 })
                     throw new TimeoutException(NoAnswer);
             }

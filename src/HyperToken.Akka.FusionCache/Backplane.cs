@@ -84,10 +84,10 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
     }
 
     /// <summary>Drops the local entries. The second level and the other nodes keep theirs.</summary>
-    public void Drop(string cause, Exception? failure)
+    public void DropLocalEntries(string cause, Exception? failure)
     {
         memory.Drop();
-        _tags?.ReadClears();
+        _tags?.ReloadClearTimestamps();
         CacheMetrics.Drops.Add(1, new KeyValuePair<string, object?>("cache", options.CacheName));
         if (_warnings.Allows(out var count))
         {
@@ -106,7 +106,7 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
         {
             // A cache that was disposed meanwhile throws, and has no entries.
             if (_subscription is not null)
-                Drop("it could not apply an invalidation", failure);
+                DropLocalEntries("it could not apply an invalidation", failure);
         }
     }
 

@@ -5,7 +5,7 @@ using ZiggyCreatures.Caching.Fusion.Backplane;
 namespace HyperToken.Caching;
 
 /// <summary>
-/// The format of one message on the topic: a kind byte and, for <see cref="Invalidations"/>, any number of records. A record is a UTF-8
+/// The format of one message on the topic: a kind byte and, for <see cref="InvalidationsKind"/>, any number of records. A record is a UTF-8
 /// channel name and a serialized <see cref="BackplaneMessage"/>, each prefixed with its length (4 bytes, little-endian).
 /// </summary>
 internal static class Batch
@@ -15,10 +15,10 @@ internal static class Batch
     /// </summary>
     public const string Topic = "hypertoken.fusioncache";
 
-    public const byte Invalidations = 1;
+    public const byte InvalidationsKind = 1;
 
     /// <summary>The kind byte of a notice that the publisher has discarded invalidations.</summary>
-    public const byte Loss = 2;
+    public const byte LossKind = 2;
 
     public static byte[] RecordOf(string channel, BackplaneMessage message)
     {
@@ -31,12 +31,12 @@ internal static class Batch
         return record;
     }
 
-    /// <summary>Returns the records, or null for a <see cref="Loss"/>. Throws if the batch is malformed.</summary>
+    /// <summary>Returns the records, or null for a <see cref="LossKind"/>. Throws if the batch is malformed.</summary>
     public static List<(string Channel, BackplaneMessage Message)>? Read(ReadOnlySpan<byte> batch)
     {
-        if (batch is [Loss])
+        if (batch is [LossKind])
             return null;
-        if (batch is not [Invalidations, .. var rest])
+        if (batch is not [InvalidationsKind, .. var rest])
             throw new FormatException("The message is of an unknown kind.");
 
         List<(string, BackplaneMessage)> records = [];

@@ -149,6 +149,6 @@ internal sealed class CacheNode : IDisposable
     private void Drop(string cause, Exception? failure)
     {
         foreach (var cache in _caches)
-            cache.Drop(cause, failure);
+            cache.DropLocalEntries(cause, failure);
     }
 }

@@ -123,7 +123,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
             if (_hasLoss)
             {
                 _hasLoss = false;
-                return ([Batch.Loss], 0);
+                return ([Batch.LossKind], 0);
             }
 
             if (_records.Count == 0)
@@ -134,7 +134,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
 
             var count = 0;
             _batch.ResetWrittenCount();
-            _batch.Write([Batch.Invalidations]);
+            _batch.Write([Batch.InvalidationsKind]);
             for (; _batch.WrittenCount < BatchBytes && _records.TryDequeue(out var record); count++)
             {
                 _batch.Write(record);

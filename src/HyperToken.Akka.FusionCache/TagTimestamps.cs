@@ -53,7 +53,7 @@ internal sealed class TagTimestamps
         cache.Events.Distributed.CircuitBreakerChange += (_, change) =>
         {
             if (change.IsClosed && memory.HasDropped)
-                ReadClears();
+                ReloadClearTimestamps();
         };
     }
 
@@ -101,7 +101,7 @@ internal sealed class TagTimestamps
     /// Reads the timestamps of the last <c>Clear</c> from the second-level cache. FusionCache reads them only once, so after a missed
     /// <c>Clear</c> it would load the cleared entries into memory again.
     /// </summary>
-    public void ReadClears()
+    public void ReloadClearTimestamps()
     {
         if (_cache.HasDistributedCache && Interlocked.Increment(ref _pendingReads) == 1)
             _ = Task.Run(ReadWhilePendingAsync);

@@ -58,13 +58,13 @@ internal sealed class AllowList : ITypeFilter
     /// <summary>The base classes and interfaces of a type.</summary>
     public static IEnumerable<Type> ParentsOf(Type type) => BasesOf(type).Concat(type.GetInterfaces());
 
-    public static SerializationException Refusal(string type) =>
+    public static SerializationException NotAllowedError(string type) =>
         new($"{type} is not on Hyperion's allow-list. Name types of your own with WithHyperion, or in {HyperionSettings.TypesPath}.");
 
     /// <summary>
     /// Rejects instances of <see cref="Type"/>, which Hyperion reads from a process-wide cache without consulting its filter.
     /// </summary>
-    public static object? CheckValue(object? value) => value is Type ? throw Refusal("System.Type") : value;
+    public static object? CheckValue(object? value) => value is Type ? throw NotAllowedError("System.Type") : value;
 
     /// <summary>The name of the type, or of its element or generic argument, that is not on the list. Null if all are.</summary>
     public string? RefusedPartOf(Type type) => RefusedPartOf(type.AssemblyQualifiedName!);
@@ -74,7 +74,7 @@ internal sealed class AllowList : ITypeFilter
     /// of .NET.
     /// </summary>
     bool ITypeFilter.IsAllowed(string typeName) =>
-        RefusedPartOf(typeName.Replace(",%core%", "", StringComparison.Ordinal)) is { } refused ? throw Refusal(refused) : true;
+        RefusedPartOf(typeName.Replace(",%core%", "", StringComparison.Ordinal)) is { } refused ? throw NotAllowedError(refused) : true;
 
     private static (string?, string?) NameOf(Type type) => (type.FullName, type.Assembly.GetName().Name);
 

@@ -14,7 +14,7 @@ internal sealed class HyperionExtension : ExtensionIdProvider<HyperionExtension>
     public override HyperionExtension CreateExtension(ExtendedActorSystem system)
     {
         var settings = HyperionSettings.Read(system.Settings.Config);
-        var bindings = (settings.Write ? Unbound(system, WithSubtypes(settings.Types)) : [])
+        var bindings = (settings.IsWriteEnabled ? Unbound(system, WithSubtypes(settings.Types)) : [])
             .Select(type => $"\"{type.TypeQualifiedName()}\" = {Alias}");
 
         // Akka.NET rebuilds its serializers from the settings whenever a module adds some, and would forget a call of AddSerializer.

@@ -33,7 +33,7 @@ public static class HyperionHosting
 
     private static AkkaConfigurationBuilder Add(this AkkaConfigurationBuilder builder, string path, string name)
     {
-        var earlier = builder.Configuration.HasValue ? HyperionSettings.Names(builder.Configuration.Value, path) : [];
+        var earlier = builder.Configuration.HasValue ? HyperionSettings.ReadNames(builder.Configuration.Value, path) : [];
         var names = earlier.Append(name).Select(each => $"\"{each}\"");
         return builder.AddHocon($"{path} = [{string.Join(", ", names)}]", HoconAddMode.Prepend).WithExtension<HyperionExtension>();
     }

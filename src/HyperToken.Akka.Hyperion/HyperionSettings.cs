@@ -5,8 +5,8 @@ namespace HyperToken.Serializers;
 
 /// <summary>The settings under <c>hypertoken.hyperion</c>.</summary>
 /// <param name="Types">The types listed in <c>types</c>, and the data types of the listed <c>assemblies</c>.</param>
-/// <param name="Write">Whether this node serializes these types with Hyperion. It can always deserialize them.</param>
-internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool Write)
+/// <param name="IsWriteEnabled">Whether this node serializes these types with Hyperion. It can always deserialize them.</param>
+internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool IsWriteEnabled)
 {
     public const string TypesPath = $"{Section}.types";
     public const string AssembliesPath = $"{Section}.assemblies";
@@ -28,7 +28,7 @@ internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool Write)
             : throw new ConfigurationException($"Name your messages in {TypesPath} or {AssembliesPath}.");
     }
 
-    public static IList<string> Names(Config config, string path) =>
+    public static IList<string> ReadNames(Config config, string path) =>
         !config.HasPath(path) ? [] : config.GetValue(path).IsString() ? [config.GetString(path)] : config.GetStringList(path);
 
     public static Type CheckMarker(Type type) =>
@@ -37,7 +37,7 @@ internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool Write)
             : throw new ArgumentException($"{type} cannot mark messages. Name an interface or a record of your own.");
 
     private static IEnumerable<Type> Load(Config config, string path, Func<string, IEnumerable<Type>> load) =>
-        Names(config, path).SelectMany(name =>
+        ReadNames(config, path).SelectMany(name =>
         {
             try
             {

@@ -10,10 +10,10 @@ internal sealed class ImmutableArrayWriter(Type type, ValueSerializer inner) : V
     private readonly object _default = DefaultOf(type)!;
     private readonly object _empty = type.GetField(nameof(ImmutableArray<>.Empty))!.GetValue(null)!;
 
-    public static bool Writes(Type type) => type.IsConstructedGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableArray<>);
+    public static bool CanWrite(Type type) => type.IsConstructedGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableArray<>);
 
     /// <summary>Returns the default of an immutable array, and null for any other type.</summary>
-    public static object? DefaultOf(Type type) => Writes(type) ? Activator.CreateInstance(type) : null;
+    public static object? DefaultOf(Type type) => CanWrite(type) ? Activator.CreateInstance(type) : null;
 
     public override void WriteManifest(Stream stream, SerializerSession session) => inner.WriteManifest(stream, session);
 

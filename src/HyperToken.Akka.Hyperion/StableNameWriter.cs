@@ -23,7 +23,7 @@ internal sealed partial class StableNameWriter(Type type, string name, ValueSeri
     public static string? NameOf(Type type, StableNames names)
     {
         var own = AssemblyDetails().Replace(type.AssemblyQualifiedName!, "");
-        var stable = names.ToStable(own);
+        var stable = names.ToStableName(own);
         return stable == own ? null : stable.Replace(Core, $"{Core},%core%", StringComparison.Ordinal);
     }
 
@@ -31,7 +31,7 @@ internal sealed partial class StableNameWriter(Type type, string name, ValueSeri
     public static string CurrentNameOf(string name, StableNames names)
     {
         var plain = name.Replace(",%core%", "", StringComparison.Ordinal);
-        return names.ToCurrent(plain) is var current && current != plain ? current : name;
+        return names.ToClrName(plain) is var current && current != plain ? current : name;
     }
 
     /// <summary>

@@ -18,7 +18,7 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
     private static readonly Type RuntimeType = typeof(Type).GetType();
 
     public override bool CanSerialize(Serializer serializer, Type type) =>
-        !StandardTypes.IsCollection(type) || ImmutableArrayWriter.Writes(type)
+        !StandardTypes.IsCollection(type) || ImmutableArrayWriter.CanWrite(type)
         || allowed.RefusedPartOf(type) is not null || StableNameWriter.NameOf(type, names) is not null;
 
     public override bool CanDeserialize(Serializer serializer, Type type) => false;
@@ -35,7 +35,7 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
     /// Returns the writer for a rejected type. It throws only when a value is written, because Hyperion also asks for the writers of types
     /// that are merely declared.
     /// </summary>
-    private static Substitute Refusing(string type) => new(_ => throw AllowList.Refusal(type));
+    private static Substitute Refusing(string type) => new(_ => throw AllowList.NotAllowedError(type));
 
     private static Array ToArray(ICollection items, Type element)
     {
@@ -61,7 +61,7 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
         var writer = StandardTypes.IsCollection(type) ? StableNameWriter.CollectionWriter(type, serializer)
             : StandardLayout.Of(type) is { } layout ? new StandardLayoutSerializer(type, layout)
             : new NamedFieldsSerializer(type);
-        if (ImmutableArrayWriter.Writes(type))
+        if (ImmutableArrayWriter.CanWrite(type))
             writer = new ImmutableArrayWriter(type, writer);
 
         return StableNameWriter.NameOf(type, names) is { } name ? new StableNameWriter(type, name, writer) : writer;

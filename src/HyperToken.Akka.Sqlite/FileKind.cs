@@ -49,10 +49,10 @@ internal sealed record FileKind(
             null);
     }
 
-    public Exception Unusable(string path, string reason, Exception? cause = null) =>
+    public Exception UnusableError(string path, string reason, Exception? cause = null) =>
         CreateException($"The {Name} {path} cannot be used: {reason}", cause);
 
-    public Exception Unusable(string path, Exception cause) => Unusable(path, ReasonOf(cause, path), cause);
+    public Exception UnusableError(string path, Exception cause) => UnusableError(path, ReasonOf(cause, path), cause);
 
     private string ReasonOf(Exception failure, string path) => (failure as SqliteException)?.SqliteErrorCode switch
     {

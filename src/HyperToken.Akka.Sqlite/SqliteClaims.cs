@@ -35,7 +35,7 @@ internal sealed class SqliteClaims : IClaimDatabase
         catch (Exception failure)
         {
             _connection.Dispose();
-            throw failure as ClaimFileException ?? FileKind.Claims.Unusable(path, failure);
+            throw failure as ClaimFileException ?? FileKind.Claims.UnusableError(path, failure);
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class SqliteClaims : IClaimDatabase
         }
     }
 
-    public void Write(IReadOnlyCollection<StoredKey> keys)
+    public void Write(IReadOnlyCollection<KeyClaims> keys)
     {
         lock (_lock)
         {

@@ -55,16 +55,16 @@ public sealed class HyperTokenExtension : IExtension
 
         // Not the system's default materializer, which the application may shut down.
         Materializer = ActorMaterializer.Create(system, namePrefix: "hypertoken-packs");
-        Limits = new LimitLog(Logging.GetLogger(system, typeof(HyperTokenExtension)));
+        LimitLog = new LimitLog(Logging.GetLogger(system, typeof(HyperTokenExtension)));
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
         ClaimFiles = new ClaimFiles(props =>
             Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(props, "claims"), Settings.AskTimeout));
 
         // Relays close first: they need a running peer to publish that their clients have disconnected.
-        Relays = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
+        RelayShutdownTask = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
         _subscriptions = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
-        Peers = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
+        PeerShutdownTask = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
         _members = new ShutdownTask(system, LeavePhase.OfMembers.Name, "hypertoken-leave-cluster");
         CoordinatedShutdown.Get(system).AddTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate,
@@ -85,7 +85,7 @@ public sealed class HyperTokenExtension : IExtension
     internal PeerClock Clock { get; } = new();
 
     /// <summary>Warns of limits that any peer or relay of this system has reached.</summary>
-    internal LimitLog Limits { get; }
+    internal LimitLog LimitLog { get; }
 
     internal ClaimFiles ClaimFiles { get; }
 
@@ -93,19 +93,19 @@ public sealed class HyperTokenExtension : IExtension
     internal IActorRef Guardian { get; }
 
     /// <summary>Closes the relays when the actor system shuts down.</summary>
-    internal ShutdownTask Relays { get; }
+    internal ShutdownTask RelayShutdownTask { get; }
 
     /// <summary>
     /// Lists all running peers, and makes them leave when the actor system shuts down, after the relays. It skips the peers of cluster
     /// members that leave in a later phase.
     /// </summary>
-    internal ShutdownTask Peers { get; }
+    internal ShutdownTask PeerShutdownTask { get; }
 
     /// <summary>The running peers, in no particular order.</summary>
-    internal IEnumerable<HyperTokenPeer> Running => Peers.Owners.Cast<HyperTokenPeer>();
+    internal IEnumerable<HyperTokenPeer> RunningPeers => PeerShutdownTask.Owners.Cast<HyperTokenPeer>();
 
     /// <summary>Connects the peers of this actor system with each other.</summary>
-    internal InProcessNetwork Network { get; } = new();
+    internal InProcessNetwork InProcessNetwork { get; } = new();
 
     /// <summary>Returns the extension of an actor system, and creates it on first use.</summary>
     /// <exception cref="HyperTokenConfigurationException">A setting is invalid.</exception>
@@ -125,7 +125,7 @@ public sealed class HyperTokenExtension : IExtension
     {
         options ??= new PeerOptions();
         var settings = options.Settings ?? Settings;
-        settings.Warnings.WriteTo(Limits);
+        settings.Warnings.WriteTo(LimitLog);
         var keys = options.Keys ?? (options.Address is null ? null : KeyPair.Generate());
         if (keys is not null && options.Id is { } id && id != keys.Id)
             throw new ArgumentException($"The id {id} does not match the key's id, {keys.Id}.", nameof(options));
@@ -150,7 +150,7 @@ public sealed class HyperTokenExtension : IExtension
         };
         if (memory.Authentication?.Tls.Certificate is { } certificate)
         {
-            certificate.Warn = problem => Limits.WarnOf(nameof(certificate), problem);
+            certificate.Warn = problem => LimitLog.WarnOf(nameof(certificate), problem);
             memory.Stopped.Register(certificate.Dispose);
         }
 
@@ -162,7 +162,7 @@ public sealed class HyperTokenExtension : IExtension
             settings,
             seed,
             options.Observer,
-            Network,
+            InProcessNetwork,
             Clock,
             Materializer,
             memory)
@@ -170,11 +170,11 @@ public sealed class HyperTokenExtension : IExtension
             ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
         };
         var actor = await StartActorAsync(blueprint, log).ConfigureAwait(false);
-        options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), LeavePhase.TimeFor(settings));
+        options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), LeavePhase.MaxLeaveDuration(settings));
         await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
         var peer = new HyperTokenPeer(contact, keys, actor, this, settings, memory, log);
         var phase = options.Cluster is null ? LeavePhase.OfPeers : LeavePhase.ForMember(peer);
-        Peers.Add(peer, () => phase == LeavePhase.OfPeers ? peer.LeaveAtShutdownAsync(phase) : Task.CompletedTask, peer.Stopped);
+        PeerShutdownTask.Add(peer, () => phase == LeavePhase.OfPeers ? peer.LeaveAtShutdownAsync(phase) : Task.CompletedTask, peer.Stopped);
         if (phase == LeavePhase.OfMembers)
             _members.Add(peer, () => peer.LeaveAtShutdownAsync(phase), peer.Stopped);
 
@@ -182,8 +182,8 @@ public sealed class HyperTokenExtension : IExtension
         return peer;
     }
 
-    private IEnumerable<string> LinkedAddressesOf(PeerId peer) => Network.TryFind(peer, out var endpoint)
-        ? endpoint.Open.OfType<StreamLink>().Select(link => link.KnownRemote?.Address).OfType<string>()
+    private IEnumerable<string> LinkedAddressesOf(PeerId peer) => InProcessNetwork.TryFind(peer, out var endpoint)
+        ? endpoint.OpenConnections.OfType<StreamLink>().Select(link => link.KnownRemote?.Address).OfType<string>()
         : [];
 
     private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint, LogHandle log)
@@ -210,12 +210,12 @@ public sealed class HyperTokenExtension : IExtension
         if (settings.ClaimsFile is not { } path || !memory.Self.IsDialable)
             return null;
         if (options.Id is null && options.Keys is null)
-            Limits.WarnOf(
+            LimitLog.WarnOf(
                 nameof(settings.ClaimsFile),
                 $"A peer keeps claims in {path}, but has a new id after each start, and so will not find them. Give it a key.");
 
         var file = await ClaimFiles.OpenAsync(path).ConfigureAwait(false);
-        memory.Claims = await file.Ask<Claim[]>(new ClaimFileActor.Read(memory.Self.Id), settings.AskTimeout).ConfigureAwait(false);
+        memory.InitialClaims = await file.Ask<Claim[]>(new ClaimFileActor.Read(memory.Self.Id), settings.AskTimeout).ConfigureAwait(false);
         return file;
     }
 
@@ -223,7 +223,9 @@ public sealed class HyperTokenExtension : IExtension
     /// <exception cref="InvalidOperationException">Several such peers are running.</exception>
     internal HyperTokenPeer? FindPeer()
     {
-        var reachable = Peers.Owners.OfType<HyperTokenPeer>().Where(peer => peer is { Keys: not null, IsAuxiliary: false }).ToArray();
+        var reachable = PeerShutdownTask.Owners.OfType<HyperTokenPeer>()
+            .Where(peer => peer is { Keys: not null, IsAuxiliary: false })
+            .ToArray();
         return reachable.Length < 2 ? reachable.FirstOrDefault()
             : throw new InvalidOperationException(
                 $"{System.Name} runs {reachable.Length} peers, so the web application has to name the one it serves: "

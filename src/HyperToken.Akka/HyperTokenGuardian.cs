@@ -23,7 +23,7 @@ internal sealed class HyperTokenGuardian : UntypedActor
             case StartPeer start:
                 Start(start.Blueprint);
                 break;
-            case StartSubscriber start:
+            case StartEventSubscriber start:
                 Sender.Tell(Context.ActorOf(Props.Create<SubscriberActor>(start.Peer, start.Handler).WithDeploy(Deploy.Local)));
                 break;
             case StartCompanion start:
@@ -61,7 +61,7 @@ internal sealed class HyperTokenGuardian : UntypedActor
     internal sealed record StartPeer(PeerBlueprint Blueprint) : IInternalMessage;
 
     /// <summary>Start an actor that calls a method for every event of a peer. The reply is the actor.</summary>
-    internal sealed record StartSubscriber(IActorRef Peer, Action<IPeerEvent> Handler) : IInternalMessage;
+    internal sealed record StartEventSubscriber(IActorRef Peer, Action<IPeerEvent> Handler) : IInternalMessage;
 
     /// <summary>Start an actor that works with a peer and is restarted like one. The reply is the actor.</summary>
     internal sealed record StartCompanion(Props Props, string Name) : IInternalMessage;

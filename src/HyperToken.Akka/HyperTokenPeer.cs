@@ -77,7 +77,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>
     /// Why the peer is isolated now. Unlike <see cref="NotReadyReason"/>, it is set again when the peer loses all contacts.
     /// </summary>
-    internal string? WhyAlone { get; set; }
+    internal string? IsolationReason { get; set; }
 
     /// <summary>Whether <see cref="HyperTokenExtension.FindPeer"/> skips the peer, because a library started it for its own use.</summary>
     internal bool IsAuxiliary { get; set; }
@@ -95,7 +95,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal Func<int>? CountClients { get; set; }
 
     /// <summary>Returns the validity of the HTTPS certificate of the peer's server; null without one.</summary>
-    internal Func<CertificateDates>? Certificate { get; set; }
+    internal Func<CertificateDates>? GetCertificateDates { get; set; }
 
     /// <summary>Returns why the peer's subscription may be stuck, and the remedy. Set by programs that know their subscriber.</summary>
     internal Func<string?>? StallReason { get; set; }
@@ -106,7 +106,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>The state that outlives the peer's actors. Some parts are for the peer's actor alone, and say so.</summary>
     internal PeerMemory Memory { get; }
 
-    internal bool HasLinks => Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any();
+    internal bool HasLinks => Extension.InProcessNetwork.TryFind(Id, out var endpoint) && endpoint.OpenConnections.Any();
 
     /// <summary>Joins a network.</summary>
     /// <param name="seeds">The bootstrap peers to join through; none, if this is the first peer of its network.</param>
@@ -190,7 +190,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <exception cref="Storage.LogFileException">The message was sent, but this peer's file cannot be written.</exception>
     /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
     public Task<BroadcastReceipt> BroadcastStoredAsync(string type, ReadOnlyMemory<byte> payload, int copies, TimeSpan limit) =>
-        Sender.PublishAsync(new ReceiptedPublication(type, payload) { OnDisk = PeerSender.CheckCopies(copies, limit) });
+        Sender.PublishAsync(new ReceiptedPublication(type, payload) { RequiredDiskCopies = PeerSender.CheckCopies(copies, limit) });
 
     /// <summary>Sends a message to one peer. Other peers forward it if this peer does not know the receiver.</summary>
     /// <param name="target">The receiver.</param>
@@ -292,7 +292,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public Task<MaintenanceCompleted> MaintainAsync() => _requester.AskAsync<MaintenanceCompleted>(PeerRequests.Maintain.Instance);
 
     /// <summary>Reports the peer's state: its table, links, role and counters.</summary>
-    public Task<PeerReport> InspectAsync() => _requester.AskAsync<PeerReport>(PeerRequests.Inspect.Instance);
+    public Task<PeerReport> InspectAsync() => _requester.AskAsync<PeerReport>(PeerRequests.GetReport.Instance);
 
     /// <summary>
     /// Leaves the network and stops. The peer waits until others have acknowledged its last messages, for
@@ -367,7 +367,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         var links = (await InspectAsync().ConfigureAwait(false)).Links.Count;
         if (links == 0)
         {
-            Extension.Limits.WarnOf(
+            Extension.LimitLog.WarnOf(
                 nameof(JoinAsync),
                 $"Peer {Id.ShortId} has a key but no address, so nobody can join through it. " +
                 "Set PeerOptions.Address, or let it join another peer.");

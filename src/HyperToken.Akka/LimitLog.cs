@@ -20,7 +20,7 @@ internal sealed class LimitLog
     /// <summary>Warns that a limit was reached, at most once a minute for each setting. Thread-safe.</summary>
     /// <param name="setting">The setting, by the name under which the operator can change it.</param>
     /// <param name="consequence">A description of what is rejected or dropped.</param>
-    public void Warn(string setting, string consequence)
+    public void WarnOfLimit(string setting, string consequence)
     {
         if (IsDue(setting))
             _log.Warning("{Setting} takes effect: {Consequence}", setting, consequence);

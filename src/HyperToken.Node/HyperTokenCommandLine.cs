@@ -81,7 +81,7 @@ internal static class HyperTokenCommandLine
 
         int ReportUsageError(string message)
         {
-            error.WriteLine($"hypertoken: {variables.Explain(message).ReplaceLineEndings(" ")}");
+            error.WriteLine($"hypertoken: {variables.AppendVariablesInUse(message).ReplaceLineEndings(" ")}");
             return ExitCode.Usage;
         }
     }
@@ -134,7 +134,8 @@ internal static class HyperTokenCommandLine
 
         public override int Invoke(ParseResult parseResult)
         {
-            parseResult.InvocationConfiguration.Output.WriteLine($"hypertoken {Engine.Version} (engine {Engine.Name})");
+            parseResult.InvocationConfiguration.Output.WriteLine(
+                $"hypertoken {VersionInfo.ProductVersion} (engine {VersionInfo.EngineName})");
             return ExitCode.Success;
         }
     }

@@ -1,7 +1,7 @@
 using HyperToken.Node;
 using HyperToken.Node.Streams;
 
-StandardStreams.Open();
+StandardStreams.RedirectConsole();
 var exitCode = await HyperTokenCommandLine.RunAsync(args, Console.Out, Console.Error);
-var isComplete = StandardStreams.Finish();
+var isComplete = StandardStreams.TryFlush();
 return exitCode == ExitCode.Success && !isComplete ? ExitCode.Failure : exitCode;

@@ -12,6 +12,6 @@ internal readonly record struct MemoryShare(double Reduction)
         available is <= 0 or >= ReferenceHeapBytes ? default : new(1 - ((double)available / ReferenceHeapBytes));
 
     /// <summary>Scales a default budget, and rounds it up to whole MiB.</summary>
-    public int Of(int defaultBytes) =>
+    public int Scale(int defaultBytes) =>
         (int)Math.Min(defaultBytes, (long)Math.Ceiling(Math.Round(defaultBytes * (1 - Reduction)) / (1 << 20)) << 20);
 }

@@ -32,7 +32,7 @@ internal sealed class EdgeServer : IAsyncDisposable
     /// <param name="endpoint">Where to listen. With port 0 the system chooses a free port.</param>
     /// <param name="handler">Handles every request.</param>
     /// <param name="peers">Accepts the connections of peers that begin with their own TLS.</param>
-    /// <param name="onRejected">Called for every connection that is closed because of the <see cref="FileLimit"/>.</param>
+    /// <param name="onRejected">Called for every connection that is closed because of the <see cref="FileDescriptorLimit"/>.</param>
     /// <param name="certificate">The certificate for HTTPS; null for HTTP.</param>
     /// <exception cref="IOException">The port is in use, or the address does not belong to this machine.</exception>
     public static async Task<EdgeServer> StartAsync(
@@ -43,7 +43,7 @@ internal sealed class EdgeServer : IAsyncDisposable
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
         builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(
-            services => new FileLimitTransport(ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), onRejected));
+            services => new FileDescriptorLimitTransport(ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), onRejected));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -54,7 +54,7 @@ internal sealed class EdgeServer : IAsyncDisposable
                 listen.Use(web =>
                     new PeerTlsFilter(peers, web, certificate is null ? kestrel.Limits.KeepAliveTimeout : HttpsTimeout).OnConnectionAsync);
                 if (certificate is not null)
-                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(certificate.Current) });
+                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(certificate.TlsOptions) });
             });
         });
 

@@ -101,7 +101,7 @@ public sealed class ClosedClusterTests : IAsyncLifetime
     private static async Task<(int Signed, int Unsigned)> StopAndCountAsync(ClusterNode node)
     {
         await node.Peer.Peer.KillAsync();
-        var isSigned = node.Peer.Peer.Memory.Messages.RecentInPacks().Select(envelope => envelope.OpenAll())
+        var isSigned = node.Peer.Peer.Memory.Messages.RecentEnvelopes().Select(envelope => envelope.OpenAll())
             .SelectMany(pack => pack.Where(message => message.Type == TopicMessage.MessageType).Select(_ => pack[0].Proof is not null))
             .ToArray();
         return (isSigned.Count(each => each), isSigned.Count(each => !each));

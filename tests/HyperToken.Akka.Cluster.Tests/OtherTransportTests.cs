@@ -34,7 +34,7 @@ public sealed class OtherTransportTests
             }
             """);
 
-        Assert.False(SegmentLimits.MayBeWide(node.System));
+        Assert.False(SegmentLimits.SupportsWide(node.System));
         await node.Log.WaitForTextAsync("Members link directly at 127.0.0.1:");
     }
 

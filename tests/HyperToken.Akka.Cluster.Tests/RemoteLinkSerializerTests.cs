@@ -31,7 +31,8 @@ public sealed class RemoteLinkSerializerTests
     public void The_opening_of_a_link_should_keep_the_bytes_that_releases_read(bool knowsSums, bool isDirect, bool takesMore, string hex)
     {
         var serializer = new RemoteLinkSerializer(system: null!);
-        (object, string)[] messages = [(new Open(knowsSums, isDirect, takesMore), "O"), (new Opened(knowsSums, isDirect, takesMore), "A")];
+        (object, string)[] messages =
+            [(new OpenLink(knowsSums, isDirect, takesMore), "O"), (new LinkAccepted(knowsSums, isDirect, takesMore), "A")];
 
         foreach (var (message, manifest) in messages)
         {

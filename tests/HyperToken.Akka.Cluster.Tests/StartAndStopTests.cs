@@ -82,10 +82,10 @@ public sealed class StartAndStopTests
         await other.JoinAsync(first.Contact);
         await using var keeper = await Seeds.SeedKeeper.StartAsync(first, new Seeds.SeedOptions());
         await keeper.Tried.WaitAsync(Poll.Timeout);
-        Assert.Null(first.WhyAlone);
+        Assert.Null(first.IsolationReason);
 
         await other.LeaveAsync();
-        await Poll.UntilAsync(() => first.WhyAlone == "It has lost every other peer.", "it says why it is alone");
+        await Poll.UntilAsync(() => first.IsolationReason == "It has lost every other peer.", "it says why it is alone");
         Assert.Null(first.NotReadyReason);
     }
 

@@ -64,8 +64,8 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
         var system = network.Start();
         await RegisterAsync(system, new Lookup("crashing"), new ResolvedTarget("10.0.0.5", 1));
         var directory = ServiceDirectory.For(system);
-        var slots = await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Slots).Select(slot =>
-            directory.FindAsync(directory.Keys.SlotOf(new Lookup("crashing"), slot), default)));
+        var slots = await Task.WhenAll(Enumerable.Range(0, ServiceKeys.SlotsPerPage).Select(slot =>
+            directory.FindAsync(directory.Keys.SlotKeyOf(new Lookup("crashing"), slot), default)));
         var claim = Assert.Single(slots.SelectMany(slot => slot.Claims));
         Assert.True(claim.Until <= DateTimeOffset.UtcNow.AddSeconds(90), $"{claim.Until}");
     }
@@ -134,7 +134,8 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     [Fact]
     public void The_peer_should_accept_an_IPv6_endpoint() =>
         Assert.Equal(
-            "[::1]:4100", $"{DiscoverySettings.Of(network.Start("akka.discovery.hypertoken.peer.listen = \"[::1]:4100\"")).Listen}");
+            "[::1]:4100",
+            $"{DiscoverySettings.Of(network.Start("akka.discovery.hypertoken.peer.listen = \"[::1]:4100\"")).ListenEndpoint}");
 
     [Fact]
     public void An_instance_that_others_could_not_reach_should_be_refused()

@@ -50,13 +50,13 @@ public sealed class ServiceKeysTests : IDisposable
     {
         Lookup[] services = [new("ab"), new("a", "b"), new("a", null, "b"), new("a", "b", "c"), new("a", "bc")];
         var keys = services.SelectMany(service =>
-            Enumerable.Range(0, ServiceKeys.Slots).Select(slot => Convert.ToHexString(_keys.SlotOf(service, slot))));
-        Assert.Equal(services.Length * ServiceKeys.Slots, keys.Distinct().Count());
+            Enumerable.Range(0, ServiceKeys.SlotsPerPage).Select(slot => Convert.ToHexString(_keys.SlotKeyOf(service, slot))));
+        Assert.Equal(services.Length * ServiceKeys.SlotsPerPage, keys.Distinct().Count());
     }
 
     private Claim ClaimOf(ServiceDiscovery.ResolvedTarget instance)
     {
-        var key = _keys.SlotOf(new Lookup("shop"), 0);
+        var key = _keys.SlotKeyOf(new Lookup("shop"), 0);
         return Claim.Sign(_author, Claim.KeyOf(key), _keys.Seal(key, _author.Id, instance), Tomorrow);
     }
 }

@@ -61,5 +61,5 @@ public sealed class LateInvalidationTests
     }
 
     private static Task PublishAsync(CacheHost host, BackplaneMessage message) =>
-        host.Topics.PublishAsync(Batch.Topic, (byte[])[Batch.Invalidations, .. Batch.RecordOf("FusionCache.Backplane:v2", message)]);
+        host.Topics.PublishAsync(Batch.Topic, (byte[])[Batch.InvalidationsKind, .. Batch.RecordOf("FusionCache.Backplane:v2", message)]);
 }

@@ -19,7 +19,7 @@ public sealed class SqliteClaimsTests : IDisposable
         {
             file.Write([Kept(Peer, first), Kept(PeerId.Derive(1, 2), second)]);
             file.Write([Kept(Peer, first, second), Kept(Peer, Claimed("coin 2", 1))]);
-            file.Write([new StoredKey(Peer, Claim.KeyOf("coin 2"), [])]);
+            file.Write([new KeyClaims(Peer, Claim.KeyOf("coin 2"), [])]);
         }
 
         using var again = new SqliteClaims(Path("claims"));
@@ -92,7 +92,7 @@ public sealed class SqliteClaimsTests : IDisposable
     private static Claim Claimed(string key, byte value, int days = 1) =>
         Claim.Sign(Alice, Claim.KeyOf(key), [value], DateTimeOffset.UtcNow.AddDays(days));
 
-    private static StoredKey Kept(PeerId peer, params Claim[] claims) => new(peer, claims[0].Key, claims);
+    private static KeyClaims Kept(PeerId peer, params Claim[] claims) => new(peer, claims[0].Key, claims);
 
     private string Path(string name) => System.IO.Path.Combine(_folder, name);
 

@@ -13,14 +13,14 @@ public sealed class LimitLogTests : LiveTestKit
 
         EventFilter.Warning(start: "one takes effect: some wait").Expect(1, () =>
         {
-            limits.Warn("one", "some wait");
+            limits.WarnOfLimit("one", "some wait");
             clock.Now += TimeSpan.FromSeconds(59);
-            limits.Warn("one", "some wait");
+            limits.WarnOfLimit("one", "some wait");
         });
         EventFilter.Warning(start: "one takes effect").Expect(1, () =>
         {
             clock.Now += TimeSpan.FromSeconds(1);
-            limits.Warn("one", "some wait");
+            limits.WarnOfLimit("one", "some wait");
         });
     }
 
@@ -31,8 +31,8 @@ public sealed class LimitLogTests : LiveTestKit
 
         EventFilter.Warning(contains: "takes effect").Expect(2, () =>
         {
-            limits.Warn("one", "some wait");
-            limits.Warn("two", "some wait");
+            limits.WarnOfLimit("one", "some wait");
+            limits.WarnOfLimit("two", "some wait");
         });
     }
 

@@ -11,11 +11,11 @@ public sealed class ShutdownTests : LiveTestKit
     public async Task Peers_that_have_stopped_should_leave_nothing_for_the_shutdown_to_do()
     {
         var peers = await StartNetworkAsync(20);
-        Assert.Equal(20, Extension.Peers.Owners.Count);
+        Assert.Equal(20, Extension.PeerShutdownTask.Owners.Count);
 
         await Task.WhenAll(peers.Select((peer, index) => index % 2 == 0 ? peer.KillAsync() : peer.LeaveAsync()));
 
-        await AwaitAssertAsync(() => Assert.Empty(Extension.Peers.Owners), WaitTimeout);
+        await AwaitAssertAsync(() => Assert.Empty(Extension.PeerShutdownTask.Owners), WaitTimeout);
     }
 
     [Fact]
@@ -24,7 +24,7 @@ public sealed class ShutdownTests : LiveTestKit
         var settings = Extension.Settings with { Peer = Extension.Settings.Peer with { Strategy = RoutingStrategy.Supernode } };
         var leaf = await Extension.StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate(), Settings = settings });
 
-        await Extension.Peers.StopAllAsync().WaitAsync(WaitTimeout);
+        await Extension.PeerShutdownTask.StopAllAsync().WaitAsync(WaitTimeout);
 
         Assert.True(leaf.IsLeaveRequested);
     }

@@ -15,7 +15,7 @@ public sealed class BroadcastTrackerTests
     public void Peers_killed_since_a_message_was_published_should_not_be_expected_to_get_it_whenever_the_tracker_hears_of_it()
     {
         for (var index = 0; index < 6; index++)
-            _tracker.Observe(index);
+            _tracker.CreateObserver(index);
 
         _tracker.OnKilled([1]);
         var before = _tracker.KilledCount;
@@ -45,8 +45,8 @@ public sealed class BroadcastTrackerTests
     [Fact]
     public void The_observations_of_all_peers_should_be_combined_for_each_message()
     {
-        var origin = _tracker.Observe(0);
-        var other = _tracker.Observe(1);
+        var origin = _tracker.CreateObserver(0);
+        var other = _tracker.CreateObserver(1);
 
         origin.PayloadSent(Body.Id);
         other.Delivered(Body, hops: 1);
@@ -62,7 +62,7 @@ public sealed class BroadcastTrackerTests
     [Fact]
     public void Two_messages_should_be_counted_apart()
     {
-        var observer = _tracker.Observe(0);
+        var observer = _tracker.CreateObserver(0);
         var second = Body with { Sequence = 2 };
         observer.PayloadSent(Body.Id);
         observer.PayloadSent(second.Id);
@@ -75,7 +75,7 @@ public sealed class BroadcastTrackerTests
     [Fact]
     public void A_message_for_one_peer_should_not_be_taken_for_a_broadcast()
     {
-        _tracker.Observe(1).Delivered(Body with { Target = PeerId.Derive(1, 1) }, hops: 2);
+        _tracker.CreateObserver(1).Delivered(Body with { Target = PeerId.Derive(1, 1) }, hops: 2);
 
         Assert.Equal(0, _tracker.Count);
     }
@@ -83,23 +83,23 @@ public sealed class BroadcastTrackerTests
     [Fact]
     public void A_message_that_comes_to_an_application_once_more_should_be_noticed_after_it_was_reported_too()
     {
-        var observer = _tracker.Observe(1);
+        var observer = _tracker.CreateObserver(1);
         var broadcast = _tracker.FindOrAdd(Body.Id);
         observer.Delivered(Body, hops: 1);
-        Assert.Equal(0, _tracker.DeliveredAgain);
+        Assert.Equal(0, _tracker.DuplicateDeliveries);
 
         observer.Delivered(Body, hops: 2);
         _tracker.OnReported(broadcast);
         observer.Delivered(Body, hops: 3);
 
-        Assert.Equal(2, _tracker.DeliveredAgain);
+        Assert.Equal(2, _tracker.DuplicateDeliveries);
     }
 
     [Fact]
     public void Reported_broadcasts_should_be_forgotten_when_there_are_too_many_the_oldest_first()
     {
         var tracker = new BroadcastTracker(maxDeliveries: 20);
-        tracker.Observe(9);
+        tracker.CreateObserver(9);
         var broadcasts = Enumerable.Range(1, 4)
             .Select(sequence => tracker.FindOrAdd((Body with { Sequence = (ulong)sequence }).Id))
             .ToArray();

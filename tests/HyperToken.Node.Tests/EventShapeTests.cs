@@ -53,7 +53,7 @@ public sealed class EventShapeTests
         { "quit", "" },
     };
 
-    private static RoleSums Roles { get; } = new(
+    private static RoleStatistics Roles { get; } = new(
         2,
         1,
         4,
@@ -81,7 +81,7 @@ public sealed class EventShapeTests
         new SpawnEvent(3, 3, 10, 0.5),
         new MaintainEvent(10, 90, 3, 4, 20, 0.5),
         new StatsEvent(
-            10, new MinAvgMax(1, 2, 3), new MinAvgMax(1, 2, 3), new BroadcastSums(1, 1, 1, 1),
+            10, new MinAvgMax(1, 2, 3), new MinAvgMax(1, 2, 3), new BroadcastStatistics(1, 1, 1, 1),
             PeerCounterInstrument.Sum([new PeerCounters()]), new LinkSums(1, 2, 3, 4, 5, 6, 7), 0, 100, 0.1),
         new HelpEvent([new HelpLine("/quit", "ends the run")]),
         new QuitEvent(),

@@ -19,9 +19,9 @@ public sealed class LiveViewTests
         editor.Press(new ConsoleKeyInfo('x', ConsoleKey.X, shift: false, alt: false, control: false));
         await using (IUpOutput view = new LiveView(Terminal(), editor))
         {
-            view.Starting(new StartProgress(42));
+            view.ShowStartProgress(new StartProgress(42));
             await _screen.ShowsAsync("joining: 0 of 42 peers");
-            view.Running(() => 42, new BroadcastTotals());
+            view.ShowStatistics(() => 42, new BroadcastTotals());
             await _screen.ShowsAsync("42 peers   – broadcasts   – delivered   – copies/peer");
             await _screen.ShowsAsync("– deliveries/s   latency –");
             await _screen.ShowsAsync("> x_");
@@ -66,11 +66,11 @@ public sealed class LiveViewTests
     {
         await using (IUpOutput view = new LiveView(Terminal(), null))
         {
-            view.Starting(new StartProgress(42));
+            view.ShowStartProgress(new StartProgress(42));
             await _screen.ShowsAsync("joining: 0 of 42 peers");
             view.Report(new ErrorEvent("first"));
             await _screen.ShowsAsync("first");
-            view.Running(() => 42, new BroadcastTotals());
+            view.ShowStatistics(() => 42, new BroadcastTotals());
             await _screen.ShowsAsync("42 peers");
         }
 

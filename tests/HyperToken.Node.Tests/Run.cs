@@ -36,7 +36,7 @@ internal static class Run
     {
         using var file = new TemporaryFile(hocon);
         await using var output = new Recorder();
-        var settings = With(UpSettings.Compose(file.Path, null, links, null, null, null), peers, seed: 1);
+        var settings = With(UpSettings.MergeConfig(file.Path, null, links, null, null, null), peers, seed: 1);
         var exitCode = await new UpRun(settings, new Script(lines), output).RunAsync(CancellationToken.None);
         return (exitCode, output.Events);
     }
@@ -49,7 +49,7 @@ internal static class Run
     }
 
     public static UpSettings Settings(int peers, ulong seed = 1) =>
-        With(UpSettings.Compose(null, null, null, null, null, null), peers, seed);
+        With(UpSettings.MergeConfig(null, null, null, null, null, null), peers, seed);
 
     private static UpSettings With(Config config, int peers, ulong seed) => new()
     {
@@ -90,11 +90,11 @@ internal static class Run
             }
         }
 
-        public void Starting(StartProgress progress)
+        public void ShowStartProgress(StartProgress progress)
         {
         }
 
-        public void Running(Func<int> livePeers, BroadcastTotals totals)
+        public void ShowStatistics(Func<int> livePeers, BroadcastTotals totals)
         {
         }
 

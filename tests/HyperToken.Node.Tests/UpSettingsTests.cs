@@ -57,7 +57,7 @@ public sealed class UpSettingsTests
     {
         using var file = new TemporaryFile("akka { loggers = [\"Akka.Event.DefaultLogger\"], stdout-loglevel = DEBUG, loglevel = INFO }");
 
-        var config = UpSettings.Compose(file.Path, null, null, null, null, null);
+        var config = UpSettings.MergeConfig(file.Path, null, null, null, null, null);
 
         Assert.Equal("OFF", config.GetString("akka.stdout-loglevel"));
         Assert.Contains(nameof(StandardErrorLogger), Assert.Single(config.GetStringList("akka.loggers")));
@@ -68,7 +68,7 @@ public sealed class UpSettingsTests
     [Fact]
     public void The_example_configuration_should_be_right()
     {
-        var config = UpSettings.Compose(Repository.PathOf("hocon/peer.conf"), null, null, null, null, null);
+        var config = UpSettings.MergeConfig(Repository.PathOf("hocon/peer.conf"), null, null, null, null, null);
 
         Assert.Equal(128, HyperTokenSettings.Create(config).MaxLinks);
     }
@@ -78,7 +78,7 @@ public sealed class UpSettingsTests
     [InlineData("hocon/speed.conf", 8, 10, false)]
     public void The_example_gossip_configurations_should_have_the_expected_values(string path, int fanOut, int timeToLive, bool catchesUp)
     {
-        var config = UpSettings.Compose(Repository.PathOf(path), null, null, null, null, null);
+        var config = UpSettings.MergeConfig(Repository.PathOf(path), null, null, null, null, null);
         var broadcast = HyperTokenSettings.Create(config).Peer.Broadcast;
 
         Assert.Equal(BroadcastPlan.Epidemic, broadcast.Plan);
@@ -115,6 +115,6 @@ public sealed class UpSettingsTests
         string? preset = null)
     {
         using var file = hocon is null ? null : new TemporaryFile(hocon);
-        return HyperTokenSettings.Create(UpSettings.Compose(file?.Path, strategy, links, k, alpha, ttl, preset));
+        return HyperTokenSettings.Create(UpSettings.MergeConfig(file?.Path, strategy, links, k, alpha, ttl, preset));
     }
 }

@@ -80,7 +80,7 @@ internal sealed class DirectLinks(ActorSystem system)
             await remote.HelloReceived.WaitAsync(remote.Ended).ConfigureAwait(false);
             if (await remote.DirectPort.WaitAsync(remote.Ended).ConfigureAwait(false) is not { } port)
             {
-                ReportWithoutPort(remote.Node);
+                LogNoDirectPort(remote.Node);
                 return;
             }
 
@@ -100,7 +100,7 @@ internal sealed class DirectLinks(ActorSystem system)
         }
     }
 
-    public void ReportWithoutPort(Address address) => Report(address, LogLevel.InfoLevel, "it has no hypertoken.link.cluster-port open.");
+    public void LogNoDirectPort(Address address) => Report(address, LogLevel.InfoLevel, "it has no hypertoken.link.cluster-port open.");
 
     /// <summary>
     /// Forgets the key of a removed member, and closes its direct links and its incoming Akka.Remote link after a grace period.
@@ -183,7 +183,7 @@ internal sealed class DirectLinks(ActorSystem system)
                 var node = NodeAt(member);
                 node.Channels.RemoveAll(each => each.Ended.IsCompleted);
                 node.Channels.Add(channel);
-                (channel.IsClusterMember, node.IsReported) = (true, false);
+                (channel.IsClusterMember, node.IsFallbackLogged) = (true, false);
                 return true;
             }
         }
@@ -197,10 +197,10 @@ internal sealed class DirectLinks(ActorSystem system)
         lock (_lock)
         {
             var node = NodeAt(address);
-            if (!node.IsReported)
+            if (!node.IsFallbackLogged)
                 _log.Log(level, cause: null, $"Akka.Remote carries the link to {address}: {reason}");
 
-            node.IsReported = true;
+            node.IsFallbackLogged = true;
         }
     }
 
@@ -223,6 +223,6 @@ internal sealed class DirectLinks(ActorSystem system)
         public List<TlsChannel> Channels { get; } = [];
 
         /// <summary>Whether it has been logged that the node's link stays on Akka.Remote.</summary>
-        public bool IsReported { get; set; }
+        public bool IsFallbackLogged { get; set; }
     }
 }

@@ -97,7 +97,7 @@ internal sealed class RemoteChannel : IByteChannel
 
     /// <summary>Sets the remote actor once it has requested or accepted the link, and starts sending.</summary>
     /// <param name="remoteActor">The actor.</param>
-    /// <param name="acceptsBatchedAcks">Whether it understands a <see cref="Consumed"/> for several segments.</param>
+    /// <param name="acceptsBatchedAcks">Whether it understands a <see cref="SegmentAck"/> for several segments.</param>
     /// <param name="limits">The limits that both sides accept.</param>
     public void Open(IActorRef remoteActor, bool acceptsBatchedAcks, SegmentLimits limits)
     {
@@ -120,9 +120,9 @@ internal sealed class RemoteChannel : IByteChannel
     }
 
     /// <summary>Frees the acknowledged bytes in the send window.</summary>
-    public void OnConsumed(Consumed consumed) => _sendWindow?.Release(consumed.Bytes, consumed.Segments);
+    public void OnSegmentAck(SegmentAck consumed) => _sendWindow?.Release(consumed.Bytes, consumed.Segments);
 
-    public void SendHeartbeat() => _remoteActor.Tell(new Beat(Volatile.Read(ref _sent)), _localActor);
+    public void SendHeartbeat() => _remoteActor.Tell(new LinkHeartbeat(Volatile.Read(ref _sent)), _localActor);
 
     /// <summary>Aborts the channel if fewer segments have arrived than the other side has sent.</summary>
     public void CheckForLoss(long sent)
@@ -132,7 +132,7 @@ internal sealed class RemoteChannel : IByteChannel
     }
 
     /// <summary>Ends the incoming stream gracefully, unless a segment is missing.</summary>
-    public void End(long sent)
+    public void OnEndOfStream(long sent)
     {
         CheckForLoss(sent);
         _arrived.Writer.TryComplete();
@@ -145,7 +145,7 @@ internal sealed class RemoteChannel : IByteChannel
             return;
 
         _isAborted = true;
-        _remoteActor.Tell(Links.Cut.Instance, _localActor);
+        _remoteActor.Tell(Links.AbortLink.Instance, _localActor);
         _opened.TrySetResult();
         _ = _ended.CancelAsync();
         _sendWindow?.Abort();
@@ -154,14 +154,14 @@ internal sealed class RemoteChannel : IByteChannel
         _localActor.Tell(PoisonPill.Instance, ActorRefs.NoSender);
     }
 
-    public void Finish() => _ = FinishAsync();
+    public void ReleaseConnection() => _ = FinishAsync();
 
     /// <summary>Closes a channel that no link uses yet.</summary>
     public void Close(LinkCloseReason reason)
     {
         Input.Complete();
         Output.Complete();
-        Finish();
+        ReleaseConnection();
     }
 
     private async Task FinishAsync()
@@ -183,7 +183,7 @@ internal sealed class RemoteChannel : IByteChannel
         }
 
         if (!_isAborted)
-            _remoteActor.Tell(new Links.Ended(_sent), _localActor);
+            _remoteActor.Tell(new Links.EndOfStream(_sent), _localActor);
 
         await _out.Reader.CompleteAsync().ConfigureAwait(false);
     }
@@ -205,19 +205,19 @@ internal sealed class RemoteChannel : IByteChannel
 
     private async Task ConsumeSegmentsAsync()
     {
-        var read = new Consumed(0, 0);
+        var read = new SegmentAck(0, 0);
         await foreach (var bytes in _arrived.Reader.ReadAllAsync().ConfigureAwait(false))
         {
             var written = await _in.Writer.WriteAsync(bytes).ConfigureAwait(false);
             if (written.IsCompleted)
                 break;
 
-            read = new Consumed(read.Bytes + bytes.Length, read.Segments + 1);
+            read = new SegmentAck(read.Bytes + bytes.Length, read.Segments + 1);
             if (_acceptsBatchedAcks && read.Bytes < _limits.AckAfterBytes && read.Segments < AckAfterSegments)
                 continue;
 
             _remoteActor.Tell(read, ActorRefs.NoSender);
-            read = new Consumed(0, 0);
+            read = new SegmentAck(0, 0);
         }
 
         await _in.Writer.CompleteAsync().ConfigureAwait(false);

@@ -15,7 +15,7 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
 
     private readonly RemoteChannel _channel;
     private readonly TimeSpan _keepAlive;
-    private readonly bool _acceptsWideSegments = SegmentLimits.MayBeWide(Context.System);
+    private readonly bool _acceptsWideSegments = SegmentLimits.SupportsWide(Context.System);
     private int _silentTicks;
 
     /// <param name="channel">The channel.</param>
@@ -25,15 +25,15 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
     /// <param name="openRequest">The other node's request for an incoming link; null for an outgoing one.</param>
     /// <param name="linksDirectly">Whether this side can move the link off Akka.Remote (see <see cref="DirectLinks"/>).</param>
     /// <param name="keepAlive">The heartbeat interval. The other side counts as dead after two silent intervals.</param>
-    public RemoteChannelActor(RemoteChannel channel, IActorRef other, Open? openRequest, bool linksDirectly, TimeSpan keepAlive)
+    public RemoteChannelActor(RemoteChannel channel, IActorRef other, OpenLink? openRequest, bool linksDirectly, TimeSpan keepAlive)
     {
         _channel = channel;
         _keepAlive = keepAlive;
         channel.Attach(Self);
         other.Tell(
             openRequest is null
-                ? new Open(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments)
-                : new Opened(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments),
+                ? new OpenLink(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments)
+                : new LinkAccepted(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments),
             Self);
         if (openRequest is not null)
             channel.Open(other, openRequest.AcceptsBatchedAcks, LimitsWith(openRequest.AcceptsWideSegments));
@@ -58,10 +58,10 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
             case Segment segment:
                 _channel.OnSegment(segment);
                 break;
-            case Consumed consumed:
-                _channel.OnConsumed(consumed);
+            case SegmentAck consumed:
+                _channel.OnSegmentAck(consumed);
                 break;
-            case Opened opened:
+            case LinkAccepted opened:
                 _channel.Open(Sender, opened.AcceptsBatchedAcks, LimitsWith(opened.AcceptsWideSegments));
                 if (!opened.LinksDirectly)
                     _channel.OnDirectPort(null);
@@ -69,13 +69,13 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
             case DirectPort port:
                 _channel.OnDirectPort(port.Number);
                 break;
-            case Beat beat:
+            case LinkHeartbeat beat:
                 _channel.CheckForLoss(beat.Sent);
                 break;
-            case Ended ended:
-                _channel.End(ended.Sent);
+            case EndOfStream ended:
+                _channel.OnEndOfStream(ended.Sent);
                 break;
-            case Cut:
+            case AbortLink:
                 _channel.Abort();
                 break;
             case HeartbeatTick when ++_silentTicks > MaxSilentTicks:

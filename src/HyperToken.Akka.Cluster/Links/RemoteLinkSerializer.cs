@@ -12,7 +12,7 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
     /// <summary>The serializer's id. Never change it: nodes of different versions run side by side during a rolling update.</summary>
     public override int Identifier => 7411;
 
-    /// <summary>The serialized length of a <see cref="Consumed"/> that acknowledges several segments.</summary>
+    /// <summary>The serialized length of a <see cref="SegmentAck"/> that acknowledges several segments.</summary>
     private const int BatchedAckBytes = sizeof(long) + sizeof(int);
 
     /// <summary>Registers the serializer with an actor system, so that the application need not configure it.</summary>
@@ -22,44 +22,45 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     public override string Manifest(object o) => o switch
     {
-        Open => "O",
-        Opened => "A",
+        OpenLink => "O",
+        LinkAccepted => "A",
         DirectPort => "D",
         Segment => "S",
-        Consumed => "T",
-        Beat => "B",
-        Ended => "E",
-        Cut => "C",
+        SegmentAck => "T",
+        LinkHeartbeat => "B",
+        EndOfStream => "E",
+        AbortLink => "C",
         _ => throw new SerializationException($"{o.GetType()} is not a link message."),
     };
 
     public override byte[] ToBinary(object obj) => obj switch
     {
-        Open open => Write(open.AcceptsBatchedAcks, open.LinksDirectly, open.AcceptsWideSegments),
-        Opened opened => Write(opened.AcceptsBatchedAcks, opened.LinksDirectly, opened.AcceptsWideSegments),
+        OpenLink open => Write(open.AcceptsBatchedAcks, open.LinksDirectly, open.AcceptsWideSegments),
+        LinkAccepted opened => Write(opened.AcceptsBatchedAcks, opened.LinksDirectly, opened.AcceptsWideSegments),
         DirectPort port => Write(port.Number),
         Segment segment => segment.Encoded,
-        Consumed { Segments: 1 } consumed => Write(consumed.Bytes),
-        Consumed consumed => Write(consumed.Bytes, BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(consumed.Segments))),
-        Beat beat => Write(beat.Sent),
-        Ended ended => Write(ended.Sent),
+        SegmentAck { Segments: 1 } consumed => Write(consumed.Bytes),
+        SegmentAck consumed => Write(consumed.Bytes, BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(consumed.Segments))),
+        LinkHeartbeat beat => Write(beat.Sent),
+        EndOfStream ended => Write(ended.Sent),
         _ => [],
     };
 
     public override object FromBinary(byte[] bytes, string manifest) => manifest switch
     {
         "O" =>
-            new Open(AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
-        "A" => new Opened(
+            new OpenLink(
+                AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
+        "A" => new LinkAccepted(
             AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
         "D" => new DirectPort((ushort)Read(bytes)),
         "S" => new Segment(Checked(bytes)),
         "T" =>
-            new Consumed(
+            new SegmentAck(
                 (int)Read(bytes), bytes.Length < BatchedAckBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),
-        "B" => new Beat(Read(bytes)),
-        "E" => new Ended(Read(bytes)),
-        "C" => Cut.Instance,
+        "B" => new LinkHeartbeat(Read(bytes)),
+        "E" => new EndOfStream(Read(bytes)),
+        "C" => AbortLink.Instance,
         _ => throw new SerializationException($"'{manifest}' is not a link message."),
     };
 

@@ -43,7 +43,7 @@ internal sealed class RemoteListener : UntypedActor
     {
         switch (message)
         {
-            case Open open:
+            case OpenLink open:
                 var link = _peer.Settings.Link;
                 var channel = new RemoteChannel(Sender.Path.Address, link.PipeBytes);
                 var linksDirectly = open.LinksDirectly && _direct?.Port is not null;
@@ -51,11 +51,11 @@ internal sealed class RemoteListener : UntypedActor
                     Props.Create<RemoteChannelActor>(channel, Sender, open, linksDirectly, link.KeepAlive).WithDeploy(Deploy.Local));
                 _ = AcceptAsync(channel, linksDirectly);
                 if (!open.LinksDirectly)
-                    _direct?.ReportWithoutPort(channel.Node);
+                    _direct?.LogNoDirectPort(channel.Node);
                 break;
             case ClusterEvent.MemberRemoved removed:
                 // An exiting node sees all members as removed. It keeps its links, because its peer must still announce that it leaves.
-                var grace = removed.HasExited() ? LeavePhase.TimeFor(_peer.Settings) : TimeSpan.Zero;
+                var grace = removed.HasExited() ? LeavePhase.MaxLeaveDuration(_peer.Settings) : TimeSpan.Zero;
                 if (!Cluster.Get(Context.System).IsTerminated)
                     _ = _direct!.CloseAsync(removed.Member.Address, grace);
                 break;

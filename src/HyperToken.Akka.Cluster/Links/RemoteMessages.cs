@@ -11,16 +11,17 @@ namespace HyperToken.Clustering.Links;
 internal interface IRemoteLinkMessage : IDeadLetterSuppression;
 
 /// <summary>Requests a link to the receiving node's peer.</summary>
-/// <param name="AcceptsBatchedAcks">Whether the sender understands a <see cref="Consumed"/> for several segments.</param>
+/// <param name="AcceptsBatchedAcks">Whether the sender understands a <see cref="SegmentAck"/> for several segments.</param>
 /// <param name="LinksDirectly">Whether the sender can migrate the link to a <see cref="DirectPort"/>.</param>
 /// <param name="AcceptsWideSegments">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
-internal sealed record Open(bool AcceptsBatchedAcks, bool LinksDirectly = false, bool AcceptsWideSegments = false) : IRemoteLinkMessage;
+internal sealed record OpenLink(bool AcceptsBatchedAcks, bool LinksDirectly = false, bool AcceptsWideSegments = false) : IRemoteLinkMessage;
 
 /// <summary>Accepts a link. The sender of this message is the link's other end.</summary>
-/// <param name="AcceptsBatchedAcks">Whether the sender understands a <see cref="Consumed"/> for several segments.</param>
+/// <param name="AcceptsBatchedAcks">Whether the sender understands a <see cref="SegmentAck"/> for several segments.</param>
 /// <param name="LinksDirectly">Whether the sender will announce a <see cref="DirectPort"/> when the link is up.</param>
 /// <param name="AcceptsWideSegments">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
-internal sealed record Opened(bool AcceptsBatchedAcks, bool LinksDirectly = false, bool AcceptsWideSegments = false) : IRemoteLinkMessage;
+internal sealed record LinkAccepted(bool AcceptsBatchedAcks, bool LinksDirectly = false, bool AcceptsWideSegments = false)
+    : IRemoteLinkMessage;
 
 /// <summary>
 /// Announces the sender's port for <see cref="DirectLinks"/>. The receiver may now connect there with the peer key that it proved on this
@@ -51,18 +52,18 @@ internal sealed record Segment(byte[] Encoded) : IRemoteLinkMessage
 }
 
 /// <summary>Acknowledges bytes and segments as read, which frees them in the other side's send window.</summary>
-internal sealed record Consumed(int Bytes, int Segments) : IRemoteLinkMessage;
+internal sealed record SegmentAck(int Bytes, int Segments) : IRemoteLinkMessage;
 
 /// <summary>A heartbeat.</summary>
 /// <param name="Sent">How many segments the sender has sent, so that the loss of the last one is noticed, too.</param>
-internal sealed record Beat(long Sent) : IRemoteLinkMessage;
+internal sealed record LinkHeartbeat(long Sent) : IRemoteLinkMessage;
 
 /// <summary>The sender's stream has ended gracefully.</summary>
 /// <param name="Sent">The total number of segments sent.</param>
-internal sealed record Ended(long Sent) : IRemoteLinkMessage;
+internal sealed record EndOfStream(long Sent) : IRemoteLinkMessage;
 
 /// <summary>Aborts the link. No further messages follow.</summary>
-internal sealed record Cut : IRemoteLinkMessage
+internal sealed record AbortLink : IRemoteLinkMessage
 {
-    public static readonly Cut Instance = new();
+    public static readonly AbortLink Instance = new();
 }

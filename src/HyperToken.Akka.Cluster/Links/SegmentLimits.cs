@@ -26,6 +26,6 @@ internal sealed record SegmentLimits(int SegmentBytes, int WindowBytes)
     /// Whether a wide segment and its headers fit into a frame of the node's transport. DotNetty's default is large enough; the limits of
     /// other transports are unknown.
     /// </summary>
-    public static bool MayBeWide(ActorSystem system) =>
+    public static bool SupportsWide(ActorSystem system) =>
         DotNettySettings.Of(system)?.GetByteSize("maximum-frame-size", 0) >= Wide.SegmentBytes + (8 << 10);
 }

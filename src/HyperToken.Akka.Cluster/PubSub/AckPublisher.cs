@@ -56,7 +56,7 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
         var reason = outcome == SendOutcome.Stopped ? PublishFailReason.MediatorShuttingDown : PublishFailReason.Timeout;
         object answer = outcome == SendOutcome.Sent ? new PublishSucceeded(pending.Publish) : new PublishFailed(pending.Publish, reason);
         pending.Command.Sender.Tell(answer, ActorRefs.NoSender);
-        routes.Report(pending.Command, outcome);
+        routes.ReportIfUndelivered(pending.Command, outcome);
     }
 
     private async Task DrainAsync((string, bool) key, List<PendingPublish> queue)

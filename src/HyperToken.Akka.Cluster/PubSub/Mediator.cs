@@ -98,7 +98,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         _routes = new MediatorRoutes(topics, settings, Self);
         _ackPublisher = new AckPublisher(settings.MaxBufferedMessagePerTopic, _routes);
         topics.Handle.Mediator = Self;
-        topics.Actor.Tell(new NodeMessage(new StartRouter()), ActorRefs.Nobody);
+        topics.Actor.Tell(new ExternalSignal(new StartRouter()), ActorRefs.Nobody);
         Context.Watch(topics.Peer.Actor);
     }
 
@@ -161,8 +161,8 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         switch (message)
         {
             case Subscribe subscribe:
-                var request = _topics.Handle.Subscription(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref);
-                _topics.Actor.Tell(new TopicHost.AcknowledgedRequest(request, new SubscribeAck(subscribe), sender, Self));
+                var request = _topics.Handle.PrepareSubscribeRequest(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref);
+                _topics.Actor.Tell(new TopicHost.AddSubscriberWithAck(request, new SubscribeAck(subscribe), sender, Self));
                 _akkaMediator.Tell(subscribe, ActorRefs.Nobody);
                 break;
             case Unsubscribe unsubscribe:
@@ -219,7 +219,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private async Task<CurrentTopics> ListTopicsAsync()
     {
-        var query = new ListListeners(Topic: null, IsOfThisNode: _routes.IsOutsideCluster);
+        var query = new ListListeners(Topic: null, IsLocalOnly: _routes.IsOutsideCluster);
         var registrations = (await _topics.ListenersAsync(query).ConfigureAwait(false)).Select(each => each.Registration);
         return new(registrations.Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue)
             .Select(each => each.Name).ToImmutableHashSet());
@@ -227,7 +227,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     /// <summary>Counts a topic's subscribers as Akka.NET does: only those of this node, and none in groups.</summary>
     private async Task<int> CountAsync(string topic) =>
-        (await _topics.ListenersAsync(new ListListeners(Topic: null, IsOfThisNode: true)).ConfigureAwait(false))
+        (await _topics.ListenersAsync(new ListListeners(Topic: null, IsLocalOnly: true)).ConfigureAwait(false))
         .Where(each => each.Registration == RegistrationOf(topic, group: null)).Sum(each => each.Count);
 
     private sealed record Start : INoSerializationVerificationNeeded;

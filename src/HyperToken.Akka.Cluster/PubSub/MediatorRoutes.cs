@@ -28,14 +28,14 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     /// <summary>
     /// Sends an object, and reports a dead letter if that fails. The settings decide whether a lack of subscribers counts.
     /// </summary>
-    public async Task SendAsync(MediatorCommand command) => Report(command, await TrySendAsync(command).ConfigureAwait(false));
+    public async Task SendAsync(MediatorCommand command) => ReportIfUndelivered(command, await TrySendAsync(command).ConfigureAwait(false));
 
     public Task<SendOutcome> TrySendAsync(MediatorCommand command) =>
         string.IsNullOrEmpty(command.Name) || command.Original.Message is null ? Task.FromResult(SendOutcome.NoSubscribers)
         : IsJoining ? SendWhileJoiningAsync(command)
         : OutcomeOfAsync(command, RouteAsync(command, part: null));
 
-    public void Report(MediatorCommand command, SendOutcome outcome)
+    public void ReportIfUndelivered(MediatorCommand command, SendOutcome outcome)
     {
         if (outcome != SendOutcome.Sent && (outcome != SendOutcome.NoSubscribers || settings.SendToDeadLettersWhenNoSubscribers))
             _system.DeadLetters.Tell(new DeadLetter(command.Original, command.Sender, mediator), command.Sender);
@@ -44,7 +44,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     /// <summary>Delivers to local receivers now, and to remote receivers once they are known.</summary>
     private async Task<SendOutcome> SendWhileJoiningAsync(MediatorCommand command)
     {
-        var part = new RoutePart(IsThisNode: true);
+        var part = new RouteScope(IsThisNode: true);
         var publication = ForThisNode(command, part);
         topics.Actor.Tell(publication, ActorRefs.NoSender);
         var localOutcome = await OutcomeOfAsync(command, publication.Task.WaitAsync(topics.Peer.Stopped)).ConfigureAwait(false);
@@ -63,14 +63,14 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         return isOutcomeFinal ? localOutcome : SendOutcome.Sent;
     }
 
-    private async Task SendToOtherNodesAsync(MediatorCommand command, RoutePart others, bool isOutcomeFinal)
+    private async Task SendToOtherNodesAsync(MediatorCommand command, RouteScope others, bool isOutcomeFinal)
     {
         var outcome = await OutcomeOfAsync(command, RouteAsync(command, others)).ConfigureAwait(false);
         if (!isOutcomeFinal)
-            Report(command, outcome);
+            ReportIfUndelivered(command, outcome);
     }
 
-    private async Task<int> RouteAsync(MediatorCommand command, RoutePart? part)
+    private async Task<int> RouteAsync(MediatorCommand command, RouteScope? part)
     {
         try
         {
@@ -80,7 +80,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         catch (Exception unsendable) when (unsendable is not (PeerBusyException or PeerUnavailableException or LogFileException))
         {
             var cause = $"A {command.Original.Message.GetType()} for '{command.Name}' cannot leave this node: {unsendable.Message}";
-            var publication = ForThisNode(command, (part ?? new RoutePart(IsThisNode: true)) with { LocalOnlyReason = cause });
+            var publication = ForThisNode(command, (part ?? new RouteScope(IsThisNode: true)) with { LocalOnlyReason = cause });
             topics.Handle.Queue.Add(publication);
             return await publication.Task.ConfigureAwait(false);
         }
@@ -98,7 +98,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         }
         catch (Exception failure) when (failure is PeerBusyException or LogFileException)
         {
-            topics.Peer.Extension.Limits.WarnOf($"mediator {failure.GetType()}", $"An object for '{command.Name}': {failure.Message}");
+            topics.Peer.Extension.LimitLog.WarnOf($"mediator {failure.GetType()}", $"An object for '{command.Name}': {failure.Message}");
 
             // A LogFileException means that the object was sent, but not saved.
             return failure is PeerBusyException ? SendOutcome.Busy : SendOutcome.Sent;
@@ -108,7 +108,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     /// <summary>
     /// Creates a publication for local receivers. Its payload has no content, because they read only the topic and the id from it.
     /// </summary>
-    private RoutedPublication ForThisNode(MediatorCommand command, RoutePart part)
+    private RoutedPublication ForThisNode(MediatorCommand command, RouteScope part)
     {
         var payload = topics.Handle.Writer.Write(command.Name, Array.Empty<byte>(), sender: null, isSelective: true);
         return new RoutedPublication(command.Route, command.Name, command.Original.Message, SenderOf(command), payload) { Part = part };

@@ -23,7 +23,7 @@ internal sealed record KnownNodes(IReadOnlyList<Address> Members, IReadOnlyList<
     /// <summary>
     /// The maximum length of each list. Partial lists are enough, because the requester combines the lists of many nodes.
     /// </summary>
-    public const int MaxAddresses = ServiceKeys.Slots;
+    public const int MaxAddresses = ServiceKeys.SlotsPerPage;
 }
 
 /// <summary>Requests the receiver's vote for a founder: the node that will form the cluster.</summary>

@@ -247,9 +247,9 @@ public sealed class ClusterBootstrap
         var found = await _directory.FindAsync(new Lookup(_settings.Service), LookupTimeout).ConfigureAwait(false);
         var self = _cluster.SelfAddress;
         var nodes = found.Where(node => node.Port is not null)
-            .Take(ServiceKeys.Slots)
+            .Take(ServiceKeys.SlotsPerPage)
             .Select(node => new Address(self.Protocol, self.System, node.Host, node.Port))
-            .Concat(_reportedNodes).Append(self).Distinct().Take(2 * ServiceKeys.Slots);
+            .Concat(_reportedNodes).Append(self).Distinct().Take(2 * ServiceKeys.SlotsPerPage);
         var responses =
             await Task.WhenAll(
                 nodes.Select(async node =>

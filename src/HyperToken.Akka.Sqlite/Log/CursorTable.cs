@@ -25,7 +25,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
     private const string WhereKey = "WHERE topic = ?1 AND name = ?2";
 
     /// <summary>Whether the table has a cursor of this node. Group cursors do not count, because they may come from other nodes.</summary>
-    public bool HasOwn() => sql["SELECT count(*) FROM cursors WHERE substr(name, 1, 1) <> char(10)"].Scalar() > 0;
+    public bool HasLocalCursor() => sql["SELECT count(*) FROM cursors WHERE substr(name, 1, 1) <> char(10)"].Scalar() > 0;
 
     public bool IsFull() => sql["SELECT count(*) FROM cursors"].Scalar() >= MaxCursors;
 
@@ -73,8 +73,8 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
         Run("INSERT INTO cursors VALUES (?, ?, ?, ?, ?)");
         return isFull;
 
-        int Run(string text) => For(key, text).With(now).With(Checksum.Of(cursor)).With(cursor).Run();
+        int Run(string text) => For(key, text).Bind(now).Bind(Checksum.Of(cursor)).Bind(cursor).Run();
     }
 
-    private Statement For(SubscriptionKey key, string text) => sql[text].With(key.Topic).With(key.Name);
+    private Statement For(SubscriptionKey key, string text) => sql[text].Bind(key.Topic).Bind(key.Name);
 }

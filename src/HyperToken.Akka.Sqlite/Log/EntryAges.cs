@@ -29,11 +29,11 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
     private Instant? _lastWrite;
     private TimeSpan _saveAt;
 
-    public TimeSpan Running { get; private set; }
+    public TimeSpan RunningTime { get; private set; }
 
     public void Load()
     {
-        (Running, _marks) = table.Read();
+        (RunningTime, _marks) = table.Read();
 
         // Drop marks whose entry is gone: earlier releases reused ids, so such a mark could expire new entries. The next mark covers the
         // old entries.
@@ -47,23 +47,25 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
     public void Advance(Instant now)
     {
         var isFirst = _lastWrite is null;
-        Running += TimeSpan.FromTicks(Math.Clamp((now - (_lastWrite ?? now)).Ticks, 0, MaxStep.Ticks));
+        RunningTime += TimeSpan.FromTicks(Math.Clamp((now - (_lastWrite ?? now)).Ticks, 0, MaxStep.Ticks));
         _lastWrite = now;
-        if (Running < _saveAt)
+        if (RunningTime < _saveAt)
             return;
 
-        _saveAt = Running + _saveEvery;
+        _saveAt = RunningTime + _saveEvery;
 
         // Keep the newest expired mark, which covers all older entries too.
         while (_marks.Count > 1 && HasExpired(period: 1))
             _marks.RemoveAt(0);
 
         var (newest, lastId) = (_marks.LastOrDefault(), entries.ReadLastId());
-        var isDue = _marks.Count == 0 || Running - newest.Running >= keepFor / MarksPerKeepFor || (isFirst && _marks.Count < MaxMarks);
+        var isDue = _marks.Count == 0
+            || RunningTime - newest.RunningTime >= keepFor / MarksPerKeepFor
+            || (isFirst && _marks.Count < MaxMarks);
         if (isDue && lastId > newest.LastId && entries.ReadChecksum(lastId) is { } checksum)
-            _marks.Add(new AgeMark(Running, lastId, checksum));
+            _marks.Add(new AgeMark(RunningTime, lastId, checksum));
         if (_marks.Count > 0)
-            table.Save(Running, _marks);
+            table.Save(RunningTime, _marks);
     }
 
     public void OnRollback() => _saveAt = TimeSpan.Zero;
@@ -81,5 +83,5 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
         return low;
     }
 
-    public bool HasExpired(int period) => period < _marks.Count && Running - _marks[period].Running >= keepFor;
+    public bool HasExpired(int period) => period < _marks.Count && RunningTime - _marks[period].RunningTime >= keepFor;
 }

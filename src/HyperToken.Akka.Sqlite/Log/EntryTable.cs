@@ -36,7 +36,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     public List<LogEntry> Read(StreamId stream, ulong from, int bytes)
     {
         var entries = new List<LogEntry>();
-        using var rows = sql[$"{Select} WHERE stream = ? AND last >= ? ORDER BY last"].With(stream).With(from).Read();
+        using var rows = sql[$"{Select} WHERE stream = ? AND last >= ? ORDER BY last"].Bind(stream).Bind(from).Read();
         while ((bytes > 0 || entries.Count == 0) && rows.Next())
         {
             if (EntryOf(rows) is { } entry)
@@ -52,7 +52,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// <summary>Returns the entry in a row, or null if the row is gone or damaged.</summary>
     public LogEntry? Read(long id)
     {
-        using var rows = sql[$"{Select} WHERE id = ?"].With(id).Read();
+        using var rows = sql[$"{Select} WHERE id = ?"].Bind(id).Read();
         return rows.Next() ? EntryOf(rows) : null;
     }
 
@@ -62,12 +62,12 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// <summary>Returns the checksum in a row, or null if the row is gone.</summary>
     public long? ReadChecksum(long id)
     {
-        using var rows = sql["SELECT checksum FROM entries WHERE id = ?"].With(id).Read();
+        using var rows = sql["SELECT checksum FROM entries WHERE id = ?"].Bind(id).Read();
         return rows.Next() ? rows.Integer(0) : null;
     }
 
     /// <summary>Returns the id of the row that was written after another, or 0.</summary>
-    public long ReadIdAfter(long id) => sql["SELECT min(id) FROM entries WHERE id > ?"].With(id).Scalar();
+    public long ReadIdAfter(long id) => sql["SELECT min(id) FROM entries WHERE id > ?"].Bind(id).Scalar();
 
     /// <summary>
     /// Finds the last message before a time by binary search. Times grow with sequence numbers, except for entries that arrived late, so
@@ -83,9 +83,9 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         for (var high = ReadEnd(stream); found.Number < high;)
         {
             var middle = high - ((high - found.Number) / 2);
-            using var rows = probe.With(stream).With(middle).With(time).Read();
-            if (rows.Next() && rows.Number(0) >= middle)
-                found = new TimestampedSequence(rows.Number(0), rows.Time(1));
+            using var rows = probe.Bind(stream).Bind(middle).Bind(time).Read();
+            if (rows.Next() && rows.UnsignedInteger(0) >= middle)
+                found = new TimestampedSequence(rows.UnsignedInteger(0), rows.Time(1));
             else
                 high = middle - 1;
         }
@@ -109,26 +109,26 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
             if (Read(entry.Stream, entry.Last, bytes: 1) is [var next] && next.First <= entry.First)
                 return;
 
-            sql["DELETE FROM entries WHERE stream = ? AND last BETWEEN ? AND ?"].With(entry.Stream)
-                .With(entry.First)
-                .With(entry.Last)
+            sql["DELETE FROM entries WHERE stream = ? AND last BETWEEN ? AND ?"].Bind(entry.Stream)
+                .Bind(entry.First)
+                .Bind(entry.Last)
                 .Run();
         }
 
-        sql["INSERT INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"].With(++_lastId)
-            .With(entry.Stream)
-            .With(entry.First)
-            .With(entry.Last)
-            .With(entry.At)
-            .With(entry.IsChunked)
-            .With(ChecksumOf(entry))
-            .With(entry.Bytes.Span)
+        sql["INSERT INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"].Bind(++_lastId)
+            .Bind(entry.Stream)
+            .Bind(entry.First)
+            .Bind(entry.Last)
+            .Bind(entry.At)
+            .Bind(entry.IsChunked)
+            .Bind(ChecksumOf(entry))
+            .Bind(entry.Bytes.Span)
             .Run();
     }
 
     public void Remove(StreamId stream)
     {
-        sql["DELETE FROM entries WHERE stream = ?"].With(stream).Run();
+        sql["DELETE FROM entries WHERE stream = ?"].Bind(stream).Run();
         _ends.Remove(stream);
     }
 
@@ -137,9 +137,9 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// </summary>
     public bool RemoveFirst(StreamId stream, long count) =>
         sql["DELETE FROM entries WHERE id IN (SELECT id FROM entries WHERE stream = ? ORDER BY last LIMIT ?)"]
-            .With(stream).With(count).Run() > 0;
+            .Bind(stream).Bind(count).Run() > 0;
 
-    public void Remove(EntryRow row) => sql["DELETE FROM entries WHERE id = ?"].With(row.Id).Run();
+    public void Remove(EntryRow row) => sql["DELETE FROM entries WHERE id = ?"].Bind(row.Id).Run();
 
     public void OnRollback() => _ends.Clear();
 
@@ -162,14 +162,14 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
         void EnqueueAfter(StreamId stream, ulong number)
         {
-            using var rows = sql["SELECT id, last, at, length(bytes) FROM entries WHERE stream = ? AND last > ? ORDER BY last"].With(stream)
-                .With(number)
+            using var rows = sql["SELECT id, last, at, length(bytes) FROM entries WHERE stream = ? AND last > ? ORDER BY last"].Bind(stream)
+                .Bind(number)
                 .Read();
 
             // Repeat the query's condition, so that a damaged row cannot cause an endless loop.
-            if (rows.Next() && rows.Number(1) > number)
+            if (rows.Next() && rows.UnsignedInteger(1) > number)
             {
-                var row = new EntryRow(rows.Integer(0), stream, rows.Number(1), rows.Integer(3));
+                var row = new EntryRow(rows.Integer(0), stream, rows.UnsignedInteger(1), rows.Integer(3));
                 fronts.Enqueue(row, (periodOf?.Invoke(row.Id) ?? 0, rows.Time(2), row.Id));
             }
         }
@@ -194,12 +194,17 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         return streams;
     }
 
-    private ulong ReadEnd(StreamId stream) => (ulong)sql["SELECT max(last) FROM entries WHERE stream = ?"].With(stream).Scalar();
+    private ulong ReadEnd(StreamId stream) => (ulong)sql["SELECT max(last) FROM entries WHERE stream = ?"].Bind(stream).Scalar();
 
     private LogEntry? EntryOf(Statement.Rows row)
     {
         var entry = new LogEntry(
-            row.Stream(0), row.Number(1), row.Number(2), row.Time(3), row.Bytes(4).ToArray(), IsChunked: row.Integer(5) != 0);
+            row.Stream(0),
+            row.UnsignedInteger(1),
+            row.UnsignedInteger(2),
+            row.Time(3),
+            row.Bytes(4).ToArray(),
+            IsChunked: row.Integer(5) != 0);
         if (ChecksumOf(entry) == row.Integer(6))
             return entry;
 

@@ -9,19 +9,19 @@ namespace HyperToken.Sqlite;
 /// <summary>The tables of an open log file, and the transactions that change them.</summary>
 internal sealed class LogTables
 {
-    public const string Schema = EntryTable.Schema + HeadTable.Schema + CursorTable.Schema + AddedSchema;
+    public const string Schema = EntryTable.Schema + StreamHeadTable.Schema + CursorTable.Schema + AddedSchema;
 
     /// <summary>The tables that were added after the first version of format 1. Earlier versions ignore them.</summary>
-    private const string AddedSchema = EndTable.Schema + MemberCursorTable.Schema + FactTable.Schema + RunningTimeTable.Schema;
+    private const string AddedSchema = StreamEndTable.Schema + MemberCursorTable.Schema + MetadataTable.Schema + RunningTimeTable.Schema;
 
     private readonly SqliteConnection _connection;
     private readonly Statements _sql;
     private readonly DiskSpace _space;
     private readonly StoreWarning _warn;
-    private readonly HeadTable _heads;
-    private readonly EndTable _ends;
+    private readonly StreamHeadTable _heads;
+    private readonly StreamEndTable _ends;
     private readonly MemberCursorTable _memberCursors;
-    private readonly FactTable _facts;
+    private readonly MetadataTable _facts;
     private readonly EntryAges _ages;
     private readonly Retention _retention;
 
@@ -40,9 +40,9 @@ internal sealed class LogTables
     public LogTables(SqliteConnection connection, Statements sql, DiskSpace space, LogSettings settings, StoreWarning warn)
     {
         (_connection, _sql, _space, _warn) = (connection, sql, space, warn);
-        (Entries, _heads, _ends) = (new EntryTable(sql, OnDamage), new HeadTable(sql, OnDamage), new EndTable(sql, OnDamage));
+        (Entries, _heads, _ends) = (new EntryTable(sql, OnDamage), new StreamHeadTable(sql, OnDamage), new StreamEndTable(sql, OnDamage));
         (Cursors, _memberCursors) = (new CursorTable(sql, OnDamage), new MemberCursorTable(sql, OnDamage));
-        _facts = new FactTable(sql, OnDamage);
+        _facts = new MetadataTable(sql, OnDamage);
         _ages = new EntryAges(new RunningTimeTable(sql, OnDamage), Entries, settings.KeepFor);
         _retention = new Retention(Entries, _ages, settings);
 
@@ -54,7 +54,7 @@ internal sealed class LogTables
         Bytes = space.ReadSize().Used;
 
         // An earlier version evicts cursors from a full table without recording that.
-        MayHaveDroppedCursors = Cursors.IsFull() || (_hasAddedTables && _facts.Read(FactTable.DroppedCursor) != 0);
+        MayHaveDroppedCursors = Cursors.IsFull() || (_hasAddedTables && _facts.Read(MetadataTable.DroppedCursor) != 0);
     }
 
     public EntryTable Entries { get; }
@@ -168,7 +168,7 @@ internal sealed class LogTables
         }
 
         if (limits.Count > 0)
-            _facts.Save(FactTable.DroppedCursor, 1);
+            _facts.Save(MetadataTable.DroppedCursor, 1);
 
         return limits;
     }

@@ -47,9 +47,9 @@ internal sealed class MemberCursorTable(Statements sql, Action<string> onDamage)
         if (isFull)
             sql["DELETE FROM member_cursors WHERE id = (SELECT min(id) FROM member_cursors)"].Run();
 
-        For(key, "INSERT INTO member_cursors VALUES (NULL, ?, ?, ?, ?, ?)").With(Checksum.Of(cursor)).With(cursor).Run();
+        For(key, "INSERT INTO member_cursors VALUES (NULL, ?, ?, ?, ?, ?)").Bind(Checksum.Of(cursor)).Bind(cursor).Run();
         return isFull;
     }
 
-    private Statement For(MemberCursorKey key, string text) => sql[text].With(key.Node).With(key.Topic).With(key.Name);
+    private Statement For(MemberCursorKey key, string text) => sql[text].Bind(key.Node).Bind(key.Topic).Bind(key.Name);
 }

@@ -26,7 +26,7 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
     {
         var needed = incoming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
         var excess = usedBytes + needed - settings.KeepBytes;
-        if (excess <= 0 && ages.Running < _dueAt)
+        if (excess <= 0 && ages.RunningTime < _dueAt)
             return;
 
         var (wanted, freed) = (excess > 0 ? excess + _spareBytes : 0, 0L);
@@ -43,7 +43,7 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
             freed += row.Bytes + RowBytes;
         }
 
-        _dueAt = ages.Running + Interval;
+        _dueAt = ages.RunningTime + Interval;
     }
 
     public void OnRollback() => _dueAt = TimeSpan.Zero;

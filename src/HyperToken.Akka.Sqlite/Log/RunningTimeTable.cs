@@ -27,7 +27,7 @@ internal sealed class RunningTimeTable(Statements sql, Action<string> onDamage)
         using var rows = sql["SELECT micros, marks, checksum FROM running_time"].Read();
         if (!rows.Next())
             return (TimeSpan.Zero, []);
-        if (Checksum.Of(rows.Bytes(1), rows.Number(0)) != rows.Integer(2))
+        if (Checksum.Of(rows.Bytes(1), rows.UnsignedInteger(0)) != rows.Integer(2))
         {
             onDamage("the ages of the messages");
             return (TimeSpan.Zero, []);
@@ -45,11 +45,11 @@ internal sealed class RunningTimeTable(Statements sql, Action<string> onDamage)
     public void Save(TimeSpan running, List<AgeMark> marks)
     {
         var bytes = new byte[marks.Count * MarkBytes];
-        foreach (var (index, field) in marks.SelectMany(mark => new[] { MicrosOf(mark.Running), mark.LastId, mark.Checksum }).Index())
+        foreach (var (index, field) in marks.SelectMany(mark => new[] { MicrosOf(mark.RunningTime), mark.LastId, mark.Checksum }).Index())
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(index * sizeof(long)), field);
 
         var micros = MicrosOf(running);
-        sql["REPLACE INTO running_time VALUES (1, ?, ?, ?)"].With(micros).With(bytes).With(Checksum.Of(bytes, (ulong)micros)).Run();
+        sql["REPLACE INTO running_time VALUES (1, ?, ?, ?)"].Bind(micros).Bind(bytes).Bind(Checksum.Of(bytes, (ulong)micros)).Run();
     }
 
     private static long MicrosOf(TimeSpan time) => time.Ticks / TimeSpan.TicksPerMicrosecond;
@@ -58,4 +58,4 @@ internal sealed class RunningTimeTable(Statements sql, Action<string> onDamage)
 /// <summary>
 /// Records that all entries up to an id had been written at a running time. The checksum is that of the entry with this id.
 /// </summary>
-internal readonly record struct AgeMark(TimeSpan Running, long LastId, long Checksum);
+internal readonly record struct AgeMark(TimeSpan RunningTime, long LastId, long Checksum);

@@ -46,12 +46,12 @@ internal sealed class SqliteLog : ILogStore
             var space = new DiskSpace(Connection, _sql, _walBytes);
             _tables = new LogTables(Connection, _sql, space, settings, Warn);
             _writer = new BatchWriter(_tables, space, Warn);
-            _hadCursors = _tables.Cursors.HasOwn();
+            _hadCursors = _tables.Cursors.HasLocalCursor();
         }
         catch (Exception failure)
         {
             Dispose();
-            throw failure as LogFileException ?? FileKind.Log.Unusable(_path, failure);
+            throw failure as LogFileException ?? FileKind.Log.UnusableError(_path, failure);
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class SqliteLog : ILogStore
         }
         catch (SqliteException failure)
         {
-            throw FileKind.Log.Unusable(_path, failure);
+            throw FileKind.Log.UnusableError(_path, failure);
         }
     }
 

@@ -35,24 +35,24 @@ internal sealed class Statement
         Check(sqlite3_prepare_v2(database, text, out _handle));
     }
 
-    public Statement With(long value) => Check(sqlite3_bind_int64(_handle, ++_bound, value));
+    public Statement Bind(long value) => Check(sqlite3_bind_int64(_handle, ++_bound, value));
 
     /// <summary>Binds a sequence number. SQLite's integers are signed, but no broadcast's sequence number exceeds their range.</summary>
-    public Statement With(ulong value) => With(long.CreateSaturating(value));
+    public Statement Bind(ulong value) => Bind(long.CreateSaturating(value));
 
-    public Statement With(bool value) => With(value ? 1L : 0L);
+    public Statement Bind(bool value) => Bind(value ? 1L : 0L);
 
-    public Statement With(Instant value) => With(value.Micros);
+    public Statement Bind(Instant value) => Bind(value.Micros);
 
-    public Statement With(string value) => Check(sqlite3_bind_text(_handle, ++_bound, value));
+    public Statement Bind(string value) => Check(sqlite3_bind_text(_handle, ++_bound, value));
 
-    public Statement With(ReadOnlySpan<byte> value) => Check(sqlite3_bind_blob(_handle, ++_bound, value));
+    public Statement Bind(ReadOnlySpan<byte> value) => Check(sqlite3_bind_blob(_handle, ++_bound, value));
 
-    public Statement With(StreamId value)
+    public Statement Bind(StreamId value)
     {
         Span<byte> bytes = stackalloc byte[StreamId.Size];
         value.Write(bytes);
-        return With(bytes);
+        return Bind(bytes);
     }
 
     public Rows Read() => new(this);
@@ -95,7 +95,7 @@ internal sealed class Statement
 
         public long Integer(int column) => sqlite3_column_int64(statement._handle, column);
 
-        public ulong Number(int column) => (ulong)Integer(column);
+        public ulong UnsignedInteger(int column) => (ulong)Integer(column);
 
         public Instant Time(int column) => new(Integer(column));
 

@@ -27,7 +27,7 @@ internal sealed class WriterLock : IDisposable
     {
         _isGone = _isGone || _connection.HasMoved() || !File.Exists($"{_path}-wal");
         if (_isGone)
-            throw FileKind.Log.Unusable(
+            throw FileKind.Log.UnusableError(
                 _path,
                 "it or its -wal file was deleted, moved or replaced. Restart the peer: it fetches the messages that other peers retain.");
     }
@@ -46,7 +46,7 @@ internal sealed class WriterLock : IDisposable
             catch (IOException failure)
             {
                 if (waited.Elapsed.TotalSeconds >= FileKind.LockTimeoutSeconds)
-                    throw FileKind.Log.Unusable(
+                    throw FileKind.Log.UnusableError(
                         _path, File.Exists(path) ? "it is in use. Give each peer a file of its own." : failure.Message, failure);
             }
         }

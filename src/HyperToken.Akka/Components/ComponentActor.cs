@@ -52,18 +52,18 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
         var now = host.Clock.Now;
         switch (message)
         {
-            case NodeMessages batch:
+            case SignalBatch batch:
                 batch.HandleAll(signal => host.Handle(signal, now));
                 break;
-            case NodeMessage single:
-                host.Handle(single.From(Sender), now);
+            case ExternalSignal single:
+                host.Handle(single.SignalWithSender(Sender), now);
                 break;
             case Turn:
                 _isTurnQueued = false;
                 host.Advance(now);
                 break;
             case Tick:
-                _timer.Fired();
+                _timer.OnFired();
                 break;
             case Terminated { ActorRef: var stopped } when stopped.Equals(host.Peer):
                 Context.Stop(Self);

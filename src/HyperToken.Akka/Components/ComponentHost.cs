@@ -40,7 +40,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
     public virtual void Handle(NodeSignal signal, Instant now)
     {
         if (signal is PartStarted started)
-            Outbox.Add(started.Part, started.Actor);
+            Outbox.AddPart(started.Part, started.Actor);
         else
             Component.Handle(signal, now);
     }
@@ -70,7 +70,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
                 caller.Tell(answer.Result ?? PeerRequests.Done.Instance, ActorRefs.NoSender);
                 break;
             case Warning warning:
-                extension.Limits.WarnOf($"{name} {warning.Subject}", warning.Message);
+                extension.LimitLog.WarnOf($"{name} {warning.Subject}", warning.Message);
                 break;
             default:
                 Outbox.Signal(signal);

@@ -31,7 +31,7 @@ internal sealed class NodeParts
     private IActorRef _self = ActorRefs.Nobody;
     private LinkBook _links = null!;
     private Action _onLogStarted = null!;
-    private MembersChanged? _members;
+    private ClusterMembersChanged? _members;
     private List<EnvelopeBody>? _receivedBroadcasts;
     private TopicCounters _topicCounters = new();
     private bool _isJoining;
@@ -43,8 +43,8 @@ internal sealed class NodeParts
 
     public TopicReport TopicReport => new(_topicCounters, Topics?.Reader.UnreadableByType ?? [])
     {
-        LongMailboxes = Topics?.Slow.Mailboxes ?? [],
-        DroppedByReaders = Topics?.Slow.Dropped ?? 0,
+        LongMailboxes = Topics?.SlowSubscribers.MailboxLengths ?? [],
+        DroppedBySlowSubscribers = Topics?.SlowSubscribers.Dropped ?? 0,
     };
 
     private TopicsHandle? Topics => _blueprint.Memory.Topics;
@@ -132,19 +132,19 @@ internal sealed class NodeParts
         {
             // A peer of an earlier release closes the link when it receives an unknown frame.
             case SendLogFrame send when _links.Find(send.To) is { SupportsLog: true }:
-                _links.Send(send.To, send.Frame, now);
+                _links.TrySendReusingEncoding(send.To, send.Frame, now);
                 break;
             case Connect connect:
                 peer.Signal(new LinkWanted(connect.To));
                 break;
             case LogRequest request:
                 StartLog().Gateway.Flush();
-                _outbox.Signal(new NodeMessage(request.Request).From(sender));
+                _outbox.Signal(new ExternalSignal(request.Request).SignalWithSender(sender));
                 break;
-            case RecallBroadcasts:
-                SendToTopics(new BroadcastsRecalled(_blueprint.Memory.Messages.RecentInPacks()));
+            case GetRetainedBroadcasts:
+                SendToTopics(new RetainedBroadcastsListed(_blueprint.Memory.Messages.RecentEnvelopes()));
                 break;
-            case MembersChanged changed:
+            case ClusterMembersChanged changed:
                 _outbox.Signal(_members = changed);
                 break;
             case TopicsReported reported:
@@ -206,7 +206,7 @@ internal sealed class NodeParts
     /// <summary>Sends the current state to a part that has just started.</summary>
     private void Introduce(NodePart part, IActorRef actor, NodePart other)
     {
-        _outbox.Add(part, actor);
+        _outbox.AddPart(part, actor);
         _outbox.Signal(new PartStarted(part, actor), other);
         if (_outbox.ActorOf(other) is var running && !running.IsNobody())
             _outbox.Signal(new PartStarted(other, running), part);
@@ -226,7 +226,7 @@ internal sealed class NodeParts
     /// </summary>
     private void OnPacket(PeerId from, SessionPacket packet)
     {
-        if (Topics is null && TopicsHandle.IsPrivate(_blueprint.Self, _blueprint.Settings))
+        if (Topics is null && TopicsHandle.IsPrivateNetwork(_blueprint.Self, _blueprint.Settings))
             StartTopics();
 
         _outbox.Signal(new PacketArrived(from, packet));
@@ -243,13 +243,13 @@ internal sealed class NodeParts
     private NeighbourLinked Describe(ILink link) =>
         new(link.Remote, link.Trust == LinkTrust.Cluster ? _log.Cluster?.NodeIn(link.Remote.Address) : null, link.Abilities)
         {
-            Link = new HostRef(link.SupportsSessions && MayCarryPackets(link) ? link : null),
+            Link = new HostHandle(link.SupportsSessions && MayCarryPackets(link) ? link : null),
         };
 
     /// <summary>
     /// Whether topic packets may use a link. They are not signed, so the link must be tamper-proof unless signatures are off.
     /// </summary>
     private bool MayCarryPackets(ILink link) =>
-        link.Trust != LinkTrust.None || link is InProcessLink or StreamLink { IsWithinSystem: true }
+        link.Trust != LinkTrust.None || link is InProcessLink or StreamLink { IsInProcess: true }
         || _blueprint.Settings.Peer.Signatures == SignaturePolicy.Off;
 }

@@ -9,7 +9,7 @@ internal sealed class SignalOutbox : INodeOutput
 {
     private readonly List<Addressee> _addressees = [];
 
-    public void Add(NodePart part, IActorRef actor) => _addressees.Add(new Addressee(part, actor));
+    public void AddPart(NodePart part, IActorRef actor) => _addressees.Add(new Addressee(part, actor));
 
     /// <summary>Returns the actor of a part, or nobody if that has not started.</summary>
     public IActorRef ActorOf(NodePart part) => _addressees.Find(each => each.Part == part)?.Actor ?? ActorRefs.Nobody;
@@ -33,7 +33,7 @@ internal sealed class SignalOutbox : INodeOutput
         foreach (var addressee in _addressees)
         {
             if (addressee.Batch is { } batch)
-                addressee.Actor.Tell(new NodeMessages(batch), ActorRefs.NoSender);
+                addressee.Actor.Tell(new SignalBatch(batch), ActorRefs.NoSender);
 
             addressee.Batch = null;
         }
@@ -46,7 +46,7 @@ internal sealed class SignalOutbox : INodeOutput
 }
 
 /// <summary>Carries signals from one part of a node to another. It may come after its receiver has stopped.</summary>
-internal sealed record NodeMessages(List<NodeSignal> Signals) : IDeadLetterSuppression, INoSerializationVerificationNeeded
+internal sealed record SignalBatch(List<NodeSignal> Signals) : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {
     /// <summary>
     /// Handles each signal. Throws only after the last one, so an exception loses one signal and not the rest of the batch.
@@ -72,12 +72,12 @@ internal sealed record NodeMessages(List<NodeSignal> Signals) : IDeadLetterSuppr
 }
 
 /// <summary>Carries one signal from the application or the cluster.</summary>
-internal sealed record NodeMessage(NodeSignal Signal) : IDeadLetterSuppression, INoSerializationVerificationNeeded
+internal sealed record ExternalSignal(NodeSignal Signal) : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {
     /// <summary>Returns the signal. If it is a request, the sender becomes its caller.</summary>
-    public NodeSignal From(IActorRef sender) =>
+    public NodeSignal SignalWithSender(IActorRef sender) =>
         Signal is NodeRequest request && !sender.IsNobody() && sender is not DeadLetterActorRef
-            ? request with { Caller = new HostRef(sender) }
+            ? request with { Caller = new HostHandle(sender) }
             : Signal;
 }
 

@@ -104,7 +104,7 @@ public sealed record HyperTokenSettings
     /// <remarks>In a process with less than 768 MiB of heap, the defaults of large memory budgets are lower.</remarks>
     /// <param name="config">A configuration with or without a section <c>hypertoken</c>.</param>
     /// <exception cref="HyperTokenConfigurationException">A value is invalid, or there is no such setting.</exception>
-    public static HyperTokenSettings Create(Config config) => Create(config, MemoryBudgets.Available);
+    public static HyperTokenSettings Create(Config config) => Create(config, MemoryBudgets.AvailableBytes);
 
     /// <summary>Reads the settings for a process with the given heap limit in bytes.</summary>
     internal static HyperTokenSettings Create(Config config, long memory)
@@ -145,10 +145,10 @@ public sealed record HyperTokenSettings
     private static PeerSettings FitToMemory(PeerSettings peer, MemoryBudgets budgets)
     {
         var (repair, longest) = (peer.Broadcast.Repair, peer.Broadcast.MaxPayloadBytes);
-        var kept = budgets.Fit(MemoryBudgets.Repair, (int)repair.MaxBytes, minimum: longest + (longest / 8));
+        var kept = budgets.Fit(MemoryBudgets.RepairPath, (int)repair.MaxBytes, minimum: longest + (longest / 8));
         return peer with
         {
-            Memory = budgets.Share,
+            MemoryShare = budgets.Share,
             Broadcast = peer.Broadcast with { Repair = repair with { MaxBytes = kept } },
             Claims = peer.Claims with { MaxBytes = budgets.Fit($"{Root}.claims.max-bytes", (int)peer.Claims.MaxBytes) },
         };
@@ -172,7 +172,8 @@ public sealed record HyperTokenSettings
     /// Reads the patterns of the selective topics. Settings are compared as records, so all empty lists must be the same instance.
     /// </summary>
     private static IReadOnlyList<string> ReadSelective(SettingsReader reader) =>
-        reader.List("selective", TopicPattern.Form, static text => TopicPattern.IsValid(text) ? text : null) is [_, ..] patterns
+        reader.List("selective", TopicPattern.SyntaxDescription, static text => TopicPattern.IsValid(text) ? text : null)
+            is [_, ..] patterns
             ? patterns
             : Array.Empty<string>();
 
@@ -327,7 +328,7 @@ public sealed record HyperTokenSettings
     {
         MaxWaiting = reader.Int("max-waiting", 0, 1_000_000),
         MaxWait = reader.Duration("max-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
-        ConfiguredUnacknowledged = reader.IntOrDefault("max-unacknowledged", 1, 1_000_000),
+        ConfiguredMaxUnacknowledged = reader.IntOrDefault("max-unacknowledged", 1, 1_000_000),
         LeaveWait = reader.Duration("leave-wait", TimeSpan.Zero, TimeSpan.FromMinutes(5)),
     };
 }

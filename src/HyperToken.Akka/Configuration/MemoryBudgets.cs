@@ -10,36 +10,36 @@ namespace HyperToken.Configuration;
 /// <param name="available">The heap limit in bytes.</param>
 internal sealed class MemoryBudgets(Config config, Config defaults, long available)
 {
-    public const string Repair = "hypertoken.broadcast.repair.max-bytes";
+    public const string RepairPath = "hypertoken.broadcast.repair.max-bytes";
 
     /// <summary>
     /// This process's heap limit: the configured limit, three quarters of the container's memory, or the machine's memory.
     /// </summary>
-    public static long Available { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    public static long AvailableBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     /// <summary>The fraction of each default budget that applies in this process.</summary>
-    public static MemoryShare OfProcess => MemoryShare.For(Available);
+    public static MemoryShare ProcessShare => MemoryShare.For(AvailableBytes);
 
     public MemoryShare Share => MemoryShare.For(available);
 
     /// <summary>Returns a budget unchanged if the user has set it, and otherwise scaled to the available memory.</summary>
     public int Fit(string path, int configured, int minimum = 0) =>
-        IsSet(path) ? configured : Math.Min(configured, Math.Max(minimum, Share.Of(configured)));
+        IsSet(path) ? configured : Math.Min(configured, Math.Max(minimum, Share.Scale(configured)));
 
     /// <summary>
     /// Logs that budgets were lowered. A smaller repair budget can lose messages, so this is a warning unless the user set that budget.
     /// </summary>
     public static void LogIfLowered(HyperTokenSettings settings, Config config, ILoggingAdapter log)
     {
-        if (settings.Peer.Memory == default)
+        if (settings.Peer.MemoryShare == default)
             return;
 
-        var isSetByUser = new MemoryBudgets(config, HyperTokenSettings.DefaultConfig, Available).IsSet(Repair);
+        var isSetByUser = new MemoryBudgets(config, HyperTokenSettings.DefaultConfig, AvailableBytes).IsSet(RepairPath);
         log.Log(
             isSetByUser ? LogLevel.InfoLevel : LogLevel.WarningLevel,
-            $"The heap may take {Available >> 20} MiB, so large budgets that are not set are lowered to " +
-            $"{100 * Available / MemoryShare.ReferenceHeapBytes} percent of their defaults. " +
-            $"{Repair} is {settings.Peer.Broadcast.Repair.MaxBytes >> 20} MiB. A container of 1 GiB is enough for all defaults");
+            $"The heap may take {AvailableBytes >> 20} MiB, so large budgets that are not set are lowered to " +
+            $"{100 * AvailableBytes / MemoryShare.ReferenceHeapBytes} percent of their defaults. " +
+            $"{RepairPath} is {settings.Peer.Broadcast.Repair.MaxBytes >> 20} MiB. A container of 1 GiB is enough for all defaults");
     }
 
     private bool IsSet(string path) => SettingsReader.IsSet(config, defaults, path);

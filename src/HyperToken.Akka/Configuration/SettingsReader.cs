@@ -62,7 +62,7 @@ internal sealed class SettingsReader
     public double? NumberOrDefault(string name, double min, double max) => IsDefault(name) ? null : Number(name, min, max);
 
     /// <summary>One of the allowed words.</summary>
-    public string Name(string name, params string[] allowed) =>
+    public string OneOf(string name, params string[] allowed) =>
         allowed.FirstOrDefault(known => known == Text(name)) ?? throw Invalid(name, string.Join(", ", allowed));
 
     public int Size(string name, int min, int max) => (int)LongSize(name, min, max);

@@ -24,7 +24,7 @@ internal static class SupernodeSection
 
     public static (string Preset, SupernodeSettings Settings) Read(SettingsReader reader)
     {
-        var preset = SupernodePreset.Named(reader.Name("preset", [.. SupernodePreset.All.Select(known => known.Name)]));
+        var preset = SupernodePreset.Named(reader.OneOf("preset", [.. SupernodePreset.All.Select(known => known.Name)]));
         var presetSettings = preset.Settings;
         return (preset.Name, new SupernodeSettings
         {

@@ -48,8 +48,8 @@ internal sealed class FacadeSettings
     private void Apply(KademliaConfig options)
     {
         const string group = nameof(RoutedPeerManagerOptions.KademliaConfig);
-        Apply("kademlia.k", $"{group}.{nameof(options.K)}", Text(options.ChosenK));
-        Apply("kademlia.alpha", $"{group}.{nameof(options.Alpha)}", Text(options.ChosenAlpha));
+        Apply("kademlia.k", $"{group}.{nameof(options.K)}", Text(options.ExplicitK));
+        Apply("kademlia.alpha", $"{group}.{nameof(options.Alpha)}", Text(options.ExplicitAlpha));
         Apply("kademlia.bucket-refresh", $"{group}.{nameof(options.BucketRefreshInterval)}", Text(options.BucketRefreshInterval));
         Apply("kademlia.replacement-cache", $"{group}.{nameof(options.ReplacementCacheSize)}", Text(options.ReplacementCacheSize));
     }

@@ -8,10 +8,10 @@ public sealed record KademliaConfig
     private static readonly KademliaSettings Defaults = new();
 
     /// <summary>How many contacts a bucket holds and a lookup returns: 1 to 255, default 20. Unless it is set, lookups adapt it.</summary>
-    public int K { get => ChosenK ?? Defaults.K; init => ChosenK = value; }
+    public int K { get => ExplicitK ?? Defaults.K; init => ExplicitK = value; }
 
     /// <summary>How many queries a lookup has in flight: 1 to 32, default 3. Unless it is set, lookups adapt it.</summary>
-    public int Alpha { get => ChosenAlpha ?? Defaults.Alpha; init => ChosenAlpha = value; }
+    public int Alpha { get => ExplicitAlpha ?? Defaults.Alpha; init => ExplicitAlpha = value; }
 
     /// <summary>How long a bucket may go unused before the peer refreshes it: 1 s to 7 d, default 1 h.</summary>
     public TimeSpan BucketRefreshInterval { get; init; } = Defaults.BucketRefresh;
@@ -19,7 +19,7 @@ public sealed record KademliaConfig
     /// <summary>How many new contacts may wait for a place in a full bucket: 0 to 255, default 8.</summary>
     public int ReplacementCacheSize { get; init; } = Defaults.ReplacementCacheSize;
 
-    internal int? ChosenK { get; private init; }
+    internal int? ExplicitK { get; private init; }
 
-    internal int? ChosenAlpha { get; private init; }
+    internal int? ExplicitAlpha { get; private init; }
 }

@@ -28,19 +28,19 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
         }
 
         // The stamp (id and time of publication) is missing only if both the publisher and the dispatcher run an earlier version.
-        var (lease, stamp) = (new MemberLease(task.UnmarkedUntil, Peer.Extension.Clock), topics.Writer.StampOf(message));
-        task.Copy = lease;
-        Add(task.ToJob(new HostRef(Incoming.Of(message, read) with { Lease = lease, Stamp = stamp })));
+        var (lease, stamp) = (new MemberLease(task.LeaseUntil, Peer.Extension.Clock), topics.Writer.StampOf(message));
+        task.LeaseCopy = lease;
+        Add(task.ToJob(new HostHandle(Incoming.Of(message, read) with { Lease = lease, Stamp = stamp })));
     }
 
     public void ReportGap(LogGap gap) =>
-        Add(new Job(NamedJobs.IdOf(gap), new HostRef(new Incoming(SubscriptionGap.Of(Key, gap)))) { IsNotice = true });
+        Add(new Job(SubscriptionJobs.IdOf(gap), new HostHandle(new Incoming(SubscriptionGap.Of(Key, gap)))) { IsNotice = true });
 
     public override void Settle(Job job, Outcome outcome)
     {
         if (job.Id.Target is OpenTask task)
             topics.Tell(new SettleTask(task, outcome));
-        else if (NamedJobs.SignalOf(Key, job, outcome) is { } signal)
+        else if (SubscriptionJobs.SignalOf(Key, job, outcome) is { } signal)
             TellLog(signal);
     }
 
@@ -48,18 +48,18 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
 
     protected override void Subscribe()
     {
-        var request = new AddSubscriber(_registration, new HostRef(this))
+        var request = new AddSubscriber(_registration, new HostHandle(this))
         {
             Lookback = Setup.GetLookback(Peer.Extension.Clock.WallClock),
-            IsOrdered = Setup.OrderBy is not null,
+            HasOrderingKeys = Setup.OrderBy is not null,
         };
-        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new NodeMessage(request), Timeout.InfiniteTimeSpan));
+        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new ExternalSignal(request), Timeout.InfiniteTimeSpan));
     }
 
     protected override Task UnsubscribeAsync() =>
-        Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(_registration with { Member = 0 }, new HostRef(this)));
+        Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(_registration with { MemberNumber = 0 }, new HostHandle(this)));
 
-    protected override void OnAbandoned() => topics.Tell(new RemoveStopped(new HostRef(this)));
+    protected override void OnAbandoned() => topics.Tell(new RemoveStoppedSubscriber(new HostHandle(this)));
 
     protected override void OnClosed()
     {

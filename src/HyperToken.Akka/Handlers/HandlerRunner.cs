@@ -16,7 +16,7 @@ internal sealed class HandlerRunner<T>(
         // The handlers outlive the caller, so they must not see its span or its logging scope.
         using (ExecutionContext.SuppressFlow())
         {
-            for (var loops = subscriber.Setup.Rules.MaxRunning; loops > 0; loops--)
+            for (var loops = subscriber.Setup.Rules.MaxConcurrency; loops > 0; loops--)
                 _ = Task.Run(RunAsync);
         }
 
@@ -67,7 +67,7 @@ internal sealed class HandlerRunner<T>(
         message.Confirm();
         if (receipt.Cancellation.IsCancellationRequested)
         {
-            subscriber.Peer.Extension.Limits.WarnOf(
+            subscriber.Peer.Extension.LimitLog.WarnOf(
                 $"late {subscriber.Key}",
                 $"The handler of {subscriber.Key} has returned from message {message.Id} after it was cancelled, " +
                 "which confirms the message. " +

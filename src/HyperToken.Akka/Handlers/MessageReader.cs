@@ -18,7 +18,7 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
     /// <summary>Returns the next message, or null when the subscription has ended. Exceptions of the gap callback propagate.</summary>
     public async ValueTask<Confirmable<T>?> NextAsync()
     {
-        if (AutoConfirms && _last is { Attempt.IsOpen: true })
+        if (AutoConfirms && _last is { Attempt.AwaitsOutcome: true })
             _last.Confirm();
 
         while ((_last = await subscriber.TakeAsync(_last).ConfigureAwait(false)) is { } receipt)

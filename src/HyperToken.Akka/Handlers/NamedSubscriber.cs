@@ -57,13 +57,13 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
                 Add(JobOf(delivered));
                 break;
             case GapFound found:
-                Add(NoticeOf(NamedJobs.IdOf(found.Gap), SubscriptionGap.Of(Key, found.Gap)));
+                Add(NoticeOf(SubscriptionJobs.IdOf(found.Gap), SubscriptionGap.Of(Key, found.Gap)));
                 break;
             case DeliveryWithdrawn withdrawn:
-                Withdraw(new HostRef(withdrawn.Delivery));
+                Withdraw(new HostHandle(withdrawn.DeliveryNumber));
                 break;
             case RetryRequested retry:
-                UpdateWorker(static (worker, id, _) => worker.RetryNow(id), new HostRef(retry.Delivery));
+                UpdateWorker(static (worker, id, _) => worker.RetryNow(id), new HostHandle(retry.DeliveryNumber));
                 break;
             case SubscriptionBegun begun:
                 HadCursor = begun.HadCursor;
@@ -84,20 +84,20 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
 
     public override void Settle(Job job, Outcome outcome)
     {
-        if (NamedJobs.SignalOf(Key, job, outcome) is { } signal)
-            _log.Tell(new NodeMessage(signal), ActorRefs.NoSender);
+        if (SubscriptionJobs.SignalOf(Key, job, outcome) is { } signal)
+            _log.Tell(new ExternalSignal(signal), ActorRefs.NoSender);
     }
 
     protected override void Subscribe()
     {
         if (Peer.Log is { HasFile: false, Cluster: null } && !Key.IsTransient)
         {
-            Peer.Extension.Limits.WarnOf(
+            Peer.Extension.LimitLog.WarnOf(
                 nameof(NamedSubscriber),
                 "Named subscriptions outside a cluster lose their cursor when the process ends, unless hypertoken.log.path names a file.");
         }
 
-        var (clock, self) = (Peer.Extension.Clock, new HostRef(this));
+        var (clock, self) = (Peer.Extension.Clock, new HostHandle(this));
         if (topics is not null)
             _registered = Peer.AskUnlessStoppedAsync(topics.Actor, new AddSubscriber(Registration, self));
 
@@ -110,14 +110,14 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
 
     /// <summary>Stops the subscription, unless it has another subscriber by now.</summary>
     protected override Task UnsubscribeAsync() =>
-        Peer.StopSubscriptionsAsync(new StopSubscriptions(Key) { Subscriber = new HostRef(this) });
+        Peer.StopSubscriptionsAsync(new StopSubscriptions(Key) { Subscriber = new HostHandle(this) });
 
-    protected override void OnAbandoned() => TellLog(new SubscriberStopped(new HostRef(this)));
+    protected override void OnAbandoned() => TellLog(new SubscriberStopped(new HostHandle(this)));
 
     protected override void OnClosed()
     {
         topics?.Feeders.Remove(Feeder);
-        topics?.Tell(new RemoveSubscriber(Registration, new HostRef(this)));
+        topics?.Tell(new RemoveSubscriber(Registration, new HostHandle(this)));
     }
 
     private Job JobOf(MessageDelivered delivered)
@@ -128,12 +128,13 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
                 && topics.Reader.Read(message) is { } read ? Incoming.Of(message, read) with { Stamp = stamp }
             : null;
         if (incoming is not null)
-            return NamedJobs.Of(delivered, new HostRef(incoming), Setup.KeyOf(incoming.Content), Peer.Extension.Clock.Now);
+            return SubscriptionJobs.Of(
+                delivered, new HostHandle(incoming), Setup.OrderingKeyOf(incoming.Content), Peer.Extension.Clock.Now);
 
         var gap = new LogGap(broadcast.Origin, broadcast.Sequence, broadcast.Sequence, IsUnreadable: true) { Message = broadcast };
-        return NoticeOf(new HostRef(delivered.Delivery), SubscriptionGap.Of(Key, gap));
+        return NoticeOf(new HostHandle(delivered.DeliveryNumber), SubscriptionGap.Of(Key, gap));
     }
 
-    private Job NoticeOf(HostRef id, SubscriptionGap gap) =>
-        new(id, new HostRef(new Incoming(gap))) { IsNotice = true, Key = Setup.KeyOf(gap) };
+    private Job NoticeOf(HostHandle id, SubscriptionGap gap) =>
+        new(id, new HostHandle(new Incoming(gap))) { IsNotice = true, OrderingKey = Setup.OrderingKeyOf(gap) };
 }

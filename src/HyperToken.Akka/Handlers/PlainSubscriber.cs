@@ -16,7 +16,7 @@ namespace HyperToken.Handlers;
 internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, Registration to, SubscriberSetup setup)
     : Subscriber(peer, new SubscriptionKey(to.Name, Name: ""), setup)
 {
-    private Overflow? _overflow;
+    private OverflowCounter? _overflow;
 
     /// <summary>Accepts an object. Runs in the topics' actor.</summary>
     public void Deliver(TopicMessage message, (object Content, IActorRef? Sender) read)
@@ -28,37 +28,41 @@ internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, 
             return;
         }
 
-        topics.Slow.OnDropped(to.Name, Setup.Window);
-        if (_overflow?.TryCount() != true)
-            Add(new Incoming(_overflow = new Overflow(to.Name)), isNotice: true);
+        topics.SlowSubscribers.OnDropped(to.Name, Setup.Window);
+        if (_overflow?.TryIncrement() != true)
+            Add(new Incoming(_overflow = new OverflowCounter(to.Name)), isNotice: true);
     }
 
     /// <summary>Drops a parked message, because only a named subscription or a group can store it.</summary>
     public override void Settle(Job job, Outcome outcome)
     {
         if (outcome.Kind == OutcomeKind.Parked)
-            topics.Slow.OnGivenUp(to.Name, outcome.Cause);
+            topics.SlowSubscribers.OnGivenUp(to.Name, outcome.Cause);
     }
 
     protected override void Subscribe() =>
-        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new NodeMessage(topics.Subscription(to, this))));
+        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new ExternalSignal(topics.PrepareSubscribeRequest(to, this))));
 
-    protected override Task UnsubscribeAsync() => Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(to, new HostRef(this)));
+    protected override Task UnsubscribeAsync() => Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(to, new HostHandle(this)));
 
-    protected override void OnAbandoned() => topics.Tell(new RemoveStopped(new HostRef(this)));
+    protected override void OnAbandoned() => topics.Tell(new RemoveStoppedSubscriber(new HostHandle(this)));
 
     private void Add(Incoming incoming, bool isNotice) =>
-        Add(new Job(new HostRef(new object()), new HostRef(incoming)) { Key = Setup.KeyOf(incoming.Content), IsNotice = isNotice });
+        Add(new Job(new HostHandle(new object()), new HostHandle(incoming))
+        {
+            OrderingKey = Setup.OrderingKeyOf(incoming.Content),
+            IsNotice = isNotice,
+        });
 }
 
 /// <summary>Counts the objects that a plain subscriber has dropped in a row, until they are reported to the application.</summary>
-internal sealed class Overflow(string topic)
+internal sealed class OverflowCounter(string topic)
 {
     private long _count = 1;
 
     /// <summary>Counts another dropped object. Returns false if the count has been reported already.</summary>
-    public bool TryCount() => Interlocked.Increment(ref _count) > 0;
+    public bool TryIncrement() => Interlocked.Increment(ref _count) > 0;
 
-    /// <summary>Returns the gap to report, and makes the count negative, so that <c>TryCount</c> fails from now on.</summary>
+    /// <summary>Returns the gap to report, and makes the count negative, so that <c>TryIncrement</c> fails from now on.</summary>
     public SubscriptionGap Close() => new(topic, Name: "", Publisher: null, Interlocked.Exchange(ref _count, long.MinValue));
 }

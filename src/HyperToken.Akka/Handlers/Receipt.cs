@@ -15,7 +15,7 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 
     /// <summary>The gap that is being delivered, or null for a message.</summary>
     public SubscriptionGap? Gap =>
-        attempt.Job.IsNotice ? Incoming.Content as SubscriptionGap ?? ((Overflow)Incoming.Content).Close() : null;
+        attempt.Job.IsNotice ? Incoming.Content as SubscriptionGap ?? ((OverflowCounter)Incoming.Content).Close() : null;
 
     /// <summary>Cancelled when the attempt times out, or when the subscription has given the message to another subscriber.</summary>
     public CancellationToken Cancellation => Source.Token;
@@ -27,8 +27,8 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 
     public void Confirm() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.Confirm(attempt, now), attempt);
 
-    /// <inheritdoc cref="Worker.MoveOn"/>
-    public void MoveOn() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.MoveOn(attempt, now), attempt);
+    /// <inheritdoc cref="Worker.OnSubscriberMovedOn"/>
+    public void MoveOn() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.OnSubscriberMovedOn(attempt, now), attempt);
 
     public void RestartTimeout() => subscriber.UpdateWorker(static (_, attempt, now) => Worker.RestartTimeout(attempt, now), attempt);
 
@@ -46,7 +46,7 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
         // If the token is cancelled already, the handler has ignored an earlier call.
         if (Source.IsCancellationRequested && attempt.IsRunning)
         {
-            subscriber.Peer.Extension.Limits.WarnOf(
+            subscriber.Peer.Extension.LimitLog.WarnOf(
                 $"hangs {subscriber.Key}",
                 $"The handler of {subscriber.Key} is still handling message {Incoming.Stamp}, although that attempt was cancelled. " +
                 "It keeps its concurrency slot, and later messages with the same key wait.");

@@ -44,7 +44,7 @@ internal abstract class Subscriber : IWorkerOutput
     public bool IsStopping => _worker.IsStopping;
 
     /// <summary>Why the subscription could not begin, or null.</summary>
-    public Exception? Refusal { get; private set; }
+    public Exception? StartFailure { get; private set; }
 
     protected int Count => _worker.Count;
 
@@ -99,7 +99,7 @@ internal abstract class Subscriber : IWorkerOutput
         OnClosed();
     }
 
-    public void Withdraw(HostRef id) => UpdateWorker(static (worker, id, _) => worker.Withdraw(id), id);
+    public void Withdraw(HostHandle id) => UpdateWorker(static (worker, id, _) => worker.Withdraw(id), id);
 
     public void UpdateWorker<TState>(WorkerUpdate<TState> change, TState state)
     {
@@ -149,7 +149,7 @@ internal abstract class Subscriber : IWorkerOutput
 
     /// <summary>Cancels an attempt on the thread pool, because the application's callbacks must not run under the lock.</summary>
     void IWorkerOutput.Cancel(Attempt attempt) =>
-        ThreadPool.UnsafeQueueUserWorkItem(static receipt => receipt.Cancel(), (Receipt)attempt.Delivered.Target!, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(static receipt => receipt.Cancel(), (Receipt)attempt.HostObject.Target!, preferLocal: false);
 
     protected abstract void Subscribe();
 
@@ -163,13 +163,13 @@ internal abstract class Subscriber : IWorkerOutput
 
     protected void Add(Job job) => UpdateWorker(static (worker, job, now) => worker.Add(job, now), job);
 
-    protected void TellLog(NodeSignal request) => Peer.Actor.Tell(new NodeMessage(new LogRequest(request)), ActorRefs.NoSender);
+    protected void TellLog(NodeSignal request) => Peer.Actor.Tell(new ExternalSignal(new LogRequest(request)), ActorRefs.NoSender);
 
     protected void OnBegun() => _begun.TrySetResult(null);
 
     protected void OnRefused(Exception cause)
     {
-        Refusal = cause;
+        StartFailure = cause;
         _begun.TrySetResult(cause);
         Close();
     }
@@ -197,11 +197,11 @@ internal abstract class Subscriber : IWorkerOutput
     {
         var now = Peer.Extension.Clock.Now;
         if (previous is not null)
-            _worker.MoveOn(previous.Attempt, now);
+            _worker.OnSubscriberMovedOn(previous.Attempt, now);
 
         var attempt = _worker.Take(now);
         var receipt = attempt is null ? null : new Receipt(this, attempt);
-        attempt?.Delivered = new HostRef(receipt);
+        attempt?.HostObject = new HostHandle(receipt);
         AfterUpdate();
         return receipt;
     }
@@ -243,12 +243,12 @@ internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
     public Func<object, object?>? OrderBy { get; init; }
 
     /// <summary>Whether no message may overtake another, not even one that has failed.</summary>
-    public bool IsStrict { get; init; }
+    public bool IsStrictlyOrdered { get; init; }
 
     public static SubscriberSetup OfActor(LogSettings settings) => new(HandlerRules.OfActor(settings), settings.SubscriberWindow);
 
     /// <summary>Returns the ordering key of an object or a gap. Items with equal keys are handled in order.</summary>
-    public object? KeyOf(object content) => IsStrict ? StrictOrderKey : OrderBy?.Invoke(content);
+    public object? OrderingKeyOf(object content) => IsStrictlyOrdered ? StrictOrderKey : OrderBy?.Invoke(content);
 
     public TimeSpan GetLookback(TimeProvider calendar) => calendar.GetUtcNow() - Start.Time ?? TimeSpan.Zero;
 }

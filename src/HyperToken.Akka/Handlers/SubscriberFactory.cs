@@ -26,7 +26,8 @@ internal sealed class SubscriberFactory<T>
         if (options is { Name: not null, Group: not null })
             throw new ArgumentException("A subscription has a name or a group, and not both.", nameof(options));
         if (!TopicPattern.IsValid(topic) && topic.Split('.').Any(word => word is "*" or ">"))
-            throw new ArgumentException($"'{topic}' is not a valid pattern. A pattern has {TopicPattern.Form}.", nameof(topic));
+            throw new ArgumentException(
+                $"'{topic}' is not a valid pattern. A pattern has {TopicPattern.SyntaxDescription}.", nameof(topic));
         if (!IsPlain)
             NamedSubscriber.CheckName(LoggedName, nameof(topic));
         if ((options.Name ?? options.Group) is { } name)
@@ -43,13 +44,13 @@ internal sealed class SubscriberFactory<T>
 
     private bool IsPlain => !_options.IsDurable && _options.Start.Time is null;
 
-    private string LoggedName => LoggedTopic.HasWildcard(_topic) ? LoggedTopic.OfPattern(_topic) : _topic;
+    private string LoggedName => TopicOrPattern.HasWildcard(_topic) ? TopicOrPattern.OfPattern(_topic) : _topic;
 
     /// <param name="runsConcurrently">Whether handlers run concurrently. A loop always takes one message at a time.</param>
     public Subscriber Create(bool runsConcurrently)
     {
         var (peer, handle, setup) = (_topics.Peer, _topics.Handle, SetupOf(runsConcurrently));
-        var plain = new Registration(LoggedTopic.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
+        var plain = new Registration(TopicOrPattern.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
         return _options switch
         {
             { Group: { } group } =>
@@ -75,7 +76,7 @@ internal sealed class SubscriberFactory<T>
         var timeout = _options.Timeout ?? (_options.IsDurable ? settings.ConfirmTimeout : Timeout.InfiniteTimeSpan);
         var rules = new HandlerRules
         {
-            MaxRunning = runsConcurrently ? _options.Concurrency : 1,
+            MaxConcurrency = runsConcurrently ? _options.Concurrency : 1,
             MaxUnconfirmed = _options.Concurrency,
             NeedsOrder = _options.OrderBy is not null,
             MaxAttempts = _options.MaxAttempts ?? (_options.IsDurable ? int.MaxValue : UnnamedAttempts),
@@ -90,7 +91,7 @@ internal sealed class SubscriberFactory<T>
         {
             Start = _options.Start,
             OrderBy = _options.OrderBy is null ? null : KeyOf,
-            IsStrict = _options is { Concurrency: 1, OrderBy: null, Group: null },
+            IsStrictlyOrdered = _options is { Concurrency: 1, OrderBy: null, Group: null },
         };
     }
 
@@ -106,7 +107,7 @@ internal sealed class SubscriberFactory<T>
         }
         catch (Exception failure)
         {
-            _topics.Peer.Extension.Limits.WarnOf(
+            _topics.Peer.Extension.LimitLog.WarnOf(
                 $"key {_topic}", $"OrderBy has failed on a message of '{_topic}', which therefore waits for all earlier ones: {failure}");
             return QueuedJob.UnknownKey;
         }

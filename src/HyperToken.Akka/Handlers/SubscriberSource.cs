@@ -48,7 +48,7 @@ internal sealed class SubscriberSource<T>(Func<NamedSubscriber> create, Action<S
         {
             if (message is not null)
                 Push(_out, message);
-            else if (_subscriber.Refusal is { } refusal)
+            else if (_subscriber.StartFailure is { } refusal)
                 FailStage(refusal);
             else
                 CompleteStage();

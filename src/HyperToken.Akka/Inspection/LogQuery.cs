@@ -87,7 +87,7 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
         Parked = report.Parked,
         IsStalled = report.IsStalled,
         IsStuck = report.IsStuck,
-        OldestFailed = report.OldestFailure is { } failure ? ObjectStamp.Format(failure.Id) : null,
+        OldestFailed = report.OldestFailure is { } failure ? ObjectStamp.FormatId(failure.Id) : null,
         Attempts = report.OldestFailure?.Attempts,
         Cause = report.OldestFailure?.Cause,
     };

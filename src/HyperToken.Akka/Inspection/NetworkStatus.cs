@@ -93,13 +93,13 @@ public sealed class NetworkStatus
     /// <summary>
     /// Remembers a peer that has requested this peer's status, for <see cref="SayGoodbyeAsync"/>. Only the actor calls it.
     /// </summary>
-    internal void OnAsked(PeerId requester) =>
+    internal void OnStatusRequested(PeerId requester) =>
         _requesters = [requester, .. _requesters.Where(other => other != requester).Take(MaxRequesters - 1)];
 
     /// <summary>Notifies recent requesters of this peer's graceful shutdown. Otherwise only its neighbours would know.</summary>
     internal async Task SayGoodbyeAsync() =>
         await Task.WhenAll(
-            _requesters.Select(Task (requester) => _peer.SendAsync(requester, StatusQuestion.MessageType, NodeStatus.Goodbye)))
+            _requesters.Select(Task (requester) => _peer.SendAsync(requester, StatusQuestion.MessageType, NodeStatus.GoodbyePayload)))
             .WaitAsync(GoodbyeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <inheritdoc cref="MissingPeers.Vanished"/>
@@ -118,7 +118,7 @@ public sealed class NetworkStatus
         // It is not disposed, because late answers still release it.
         var arrived = new SemaphoreSlim(0);
         var began = Stopwatch.GetTimestamp();
-        _actor.Tell(new StatusActor.Listen(question.Number, Add));
+        _actor.Tell(new StatusActor.AddResponseHandler(question.Number, Add));
         try
         {
             var reach =
@@ -136,7 +136,7 @@ public sealed class NetworkStatus
             var (missing, left) = isSample
                 ? ([], [])
                 : FindMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
-            var whyAlone = reach.Reached == 0 ? _peer.WhyAlone ?? _peer.NotReadyReason : null;
+            var whyAlone = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
             var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
             return new NetworkView(
                 _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && whyAlone is null, isSample,
@@ -150,7 +150,7 @@ public sealed class NetworkStatus
         }
         finally
         {
-            _actor.Tell(new StatusActor.Forget(question.Number));
+            _actor.Tell(new StatusActor.RemoveResponseHandler(question.Number));
         }
 
         void Add(StatusActor.Answer answer)
@@ -211,11 +211,11 @@ public sealed class NetworkStatus
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
         var listeners = _peer.Memory.Topics is { Actor: var actor }
-            ? await _peer.AskAsync<ListenerInfo[]>(actor, new NodeMessage(new ListListeners(Topic: null, IsOfThisNode: true)))
+            ? await _peer.AskAsync<ListenerInfo[]>(actor, new ExternalSignal(new ListListeners(Topic: null, IsLocalOnly: true)))
                 .ConfigureAwait(false)
             : [];
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
-            .AggregateBy(each => LoggedTopic.ToDisplayName(each.Registration.Name), 0, (sum, each) => sum + each.Count)
+            .AggregateBy(each => TopicOrPattern.ToDisplayName(each.Registration.Name), 0, (sum, each) => sum + each.Count)
             .OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;
         return new NodeStatus(Name, Version, report.Role is { } role ? ViewFormat.Of(role.Snapshot.Role) : ViewFormat.Of(report.Self.Mode))
@@ -234,15 +234,15 @@ public sealed class NetworkStatus
             BytesOut = report.Traffic.BytesOut,
             MemoryMiB = (int)(Environment.WorkingSet >> 20),
             Linked = [.. report.Links.Take(NodeStatus.MaxLinked).Select(link => link.Id.Prefix)],
-            Encryption = [.. report.LinkReports.Select(link => link.Carrier?.Encryption).OfType<string>().CountBy(kind => kind)],
+            LinksByEncryption = [.. report.LinkReports.Select(link => link.Carrier?.Encryption).OfType<string>().CountBy(kind => kind)],
             Subscriptions = [.. report.Log.Subscriptions.OrderByDescending(each => each.IsStuck || each.OldestFailure is not null)],
             SubscriptionCount = report.Log.Subscriptions.Count,
             Unattended = report.Log.Unattended,
             UnattendedCount = report.Log.Unattended.Count,
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
-            Troubles = [.. new HostState(_peer, report).Problems()],
-            Secrets = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
+            Troubles = [.. new HostHealth(_peer, report).Problems()],
+            SecretFingerprints = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
         };
     }
 }

@@ -129,10 +129,10 @@ public sealed record NodeView(
         SubscriptionCount = status.SubscriptionCount,
         Unattended = [.. status.Unattended.Select(UnattendedView.Of)],
         UnattendedCount = status.UnattendedCount,
-        Encryption = status.Encryption.ToDictionary(),
+        Encryption = status.LinksByEncryption.ToDictionary(),
         Topics = status.Topics.ToDictionary(),
         TopicCount = status.TopicCount,
         Troubles = status.Troubles,
-        Secrets = status.Secrets,
+        Secrets = status.SecretFingerprints,
     };
 }

@@ -35,7 +35,7 @@ internal sealed class StatusActor : UntypedActor
                 if (_responsesInFlight < StatusQuestion.MaxAtOnce)
                     Begin(question, body.Origin, received.Hops);
                 else
-                    _peer.Extension.Limits.WarnOf(
+                    _peer.Extension.LimitLog.WarnOf(
                         nameof(StatusActor), $"Peer {_peer.Id.ShortId} is asked for its status too often, and answers only some.");
 
                 break;
@@ -53,10 +53,10 @@ internal sealed class StatusActor : UntypedActor
             case Answered:
                 _responsesInFlight--;
                 break;
-            case Listen listen:
+            case AddResponseHandler listen:
                 _pendingRequests[listen.Question] = listen.OnAnswer;
                 break;
-            case Forget forget:
+            case RemoveResponseHandler forget:
                 _pendingRequests.Remove(forget.Question);
                 break;
             case Terminated:
@@ -74,7 +74,7 @@ internal sealed class StatusActor : UntypedActor
     private void Begin(StatusQuestion question, PeerId from, int hops)
     {
         _responsesInFlight++;
-        _peer.Status?.OnAsked(from);
+        _peer.Status?.OnStatusRequested(from);
         AnswerAsync(question, from, hops).PipeTo(Self, success: static () => Answered.Instance, failure: cause =>
         {
             _log.Debug("Peer {0} could not send {1} its status: {2}", _peer.Id.ShortId, from.ShortId, cause.Message);
@@ -90,10 +90,10 @@ internal sealed class StatusActor : UntypedActor
     }
 
     /// <summary>Registers a callback for the responses to a request.</summary>
-    internal sealed record Listen(ulong Question, Action<Answer> OnAnswer) : IInternalMessage;
+    internal sealed record AddResponseHandler(ulong Question, Action<Answer> OnAnswer) : IInternalMessage;
 
     /// <summary>Removes the callback for a request.</summary>
-    internal sealed record Forget(ulong Question) : IInternalMessage;
+    internal sealed record RemoveResponseHandler(ulong Question) : IInternalMessage;
 
     internal sealed record Answer(PeerId From, NodeStatus Status);
 

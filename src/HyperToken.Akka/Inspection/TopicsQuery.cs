@@ -18,7 +18,7 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop)
     {
-        if (!TopicsHandle.IsPrivate(peer.Contact, peer.Settings))
+        if (!TopicsHandle.IsPrivateNetwork(peer.Contact, peer.Settings))
             throw new InspectionException(
                 "This network has no topics: they need a cluster, hypertoken.network-secret or hypertoken.allowed-peers.");
         if ((await peer.InspectAsync().ConfigureAwait(false)).EstimatedPeers > SessionTable.MaxNodes)
@@ -51,7 +51,7 @@ internal sealed record ListenerView(string Topic, string Kind, string? Name, str
     {
         var (kind, topic, label, _) = listener.Registration;
         return new ListenerView(
-            LoggedTopic.ToDisplayName(topic), kind is RegistrationKind.Member or RegistrationKind.Queue
+            TopicOrPattern.ToDisplayName(topic), kind is RegistrationKind.Member or RegistrationKind.Queue
                 ? "group"
                 : ViewFormat.Of(kind), label.Length > 0 ? label : null, listener.Node, listener.Count);
     }

@@ -33,7 +33,7 @@ internal sealed class Admission(HyperTokenSettings settings)
     /// <summary>Records a successful handshake. Returns false if the rules have changed during the handshake and now reject it.</summary>
     public bool TryAdmit(IByteChannel channel, LinkHandshake handshake)
     {
-        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecret);
+        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint);
         _admitted.AddOrUpdate(channel, credentials);
         return Accepts(credentials);
     }

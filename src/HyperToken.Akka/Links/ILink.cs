@@ -33,7 +33,7 @@ internal interface ILink : IPeerConnection
     bool SupportsSessions => Abilities.HasFlag(LinkAbilities.Sessions);
 
     /// <summary>Whether this side has dialled.</summary>
-    bool IsDialled { get; }
+    bool IsOutbound { get; }
 
     /// <summary>When the link last carried a frame, in either direction.</summary>
     Instant LastUsed { get; }
@@ -59,7 +59,7 @@ internal interface ILink : IPeerConnection
     void OnConsumed(in EncodedFrame frame, Instant now);
 
     /// <summary>Updates the other side's contact record.</summary>
-    void RemoteChanged(Contact contact);
+    void OnRemoteContactChanged(Contact contact);
 
     /// <summary>Returns the link's traffic and queue length.</summary>
     LinkReport Report();

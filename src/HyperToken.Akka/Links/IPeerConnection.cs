@@ -7,7 +7,7 @@ internal interface IPeerConnection
     void Close(LinkCloseReason reason);
 
     /// <summary>Sends this peer's changed contact record to the other side, unless that side reads it directly.</summary>
-    void SelfChanged()
+    void OnOwnContactChanged()
     {
     }
 }

@@ -14,7 +14,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
 {
     private const string TimeoutTimer = "late";
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly LimitLog _limits = HyperTokenExtension.For(Context.System).Limits;
+    private readonly LimitLog _limits = HyperTokenExtension.For(Context.System).LimitLog;
     private readonly StreamLink _link;
     private readonly LinkSettings _settings;
     private readonly IActorRef _peer;
@@ -45,7 +45,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
         if (_link.NeedsKeepAlive)
             Timers.StartPeriodicTimer(nameof(KeepAliveTick), KeepAliveTick.Instance, _settings.KeepAlive / KeepAlive.ChecksPerInterval);
 
-        _link.Written.PipeTo(Self, success: () => WriteEnded.Instance);
+        _link.WriteCompleted.PipeTo(Self, success: () => WriteEnded.Instance);
         _link.StartAsync(Self).PipeTo(Self, success: end => new ReadEnded(end), failure: _ => new ReadEnded(StreamEnd.Gone));
         if (!_link.IsOpen)
             StartCloseTimer();
@@ -64,7 +64,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
             case Closed closed:
                 StartCloseTimer();
                 if (closed.Reason == LinkCloseReason.Overflow)
-                    _limits.Warn("hypertoken.link.control-frames or link.control", "links to peers that do not keep up are closed");
+                    _limits.WarnOfLimit("hypertoken.link.control-frames or link.control", "links to peers that do not keep up are closed");
                 break;
             case TimedOut { IsForHello: true } when _link.HasReceivedHello:
                 break;

@@ -25,7 +25,7 @@ internal sealed class LinkBook : ILinkedContacts
         _links.TryGetValue(to, out var link) && link.IsOpen && link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, now);
 
     /// <summary>Like <see cref="TrySend"/>, but reuses the encoding of a broadcast. Only the peer's own actor may call it.</summary>
-    public bool Send(in PeerId to, Frame frame, Instant now) =>
+    public bool TrySendReusingEncoding(in PeerId to, Frame frame, Instant now) =>
         _links.TryGetValue(to, out var link) && link.TrySend(Encode(frame), now);
 
     /// <summary>Adds a link, replacing any earlier link to the same peer.</summary>
@@ -72,7 +72,7 @@ internal sealed class LinkBook : ILinkedContacts
     public IReadOnlyList<LinkReport> Report() => [.. _links.Values.Select(link => link.Report())];
 
     /// <summary>Returns the traffic of all links since the peer started or last crashed, including closed links.</summary>
-    public LinkTraffic Total()
+    public LinkTraffic TotalTraffic()
     {
         CountEnded();
         return _links.Values.Concat(_closing).Aggregate(_closed, (sum, link) => sum + link.Report().Traffic);

@@ -40,7 +40,7 @@ internal sealed class PeerLinks(
     /// <summary>Sends a frame, over a new link if there is none.</summary>
     public void Send(Contact to, Frame frame, Instant now)
     {
-        if (!book.Send(to.Id, frame, now))
+        if (!book.TrySendReusingEncoding(to.Id, frame, now))
             Open(to, frame, now);
     }
 
@@ -144,19 +144,19 @@ internal sealed class PeerLinks(
     private void KeepOneOf(ILink current, ILink next)
     {
         var verdict = current.IsOpen
-            ? SecondLink.Decide(self.Contact.Id, (current.Remote, current.IsDialled), (next.Remote, next.IsDialled))
-            : SecondLink.Verdict.Replaces;
+            ? DuplicateLink.Decide(self.Contact.Id, (current.Remote, current.IsOutbound), (next.Remote, next.IsOutbound))
+            : DuplicateLink.Verdict.Replaces;
         switch (verdict)
         {
-            case SecondLink.Verdict.Replaces:
+            case DuplicateLink.Verdict.Replaces:
                 book.Set(next);
                 LogOpening(next);
                 current.Close(LinkCloseReason.Surplus);
                 break;
-            case SecondLink.Verdict.Redundant:
+            case DuplicateLink.Verdict.Redundant:
                 next.Close(LinkCloseReason.Surplus);
                 break;
-            case SecondLink.Verdict.DuplicateIdentity:
+            case DuplicateLink.Verdict.DuplicateIdentity:
                 limits.WarnOfDuplicateKey(
                     $"{current.Remote} and {next.Remote} run with the same key. The second is refused; "
                     + "give each peer a key file of its own.");
@@ -166,7 +166,7 @@ internal sealed class PeerLinks(
 
         // Check the old link now. Otherwise a peer that restarted after a crash would be rejected until the keep-alive times out.
         var isOtherProcess = next.Remote.Address != current.Remote.Address || next.Remote.Sequence > current.Remote.Sequence;
-        if (verdict != SecondLink.Verdict.Replaces && isOtherProcess)
+        if (verdict != DuplicateLink.Verdict.Replaces && isOtherProcess)
             (current as StreamLink)?.CheckLiveness();
     }
 

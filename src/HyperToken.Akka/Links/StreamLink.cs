@@ -55,7 +55,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _self = self;
         _maxFrameBytes = maxFrameBytes;
         _remote = dialled;
-        IsDialled = dialled is not null;
+        IsOutbound = dialled is not null;
         _announcedContact = self.Contact;
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
         _keepAlive = channel.BytesReceived is null ? null : new KeepAlive();
@@ -63,10 +63,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _queue.Add(FrameCodec.Encode(new HelloFrame(_announcedContact) { Abilities = abilities }));
     }
 
-    public bool IsDialled { get; }
+    public bool IsOutbound { get; }
 
     /// <summary>Whether the other side is a peer of the same actor system.</summary>
-    public bool IsWithinSystem => _channel is PipeChannel;
+    public bool IsInProcess => _channel is PipeChannel;
 
     public bool IsRemoteKnown => Volatile.Read(ref _remote) is not null;
 
@@ -86,7 +86,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public bool IsOpen => Volatile.Read(ref _closed) == 0;
 
     /// <summary>Whether this side closed the link gracefully because it did not need it.</summary>
-    public bool IsClosedByChoice => Volatile.Read(ref _closed) == ByChoice;
+    public bool IsClosedAsUnneeded => Volatile.Read(ref _closed) == ByChoice;
 
     public bool IsEnded => _isEnded;
 
@@ -104,7 +104,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public Instant LastUsed => new(Volatile.Read(ref _lastUsed));
 
     /// <summary>Completes when the last byte has been written.</summary>
-    public Task Written => _writer.Ended;
+    public Task WriteCompleted => _writer.Ended;
 
     /// <summary>Completes when reading and writing have both ended.</summary>
     public Task Stopped { get; private set; } = Task.CompletedTask;
@@ -131,7 +131,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
         // Only payload frames come here, and they never cause an overflow: the queue evicts older ones.
         var result = _queue.Add(frame);
-        if (result == LinkQueue.AddResult.Wake || _ackDelay!.TryTakeOver())
+        if (result == LinkQueue.AddResult.Wake || _ackDelay!.TryEndDelay())
             _ = WriteAsync();
 
         return result != LinkQueue.AddResult.Closed;
@@ -151,14 +151,14 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public void CheckLiveness() => _actor.Tell(LinkActor.CheckLiveness.Instance, ActorRefs.NoSender);
 
     /// <summary>Sends this peer's contact record again if it has changed since it was last sent.</summary>
-    public void SelfChanged()
+    public void OnOwnContactChanged()
     {
         var contact = _self.Contact;
         if (!ReferenceEquals(Interlocked.Exchange(ref _announcedContact, contact), contact))
             TrySend(FrameCodec.Encode(new HelloFrame(contact)), LastUsed);
     }
 
-    public void RemoteChanged(Contact contact)
+    public void OnRemoteContactChanged(Contact contact)
     {
         if (contact.Sequence >= Remote.Sequence)
             Volatile.Write(ref _remote, contact);
@@ -248,7 +248,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         Close(LinkCloseReason.Gone);
         _isEnded = true;
         _ackDelay?.Dispose();
-        _channel.Finish();
+        _channel.ReleaseConnection();
         _self.Detach(this);
     }
 
@@ -314,7 +314,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
                 return;
             }
         }
-        while (_queue.StaysAwake());
+        while (_queue.ShouldKeepWriting());
     }
 
     private void SignalCapacity() => Interlocked.Exchange(ref _onCapacity, null)?.Invoke();
@@ -346,7 +346,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return StreamEnd.Faulty(error);
         if (frame is not HelloFrame hello
             || hello.Contact.Id == _self.Contact.Id
-            || (IsDialled && hello.Contact.Id != Remote.Id)
+            || (IsOutbound && hello.Contact.Id != Remote.Id)
             || (_proven is { } proven && hello.Contact.Id != proven))
             return StreamEnd.Faulty(FrameError.Malformed);
         if (_proven is not null && !hello.Contact.Verify())

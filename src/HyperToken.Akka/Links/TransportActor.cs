@@ -48,7 +48,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         _self = self;
         _book = book;
         var dials = new Dials(_settings.Link.MaxDials, _settings.Link.MaxWaitingDials, new RandomSource(blueprint.RandomSeed).Fork());
-        _connector = new Connector(blueprint.Diallers, dials, Self, HyperTokenExtension.For(Context.System).Limits);
+        _connector = new Connector(blueprint.Diallers, dials, Self, HyperTokenExtension.For(Context.System).LimitLog);
         _dialled = new DialledLinks(dials, id => OpenLinkTo(id) is not null);
     }
 
@@ -119,7 +119,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                 break;
             case Connector.DialFailed failed:
                 _log.Debug("{Peer} could not be dialled: {Cause}", failed.Contact, failed.Cause);
-                Fail(failed.Contact, _connector.End(failed.Contact, isReached: false, _clock.Now) ?? []);
+                Fail(failed.Contact, _connector.CompleteDial(failed.Contact, isReached: false, _clock.Now) ?? []);
                 break;
             case LinkEnded ended:
                 OnLinkEnded(ended.Link);
@@ -201,7 +201,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         var (contact, channel, replyTo) = dialled;
 
         // A dial for Introduce has a replyTo and no queued frames. The null frame only opens the link.
-        var frames = replyTo is null ? _connector.End(contact, isReached: true, _clock.Now) : [null];
+        var frames = replyTo is null ? _connector.CompleteDial(contact, isReached: true, _clock.Now) : [null];
         if (frames is null)
         {
             channel.Close(LinkCloseReason.Excess);
@@ -265,8 +265,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         }
 
         // The peer's record may have changed since the link put it into its first frame.
-        link.SelfChanged();
-        if (dialled is not null && !link.IsWithinSystem)
+        link.OnOwnContactChanged();
+        if (dialled is not null && !link.IsInProcess)
             _dialled.Add(link, dialled, _clock.Now);
 
         _streams.Add(link);
@@ -311,7 +311,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     {
         _streams.Remove(link);
         _opening.Remove(link);
-        if (link.IsDialled)
+        if (link.IsOutbound)
             _dialled.ReportIfClosed(link.Remote.Id, _clock.Now);
 
         foreach (var frame in link.SentBeforeHello ?? [])

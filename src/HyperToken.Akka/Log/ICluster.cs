@@ -8,7 +8,7 @@ internal interface ICluster
     /// <summary>This node's address, without the UID that changes at each start.</summary>
     string Self { get; }
 
-    /// <summary>Sends <see cref="Overlay.Wiring.MembersChanged"/> to a peer's actor until that actor stops.</summary>
+    /// <summary>Sends <see cref="Overlay.Wiring.ClusterMembersChanged"/> to a peer's actor until that actor stops.</summary>
     /// <param name="peer">The actor.</param>
     /// <param name="linked">Lists the addresses of the peer's neighbours.</param>
     /// <param name="grace">How long an exited member is still reported while it remains a neighbour.</param>

@@ -32,8 +32,8 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
 
     public bool HasFile => Settings.Path is not null;
 
-    /// <inheritdoc cref="LogContext.Offset"/>
-    public TimeSpan Offset { get; } = extension.Clock.Origin - DateTimeOffset.UnixEpoch;
+    /// <inheritdoc cref="LogContext.ClockOffset"/>
+    public TimeSpan ClockOffset { get; } = extension.Clock.TimeOrigin - DateTimeOffset.UnixEpoch;
 
     public bool IsStarted => _isStarted;
 
@@ -44,7 +44,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public void OpenFile()
     {
-        var store = LogFiles.Open(Settings, (kind, text) => extension.Limits.WarnOf($"log file {kind}", text));
+        var store = LogFiles.Open(Settings, (kind, text) => extension.LimitLog.WarnOf($"log file {kind}", text));
         try
         {
             _opened = NewHost(store);
@@ -67,7 +67,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
     public IActorRef Start(IActorRef peer)
     {
         var host = Interlocked.Exchange(ref _opened, null) ?? NewHost(store: null);
-        host.Outbox.Add(NodePart.Peer, peer);
+        host.Outbox.AddPart(NodePart.Peer, peer);
         var actor = ComponentActor.Start(
             host, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
         _isStarted = true;
@@ -75,12 +75,12 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
     }
 
     private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, _closed, output =>
-        new LogContext(self, Member: cluster?.Self ?? "", Settings, settings.Peer, output)
+        new LogContext(self, ClusterAddress: cluster?.Self ?? "", Settings, settings.Peer, output)
         {
-            Offset = Offset,
-            Now = extension.Clock.Now + Offset,
-            StartedAt = _startedAt + Offset,
-            IsPrivate = TopicsHandle.IsPrivate(self, settings),
+            ClockOffset = ClockOffset,
+            Now = extension.Clock.Now + ClockOffset,
+            StartedAt = _startedAt + ClockOffset,
+            IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
             Signer = keys is null ? null : new MessageSigner(keys),
         });
 }

@@ -38,7 +38,7 @@ internal sealed class LogHost : ComponentHost
     {
         (_askTimeout, _store, _closed) = (askTimeout, store, closed);
         var context = contextOf(this);
-        (_log, _keepsCursors) = (new LogComponent(context, store), store is not null || context.IsMember);
+        (_log, _keepsCursors) = (new LogComponent(context, store), store is not null || context.IsClusterMember);
     }
 
     protected override INodeComponent Component => _log;
@@ -71,8 +71,8 @@ internal sealed class LogHost : ComponentHost
                 // Finds the peers that keep the list of log files. Ask fails only if the peer has crashed or stopped, and the log retries.
                 _ = Peer.Ask<LookupCompleted>(new PeerRequests.FindNode(find.Target), _askTimeout).PipeTo(
                     Actor.Self,
-                    success: found => new NodeMessage(new DirectoryFound(found.Result.Closest)),
-                    failure: _ => new NodeMessage(new DirectoryFound([])));
+                    success: found => new ExternalSignal(new DirectoryFound(found.Result.Closest)),
+                    failure: _ => new ExternalSignal(new DirectoryFound([])));
                 break;
             default:
                 base.Signal(signal);

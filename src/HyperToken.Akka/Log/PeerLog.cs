@@ -21,9 +21,12 @@ internal sealed class PeerLog
     public PeerLog(LogHandle log, PeerBlueprint blueprint, INodeOutput output)
     {
         var (memory, now) = (blueprint.Memory.Messages, blueprint.Clock.Now);
-        var feed = new LogFeed(memory, now, log.Offset);
+        var feed = new LogFeed(memory, now, log.ClockOffset);
         feed.Restore(log.TakeOwnRecent(), now);
-        Gateway = new LogGateway(blueprint.Self.Id, feed, log.HasFile ? memory : null, output) { Memory = blueprint.Settings.Peer.Memory };
+        Gateway = new LogGateway(blueprint.Self.Id, feed, log.HasFile ? memory : null, output)
+        {
+            Memory = blueprint.Settings.Peer.MemoryShare,
+        };
     }
 
     public LogGateway Gateway { get; }
@@ -35,13 +38,14 @@ internal sealed class PeerLog
     /// Whether the caller of a publication waits until the message is on disk. Relays (whose publications have <c>WaitsIndefinitely</c>)
     /// and <c>status</c> do not, because they must work on a full disk.
     /// </summary>
-    public static bool IsAwaitedBy(Publication publication, bool hasFile) =>
-        publication.OnDisk is not null || (hasFile && !publication.WaitsIndefinitely && publication.Type != StatusQuestion.MessageType);
+    public static bool WaitsForCommit(Publication publication, bool hasFile) =>
+        publication.RequiredDiskCopies is not null
+        || (hasFile && !publication.WaitsIndefinitely && publication.Type != StatusQuestion.MessageType);
 
     /// <summary>Defers the reply to a publisher until the message is on disk.</summary>
-    public void AwaitDisk(Publication publication, EnvelopeBody message)
+    public void DeferReplyUntilCommit(Publication publication, EnvelopeBody message)
     {
-        var (stream, wanted) = (StreamId.Of(message.Origin, message.Incarnation), publication.OnDisk);
+        var (stream, wanted) = (StreamId.Of(message.Origin, message.Incarnation), publication.RequiredDiskCopies);
         _addedThisTurn.Add(_waiting[(stream, message.Sequence)] = new PendingPublication(publication, message));
         Gateway.AwaitDisk(new DiskWait(stream, message.Sequence, wanted?.Copies ?? 1, wanted?.Limit));
     }

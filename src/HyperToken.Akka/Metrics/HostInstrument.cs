@@ -4,8 +4,8 @@ namespace HyperToken.Metrics;
 
 /// <summary>Defines a metric of a peer's environment, such as its process or its disks.</summary>
 internal sealed record HostInstrument(
-    InstrumentKind Kind, string Name, string Unit, string Description, Func<HostState, IEnumerable<Reading>> Read)
-    : Instrument<HostState>(Kind, Name, Unit, Description, Read)
+    InstrumentKind Kind, string Name, string Unit, string Description, Func<HostHealth, IEnumerable<Reading>> Read)
+    : Instrument<HostHealth>(Kind, Name, Unit, Description, Read)
 {
     public static readonly IReadOnlyList<HostInstrument> All =
     [
@@ -31,13 +31,15 @@ internal sealed record HostInstrument(
             "hypertoken.claim.file.failures",
             "{failure}",
             "Failed reads and writes of the claim file. Not reported without a claim file.",
-            host => host.ClaimFile is { } file ? [file.Failures] : []),
+            host => host.ClaimFile is { } file ? [file.FailureCount] : []),
         new(
             InstrumentKind.Gauge,
             "hypertoken.certificate.remaining",
             "d",
             "Time until the HTTPS certificate expires. Not reported without a certificate.",
-            host => host.Peer.Certificate?.Invoke() is { } certificate ? [(certificate.NotAfter - DateTimeOffset.UtcNow).TotalDays] : []),
+            host => host.Peer.GetCertificateDates?.Invoke() is { } certificate
+                ? [(certificate.NotAfter - DateTimeOffset.UtcNow).TotalDays]
+                : []),
         new(
             InstrumentKind.Counter,
             "hypertoken.handshake.other_secret",

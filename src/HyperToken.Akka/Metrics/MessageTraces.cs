@@ -22,11 +22,11 @@ internal static class MessageTraces
     public static bool IsEnabled => Source.HasListeners();
 
     /// <summary>Records the span for a published broadcast.</summary>
-    public static void Published(in MessageId id, string type, string peer) =>
+    public static void RecordPublish(in MessageId id, string type, string peer) =>
         Add("publish", ActivityKind.Producer, id, type, peer, hops: 0);
 
     /// <summary>Records the span for a received broadcast. Direct messages get none.</summary>
-    public static void Received(EnvelopeBody body, int hops, string peer)
+    public static void RecordReceive(EnvelopeBody body, int hops, string peer)
     {
         if (body.Target is null)
             Add("receive", ActivityKind.Consumer, body.Id, body.Type, peer, hops);
@@ -65,7 +65,7 @@ internal static class MessageTraces
             _ when failure is not null => failure.GetType().FullName,
             { ParkReason: not null } => "parked",
             { RetryDelay: not null } => "retry",
-            { Receipt.Attempt: { IsOpen: false, Job.IsConfirmed: false } } => "unconfirmed",
+            { Receipt.Attempt: { AwaitsOutcome: false, Job.IsConfirmed: false } } => "unconfirmed",
             _ => null,
         };
         if (error is not null)

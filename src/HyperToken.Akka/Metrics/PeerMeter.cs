@@ -16,16 +16,16 @@ internal static class PeerMeter
     static PeerMeter()
     {
         foreach (var counter in PeerCounterInstrument.All)
-            Create(
+            AddInstrument(
                 new ReportInstrument(
                     InstrumentKind.Counter, counter.Name, counter.Unit, counter.Description, report => [counter.Read(report.Counters)]),
                 Reports);
 
         foreach (var instrument in ReportInstrument.All)
-            Create(instrument, Reports);
+            AddInstrument(instrument, Reports);
 
         foreach (var instrument in HostInstrument.All)
-            Create(instrument, Hosts);
+            AddInstrument(instrument, Hosts);
     }
 
     /// <summary>Measures a peer from now on.</summary>
@@ -39,7 +39,7 @@ internal static class PeerMeter
     /// <param name="reports">
     /// Returns the latest report of everything that is measured, each with its value of <see cref="PeerMetrics.PeerTag"/>.
     /// </param>
-    public static void Create<TReport>(Instrument<TReport> instrument, Func<IEnumerable<(string Peer, TReport Report)>> reports)
+    public static void AddInstrument<TReport>(Instrument<TReport> instrument, Func<IEnumerable<(string Peer, TReport Report)>> reports)
     {
         var (name, unit, description) = (instrument.Name, instrument.Unit, instrument.Description);
         switch (instrument.Kind)
@@ -68,9 +68,9 @@ internal static class PeerMeter
     private static IEnumerable<(string Peer, PeerReport Report)> Reports() => Hosts().Select(each => (each.Peer, each.Host.Report));
 
     /// <summary>Returns one state for each peer, the newest if the peer is registered twice.</summary>
-    private static IEnumerable<(string Peer, HostState Host)> Hosts() =>
-        from peer in _peers.OrderByDescending(peer => peer.RequestedAt).DistinctBy(peer => peer.Peer)
+    private static IEnumerable<(string Peer, HostHealth Host)> Hosts() =>
+        from peer in _peers.OrderByDescending(peer => peer.ReportRequestedAt).DistinctBy(peer => peer.Peer)
         let report = peer.LastReport()
         where report is not null
-        select (peer.Name, new HostState(peer.Peer, report));
+        select (peer.Name, new HostHealth(peer.Peer, report));
 }

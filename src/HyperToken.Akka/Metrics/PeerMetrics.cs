@@ -37,7 +37,7 @@ public sealed class PeerMetrics : IDisposable
     internal string Name { get; }
 
     /// <summary>The <see cref="Stopwatch"/> timestamp of the latest request for a report.</summary>
-    internal long RequestedAt => Volatile.Read(ref _requestedAt);
+    internal long ReportRequestedAt => Volatile.Read(ref _requestedAt);
 
     /// <summary>Starts measuring a peer.</summary>
     public static async Task<PeerMetrics> StartAsync(HyperTokenPeer peer)

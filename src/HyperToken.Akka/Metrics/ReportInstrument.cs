@@ -184,7 +184,7 @@ internal sealed record ReportInstrument(
             report => report.Topics.LongMailboxes.Select(each => new Reading(each.Value, "hypertoken.topic", each.Key))),
         new(InstrumentKind.Counter, "hypertoken.topic.reader.dropped", "{message}",
             "Topic messages dropped by subscribers without a name or a group, because they were too slow or failed.",
-            report => [report.Topics.DroppedByReaders]),
+            report => [report.Topics.DroppedBySlowSubscribers]),
         new(
             InstrumentKind.Counter,
             "hypertoken.group.repeated",
@@ -200,7 +200,7 @@ internal sealed record ReportInstrument(
         [new("hypertoken.subscription", subscription.Name), new("hypertoken.topic", subscription.Topic)];
 
     private static Reading[] OldestFailureOf(SubscriptionReport subscription) => subscription.OldestFailure is { IsParked: false } failure
-        ? [new Reading(failure.Attempts, [.. TagsOf(subscription), new("messaging.message.id", ObjectStamp.Format(failure.Id))])]
+        ? [new Reading(failure.Attempts, [.. TagsOf(subscription), new("messaging.message.id", ObjectStamp.FormatId(failure.Id))])]
         : [];
 
     private static Reading[] Directions(long received, long sent) =>

@@ -11,13 +11,13 @@ public sealed record BroadcastProgress(int Bytes, int Length);
 /// <summary>
 /// Reports a broadcast's progress to the application, outside the peer's actor. A slow application skips reports, but never the last.
 /// </summary>
-internal sealed class ProgressReports(IProgress<BroadcastProgress> progress, ILoggingAdapter log)
+internal sealed class ProgressReporter(IProgress<BroadcastProgress> progress, ILoggingAdapter log)
 {
     private readonly Channel<BroadcastProgress> _latest = Channel.CreateBounded<BroadcastProgress>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
 
     /// <summary>Replaces the pending report. Any thread may call it.</summary>
-    public void Add(BroadcastProgress latest)
+    public void Update(BroadcastProgress latest)
     {
         _latest.Writer.TryWrite(latest);
         if (latest.Bytes == latest.Length)

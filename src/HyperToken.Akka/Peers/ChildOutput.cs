@@ -9,7 +9,7 @@ namespace HyperToken.Peers;
 
 /// <summary>
 /// The output of a component that runs in a child of the peer's actor. Frames and signals go through the peer's actor, unless
-/// <see cref="Links"/> or <see cref="Table"/> offers a direct route.
+/// <see cref="Links"/> or <see cref="TableActor"/> offers a direct route.
 /// </summary>
 /// <param name="parent">The peer's actor.</param>
 /// <param name="self">The child.</param>
@@ -23,7 +23,7 @@ internal sealed class ChildOutput(IActorRef parent, IActorRef self, PeerMemory m
     public LinkBook? Links { get; init; }
 
     /// <summary>The actor of the routing table, for a child that learns about contacts.</summary>
-    public IActorRef? Table { get; init; }
+    public IActorRef? TableActor { get; init; }
 
     public required PeerClock Clock { get; init; }
 
@@ -49,8 +49,8 @@ internal sealed class ChildOutput(IActorRef parent, IActorRef self, PeerMemory m
                 break;
         }
 
-        var isForTable = Table is not null && PeerWiring.AddresseesOf(signal) == PeerPart.Table;
-        (isForTable ? Table! : parent).Tell(new SignalMessage(signal), self);
+        var isForTable = TableActor is not null && PeerWiring.AddresseesOf(signal) == PeerPart.Table;
+        (isForTable ? TableActor! : parent).Tell(new SignalMessage(signal), self);
     }
 
     public void Deliver(EnvelopeBody body, int hops) =>

@@ -20,7 +20,7 @@ internal sealed class DeadlineTimer
         _clock = clock;
     }
 
-    public void Fired() => _armed = Instant.Never;
+    public void OnFired() => _armed = Instant.Never;
 
     public void Arm(Instant deadline)
     {

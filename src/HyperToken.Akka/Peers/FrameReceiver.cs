@@ -14,7 +14,7 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
     private readonly Dictionary<FrameError, long> _errors = [];
 
     /// <summary>The number of rejected frames for each kind of error.</summary>
-    public IReadOnlyDictionary<FrameError, long> Errors => _errors;
+    public IReadOnlyDictionary<FrameError, long> ErrorCounts => _errors;
 
     public void Receive(ILink link, in EncodedFrame bytes, Instant now)
     {
@@ -26,7 +26,7 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
         if (ContactIn(frame) is { } contact)
         {
             if (link.Remote.Follow(contact) is { } remote)
-                link.RemoteChanged(remote);
+                link.OnRemoteContactChanged(remote);
             else
                 error = contact.Id == link.Remote.Id ? FrameError.Forged : FrameError.Malformed;
         }

@@ -25,7 +25,7 @@ public interface IPeerObserver
 }
 
 /// <summary>Reports frames to an observer, message by message.</summary>
-internal static class ObserverReports
+internal static class PeerObserverExtensions
 {
     public static void ReportSent(this IPeerObserver observer, BroadcastFrame frame)
     {

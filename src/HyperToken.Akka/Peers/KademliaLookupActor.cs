@@ -16,7 +16,7 @@ internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
     {
         _blueprint = blueprint;
         _lookup = new LookupComponent(blueprint.Self.Id, request, blueprint.Settings.Peer.Kademlia);
-        _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock, Links = links, Table = table };
+        _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock, Links = links, TableActor = table };
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -38,7 +38,7 @@ internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
                 _lookup.Handle(signal, _blueprint.Clock.Now, _output);
                 break;
             case Tick:
-                _timer.Fired();
+                _timer.OnFired();
                 _lookup.Advance(_blueprint.Clock.Now, _output);
                 break;
             default:

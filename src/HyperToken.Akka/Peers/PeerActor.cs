@@ -37,7 +37,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private readonly PeerComponent _peer;
     private readonly RejoinContacts _rejoin;
     private readonly LinkBook _book = new();
-    private readonly PeerApplication _application;
+    private readonly PeerRequestHandler _requestHandler;
     private readonly Publisher _publisher;
     private readonly Departure _departure;
     private DeadlineTimer _timer = null!;
@@ -59,26 +59,26 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             blueprint.Settings.Peer with { Strategy = Strategy },
             memory.NextIncarnation(),
             new RandomSource(blueprint.RandomSeed),
-            memory.Seen,
+            memory.SeenUnicasts,
             memory: memory.Messages,
             keys: blueprint.Keys)
         {
-            TimeOrigin = blueprint.Clock.Origin,
+            TimeOrigin = blueprint.Clock.TimeOrigin,
         };
         _peer.Neighbours.ReadLinksFrom(_book);
         memory.Self = _peer.Self;
-        _peer.RestoreClaims(memory.Claims, blueprint.Clock.Now);
-        memory.Claims = [];
+        _peer.RestoreClaims(memory.InitialClaims, blueprint.Clock.Now);
+        memory.InitialClaims = [];
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
         _departure = new Departure(_publisher, memory.Parts);
-        _application = new PeerApplication(_peer, _publisher, memory, Report);
+        _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, Report);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private NodeParts Parts => _blueprint.Memory.Parts;
 
-    private RoutingStrategy Strategy => _blueprint.Memory.IsAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
+    private RoutingStrategy Strategy => _blueprint.Memory.IsStrategyAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
 
     public static Props Props(PeerBlueprint blueprint) => PeerChildren.PropsOf<PeerActor>(blueprint);
 
@@ -87,7 +87,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (frame is BroadcastFrame payload)
         {
             _blueprint.Observer?.ReportSent(payload);
-            _publisher.NoteFailover(to, payload);
+            _publisher.WatchFailoverLink(to, payload);
         }
 
         _links.Send(to, frame, _now);
@@ -97,10 +97,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _blueprint.Observer?.Delivered(body, hops);
         if (MessageTraces.IsEnabled)
-            MessageTraces.Received(body, hops, _peer.Self.Id.ShortId);
+            MessageTraces.RecordReceive(body, hops, _peer.Self.Id.ShortId);
 
         if (!Parts.OnMessage(body))
-            _application.Deliver(body, hops);
+            _requestHandler.Deliver(body, hops);
     }
 
     public void Signal(PeerSignal signal) => _signals.Add(signal);
@@ -113,23 +113,23 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _timer = new DeadlineTimer(Timers, _blueprint.Clock);
         var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer);
-        endpoint.SelfChanged(_peer.Self);
+        endpoint.OnOwnContactChanged(_peer.Self);
         _children = new PeerChildren(Context, _blueprint, _book, endpoint);
-        var limits = HyperTokenExtension.For(Context.System).Limits;
+        var limits = HyperTokenExtension.For(Context.System).LimitLog;
         _links = new PeerLinks(_blueprint, _book, endpoint, _children.Transport, this, limits, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
-        _signals = new SignalRouter(_blueprint, _peer, _children, _links, endpoint, _application, _publisher, this, _log);
+        _signals = new SignalRouter(_blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, this, _log);
         Parts.OnPeerStarted(_blueprint, Self, _book, onLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this));
     }
 
     protected override void PreRestart(Exception reason, object message)
     {
         _isRestarting = true;
-        _blueprint.Memory.Claims = _peer.KeptClaims;
+        _blueprint.Memory.InitialClaims = _peer.KeptClaims;
         _blueprint.Memory.Subscribers.Flush();
-        _application.FailAll(reason);
-        Parts.OnPeerCrashed(PeerApplication.Failure(reason).Cause);
-        _departure.Fail(PeerApplication.Failure(reason));
+        _requestHandler.FailAll(reason);
+        Parts.OnPeerCrashed(PeerRequestHandler.CrashResponse(reason).Cause);
+        _departure.Fail(PeerRequestHandler.CrashResponse(reason));
         if (_blueprint.Network.TryFind(_blueprint.Self.Id, out var self))
             self.BeginRestart();
 
@@ -166,7 +166,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             _log.Warning("Peer {0} has stopped without leaving, and {1} of its messages were not sent", _peer.Self.Id.ShortId, unsent);
 
         Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
-        _application.Stop();
+        _requestHandler.Stop();
         _blueprint.Network.Release(_blueprint.Self.Id);
         _blueprint.Memory.Stop();
     }
@@ -178,7 +178,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         switch (message)
         {
             // This only wakes the actor: TakeAdmitted and EndTurn do the work.
-            case PublishQueue.Filled:
+            case PublishQueue.ItemsAvailable:
                 break;
             case PackStream.Notice notice:
                 _publisher.Handle(notice);
@@ -198,10 +198,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case SendFrame send:
                 Send(send.To, send.Frame);
                 break;
-            case NodeMessages batch:
+            case SignalBatch batch:
                 batch.HandleAll(OnPartSignal);
                 break;
-            case NodeMessage single:
+            case ExternalSignal single:
                 Parts.Handle(single.Signal, Sender, _now, this);
                 break;
             case SignalMessage { Signal: var signal }:
@@ -224,8 +224,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 _children.Transport.Forward(message);
                 break;
             case Tick:
-                _timer.Fired();
-                _peer.TimeOrigin = _blueprint.Clock.Origin;
+                _timer.OnFired();
+                _peer.TimeOrigin = _blueprint.Clock.TimeOrigin;
                 _peer.Advance(_now, this);
                 break;
             case Terminated { ActorRef: var stopped } when _children.IsEssential(stopped):
@@ -254,8 +254,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 break;
             default:
                 // An idle peer ticks rarely, and the computer's clock may have been set.
-                _peer.TimeOrigin = _blueprint.Clock.Origin;
-                if (!_application.TryHandle(message, Sender, _now, this))
+                _peer.TimeOrigin = _blueprint.Clock.TimeOrigin;
+                if (!_requestHandler.TryHandle(message, Sender, _now, this))
                     Unhandled(message);
                 break;
         }
@@ -282,8 +282,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
         // Stop admitting publications first. The topics learn of each at once, and a new subscriber must get it either live or among the
         // recalled broadcasts.
-        if (signal is RecallBroadcasts)
-            _publisher.TakeLastAdmitted();
+        if (signal is GetRetainedBroadcasts)
+            _publisher.StopAdmittingAndDrain();
 
         Parts.Handle(signal, ActorRefs.Nobody, _now, this);
     }
@@ -294,12 +294,12 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _signals.Dispatch(_now);
         _blueprint.Memory.Subscribers.Flush();
         Parts.SendSignals();
-        _publisher.Continue(_now);
+        _publisher.Pump(_now);
         _signals.Dispatch(_now);
-        if (_departure.IsDue(_now, out var leaver))
+        if (_departure.TryFinish(_now, out var leaver))
             Leave(leaver);
 
-        Parts.Flush(_peer.LastSentTo);
+        Parts.Flush(_peer.LastRecipientCount);
         _timer.Arm(Instant.Min(Instant.Min(_peer.NextDeadline, _publisher.NextDeadline), _departure.NextDeadline));
     }
 
@@ -318,20 +318,20 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.Neighbours.Table,
         [.. _peer.Neighbours.Linked],
         _peer.Counters.Copy(),
-        new Dictionary<FrameError, long>(_frames.Errors),
+        new Dictionary<FrameError, long>(_frames.ErrorCounts),
         _children.Lookups.Count,
-        _peer.Neighbours.Role is null ? NetworkSize.Estimate(_peer.Neighbours.Table) : _blueprint.Memory.Figures?.EstimatedPeers ?? 0,
-        _book.Total(),
+        _peer.Neighbours.Role is null ? NetworkSize.Estimate(_peer.Neighbours.Table) : _blueprint.Memory.RoleMetrics?.EstimatedPeers ?? 0,
+        _book.TotalTraffic(),
         _book.Report(),
         _blueprint.Memory.Publications.Count,
         _peer.Strategy,
-        _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.Figures?.Score ?? 0) : null)
+        _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.RoleMetrics?.Score ?? 0) : null)
     {
         Time = _now,
         Region = _blueprint.Settings.RegionName,
         Log = Parts.Log?.Report ?? LogReport.Idle,
         Topics = Parts.TopicReport,
-        Uptime = _now - _blueprint.Memory.Started,
+        Uptime = _now - _blueprint.Memory.FirstStartedAt,
     };
 
     /// <summary>Bytes that came over a link.</summary>

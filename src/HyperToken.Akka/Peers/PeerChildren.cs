@@ -16,16 +16,16 @@ internal sealed class PeerChildren
     public PeerChildren(IActorContext context, PeerBlueprint blueprint, LinkBook book, InProcessEndpoint endpoint)
     {
         (_context, _blueprint, _book) = (context, blueprint, book);
-        Table = Start<RoutingTableActor>("routing-table", blueprint, book);
+        TableActor = Start<RoutingTableActor>("routing-table", blueprint, book);
         Transport = Start<TransportActor>("transport", blueprint, endpoint, book);
     }
 
-    public IActorRef Table { get; }
+    public IActorRef TableActor { get; }
 
     public IActorRef Transport { get; }
 
     /// <summary><see cref="ActorRefs.Nobody"/> until the peer has a role.</summary>
-    public IActorRef Role { get; private set; } = ActorRefs.Nobody;
+    public IActorRef RoleActor { get; private set; } = ActorRefs.Nobody;
 
     public LookupActors Lookups { get; } = new();
 
@@ -37,15 +37,15 @@ internal sealed class PeerChildren
 
     public void StartRole(NeighbourSnapshot table)
     {
-        Role = Start<SupernodeRoleActor>("supernode-role", _blueprint, _book);
-        Role.Tell(new SignalMessage(new SnapshotPublished(table)));
+        RoleActor = Start<SupernodeRoleActor>("supernode-role", _blueprint, _book);
+        RoleActor.Tell(new SignalMessage(new SnapshotPublished(table)));
     }
 
     public void StartLookup(LookupRequested request) =>
-        Lookups.Add(request, Start<KademliaLookupActor>($"lookup-{request.Number}", _blueprint, request, _book, Table));
+        Lookups.Add(request, Start<KademliaLookupActor>($"lookup-{request.Number}", _blueprint, request, _book, TableActor));
 
     /// <summary>Whether the peer must restart when this actor stops.</summary>
-    public bool IsEssential(IActorRef actor) => actor.Equals(Table) || actor.Equals(Transport) || actor.Equals(Role);
+    public bool IsEssential(IActorRef actor) => actor.Equals(TableActor) || actor.Equals(Transport) || actor.Equals(RoleActor);
 
     /// <summary>
     /// Whether a child sent the signal before the peer's actor restarted. Lookup numbers are reused after a restart, and a new lookup must
@@ -54,9 +54,9 @@ internal sealed class PeerChildren
     public bool IsStale(PeerSignal signal, IActorRef sender) => signal switch
     {
         LookupCompleted completed => !Lookups.IsRunBy(completed.Number, sender),
-        SnapshotPublished or TableSettled or TableRestarted or ProbesFinished => !sender.Equals(Table),
+        SnapshotPublished or TableSettled or TableRestarted or ProbesFinished => !sender.Equals(TableActor),
         RolePublished or RoleChanged or SelfChanged or MeshWanted or MeshUnwanted or StrategyChosen or JoinCompleted =>
-            !sender.Equals(Role),
+            !sender.Equals(RoleActor),
         _ => false,
     };
 

@@ -15,7 +15,7 @@ internal sealed class PeerClock
     public TimeProvider Timestamps { get; set; } = TimeProvider.System;
 
     /// <summary>The date at which <see cref="Now"/> was zero, by what the machine's clock shows now.</summary>
-    public DateTimeOffset Origin => WallClock.GetUtcNow() - (Now - Instant.Zero);
+    public DateTimeOffset TimeOrigin => WallClock.GetUtcNow() - (Now - Instant.Zero);
 
     public Instant Now => new(Stopwatch.GetElapsedTime(_origin, Timestamps.GetTimestamp()).Ticks / TimeSpan.TicksPerMicrosecond);
 }

@@ -65,15 +65,15 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     {
         peer.Actor.Tell(message, ActorRefs.NoSender);
         if (peer.Stopped.IsCancellationRequested)
-            channel.Finish();
+            channel.ReleaseConnection();
     }
 
     private void LogRefusal(string remoteName, Exception failure)
     {
         if (failure is DialException { IsTwin: true })
-            peer.Extension.Limits.WarnOfDuplicateKey(failure.Message);
+            peer.Extension.LimitLog.WarnOfDuplicateKey(failure.Message);
         else if (failure is DialException { NeedsOperator: true })
-            peer.Extension.Limits.WarnOf(nameof(LogRefusal), failure.Message);
+            peer.Extension.LimitLog.WarnOf(nameof(LogRefusal), failure.Message);
         else
             Log.Debug("Peer {Peer} has refused a connection from {Remote}: {Cause}", peer.Id.ShortId, remoteName, failure.Message);
     }

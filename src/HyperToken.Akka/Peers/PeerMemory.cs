@@ -25,7 +25,7 @@ internal sealed class PeerMemory
     private volatile IReadOnlyList<Contact>? _seeds;
     private volatile Contact _self;
     private volatile RoleSnapshot? _role;
-    private volatile RoleFigures? _figures;
+    private volatile RoleMetrics? _roleMetrics;
     private volatile RoutingStrategy _strategy;
     private volatile bool _isAutomatic;
     private volatile TopicsHandle? _topics;
@@ -38,7 +38,7 @@ internal sealed class PeerMemory
         _strategy = settings.Peer.Strategy;
         _isAutomatic = _strategy == RoutingStrategy.Auto;
         _table = NeighbourSnapshot.Empty(self.Id, settings.Peer.Kademlia.K);
-        Seen = new SeenCache(settings.Peer.Broadcast.SeenWindow, settings.Peer.Broadcast.SeenCapacity);
+        SeenUnicasts = new SeenCache(settings.Peer.Broadcast.SeenWindow, settings.Peer.Broadcast.SeenCapacity);
         Messages = new MessageMemory(settings.Peer.Broadcast.Repair);
         if (self.IsSigned)
             Messages.UseArchive();
@@ -82,17 +82,17 @@ internal sealed class PeerMemory
     }
 
     /// <summary>Whether the size of the network decides on the strategy.</summary>
-    public bool IsAutomatic
+    public bool IsStrategyAutomatic
     {
         get => _isAutomatic;
         set => _isAutomatic = value;
     }
 
     /// <summary>The latest supernode score and estimate of the network's size.</summary>
-    public RoleFigures? Figures
+    public RoleMetrics? RoleMetrics
     {
-        get => _figures;
-        set => _figures = value;
+        get => _roleMetrics;
+        set => _roleMetrics = value;
     }
 
     /// <summary>The routing table as last published.</summary>
@@ -110,7 +110,7 @@ internal sealed class PeerMemory
     }
 
     /// <summary>The direct messages seen, so that none is delivered again after a restart. For the peer's actor alone.</summary>
-    public SeenCache Seen { get; }
+    public SeenCache SeenUnicasts { get; }
 
     /// <summary>The broadcasts seen, and those kept to be sent again. For the peer's actor alone.</summary>
     public MessageMemory Messages { get; }
@@ -118,7 +118,7 @@ internal sealed class PeerMemory
     /// <summary>
     /// The claims with which the peer starts: from a file, or from before a crash. For the peer's actor alone once it runs.
     /// </summary>
-    public IReadOnlyCollection<Claim> Claims { get; set; } = [];
+    public IReadOnlyCollection<Claim> InitialClaims { get; set; } = [];
 
     /// <summary>The actors that receive the peer's events. For the peer's actor alone.</summary>
     public Subscribers Subscribers { get; } = new();
@@ -140,12 +140,12 @@ internal sealed class PeerMemory
     public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>When the peer started for the first time. For the peer's actor alone.</summary>
-    public Instant Started { get; private set; } = Instant.Never;
+    public Instant FirstStartedAt { get; private set; } = Instant.Never;
 
-    /// <summary>Records a start or restart. <see cref="Started"/> keeps the first.</summary>
+    /// <summary>Records a start or restart. <see cref="FirstStartedAt"/> keeps the first.</summary>
     public void RecordStart(Instant now)
     {
-        Started = Instant.Min(Started, now);
+        FirstStartedAt = Instant.Min(FirstStartedAt, now);
         Messages.Begin(now);
     }
 

@@ -32,7 +32,7 @@ internal sealed class PeerRequester(PeerId id, IActorRef peerActor, TimeSpan tim
     {
         try
         {
-            await AskAsync<PeerRequests.Done>(actor, new NodeMessage(request), extraWait).ConfigureAwait(false);
+            await AskAsync<PeerRequests.Done>(actor, new ExternalSignal(request), extraWait).ConfigureAwait(false);
         }
         catch (PeerUnavailableException)
         {

@@ -55,9 +55,9 @@ internal static class PeerRequests
     internal sealed record SwitchStrategy(RoutingStrategy Strategy) : IInternalMessage;
 
     /// <summary>Answered with <see cref="PeerReport"/>.</summary>
-    internal sealed record Inspect : IInternalMessage
+    internal sealed record GetReport : IInternalMessage
     {
-        public static readonly Inspect Instance = new();
+        public static readonly GetReport Instance = new();
     }
 
     /// <summary>Answered with <see cref="Done"/>.</summary>

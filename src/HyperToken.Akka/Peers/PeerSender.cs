@@ -17,7 +17,7 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
     public static (int Copies, TimeSpan Limit) CheckCopies(int copies, TimeSpan limit)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(copies, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(copies, LogFrame.MaxFiles);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(copies, LogFrame.MaxPeersWithFile);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, TimeSpan.FromHours(1));
         return (copies, limit);
@@ -45,7 +45,7 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
     {
         ArgumentNullException.ThrowIfNull(progress);
         stop.ThrowIfCancellationRequested();
-        var reports = new ProgressReports(progress, Logging.GetLogger(peer.Extension.System, peer));
+        var reports = new ProgressReporter(progress, Logging.GetLogger(peer.Extension.System, peer));
         var publishing = PublishAsync(new ReceiptedPublication(type, payload) { Progress = reports });
         var receipt = await publishing.WaitAsync(stop).ConfigureAwait(false);
 
@@ -67,8 +67,8 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
         // Wake the peer's actor, which notifies the topics whether the peer is still joining.
         void Pause(bool isPaused)
         {
-            _queue.Pause(isPaused);
-            peer.Actor.Tell(PublishQueue.Filled.Instance, ActorRefs.NoSender);
+            _queue.SetPaused(isPaused);
+            peer.Actor.Tell(PublishQueue.ItemsAvailable.Instance, ActorRefs.NoSender);
         }
     }
 

@@ -21,8 +21,8 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     public bool IsRequested { get; private set; }
 
     private bool IsLinkedToOtherSystems =>
-        peer.Extension.Network.TryFind(peer.Id, out var endpoint)
-        && endpoint.Open.Any(open => open is StreamLink { IsWithinSystem: false });
+        peer.Extension.InProcessNetwork.TryFind(peer.Id, out var endpoint)
+        && endpoint.OpenConnections.Any(open => open is StreamLink { IsInProcess: false });
 
     /// <summary>Whether the peer is a disconnected leaf, which may still hold messages for the next supernode that it finds.</summary>
     private bool IsLeafWithoutLinks => peer.Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !peer.HasLinks;

@@ -48,7 +48,7 @@ internal sealed class RoutingTableActor : UntypedActor, IWithTimers
                 _table.Handle(signal, _blueprint.Clock.Now, _output);
                 break;
             case Tick:
-                _timer.Fired();
+                _timer.OnFired();
                 _table.Advance(_blueprint.Clock.Now, _output);
                 break;
             default:

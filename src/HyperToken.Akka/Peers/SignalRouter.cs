@@ -12,7 +12,7 @@ namespace HyperToken.Peers;
 /// <summary>Queues the signals inside a peer's actor, and dispatches each to the parts that <see cref="PeerWiring"/> names.</summary>
 internal sealed class SignalRouter(
     PeerBlueprint blueprint, PeerComponent peer, PeerChildren children, PeerLinks links, InProcessEndpoint endpoint,
-    PeerApplication application, Publisher publisher, IPeerOutput output, ILoggingAdapter log)
+    PeerRequestHandler requestHandler, Publisher publisher, IPeerOutput output, ILoggingAdapter log)
 {
     private readonly Queue<PeerSignal> _signals = [];
 
@@ -20,7 +20,7 @@ internal sealed class SignalRouter(
     {
         // Do not queue a part of a large message: it must precede the message that it completes, which is delivered at once.
         if (signal is PartReceived part)
-            application.Handle(part);
+            requestHandler.Handle(part);
         else
             _signals.Enqueue(signal);
     }
@@ -31,7 +31,7 @@ internal sealed class SignalRouter(
         {
             if (signal is LookupCompleted completed)
                 children.Lookups.Remove(completed.Number);
-            if (signal is RoleStarted && children.Role.IsNobody())
+            if (signal is RoleStarted && children.RoleActor.IsNobody())
                 children.StartRole(peer.Neighbours.Table);
 
             if (signal is LinkOpened or LinkClosed or ContactAdded or ContactEvicted or RolePublished or StrategyChanged)
@@ -41,15 +41,15 @@ internal sealed class SignalRouter(
             if (to.HasFlag(PeerPart.Peer))
                 PassToCore(signal, now);
             if (to.HasFlag(PeerPart.Table))
-                children.Table.Tell(new SignalMessage(signal));
+                children.TableActor.Tell(new SignalMessage(signal));
             if (to.HasFlag(PeerPart.Lookups))
                 PassToLookups(signal);
             if (to.HasFlag(PeerPart.Role))
-                children.Role.Tell(new SignalMessage(signal));
+                children.RoleActor.Tell(new SignalMessage(signal));
             if (to.HasFlag(PeerPart.Links))
                 links.Handle(signal, now);
             if (to.HasFlag(PeerPart.Storage) && signal is KeptClaimsChanged kept)
-                blueprint.ClaimFile?.Tell(new StoredKey(peer.Self.Id, kept.Key, kept.Claims));
+                blueprint.ClaimFile?.Tell(new KeyClaims(peer.Self.Id, kept.Key, kept.Claims));
             if (to.HasFlag(PeerPart.Application) || signal is ContactFailed { Refused: true })
                 PassToApplication(signal);
         }
@@ -60,10 +60,10 @@ internal sealed class SignalRouter(
         switch (signal)
         {
             case TableSettled { Purpose: SettlePurpose.Report }:
-                application.AnswerInspections();
+                requestHandler.AnswerReportRequests();
                 break;
             case TableRestarted:
-                application.RetryInspections(output);
+                requestHandler.RetryReportRequests(output);
                 break;
             case JoinCompleted { Contacts: 0 }:
                 log.Debug("Peer {0} has found nobody to join", peer.Self.Id.ShortId);
@@ -73,7 +73,7 @@ internal sealed class SignalRouter(
                 break;
             case SelfChanged changed:
                 // Update the endpoint at once, so that the following frames are sent under the new contact record.
-                endpoint.SelfChanged(changed.Self);
+                endpoint.OnOwnContactChanged(changed.Self);
                 break;
             case SendFailed { Frame: BroadcastFrame lost }:
                 blueprint.Observer?.ReportLost(lost);
@@ -103,6 +103,6 @@ internal sealed class SignalRouter(
                 break;
         }
 
-        application.Handle(signal);
+        requestHandler.Handle(signal);
     }
 }

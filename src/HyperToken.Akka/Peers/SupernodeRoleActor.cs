@@ -45,7 +45,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
             memory.Role ?? RoleSnapshot.Unattached,
             memory.Table,
             memory.Strategy,
-            memory.IsAutomatic,
+            memory.IsStrategyAutomatic,
             seeds,
             _blueprint.Clock.Now,
             _output);
@@ -60,7 +60,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
                 _role.Handle(signal, _blueprint.Clock.Now, _output);
                 break;
             case Tick:
-                _timer.Fired();
+                _timer.OnFired();
                 _role.Advance(_blueprint.Clock.Now, _output);
                 SaveFigures();
                 break;
@@ -76,8 +76,8 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
 
     private void SaveFigures()
     {
-        var figures = new RoleFigures(_role.Score, _role.EstimatedSize);
-        if (figures != _blueprint.Memory.Figures)
-            _blueprint.Memory.Figures = figures;
+        var metrics = new RoleMetrics(_role.Score, _role.EstimatedSize);
+        if (metrics != _blueprint.Memory.RoleMetrics)
+            _blueprint.Memory.RoleMetrics = metrics;
     }
 }

@@ -12,12 +12,12 @@ internal sealed class BroadcastAdmission : IAdmission
 {
     private const int Unknown = -1;
 
-    private readonly OwnMessages _messages;
+    private readonly MessageFactory _messages;
     private readonly PeerBlueprint _blueprint;
     private volatile int _sentTo = Unknown;
     private ulong _lastNumber;
 
-    public BroadcastAdmission(OwnMessages messages, PeerBlueprint blueprint)
+    public BroadcastAdmission(MessageFactory messages, PeerBlueprint blueprint)
     {
         (_messages, _blueprint) = (messages, blueprint);
 
@@ -26,7 +26,7 @@ internal sealed class BroadcastAdmission : IAdmission
     }
 
     /// <summary>The number of contacts that the next pack goes to, or null if they may have changed since the last pack.</summary>
-    public int? SentTo
+    public int? FanOut
     {
         set => _sentTo = value ?? Unknown;
     }
@@ -37,13 +37,13 @@ internal sealed class BroadcastAdmission : IAdmission
 
         // A receipt states the number of contacts, so its caller waits for the actor while that number is unknown.
         var needsOnlyCapacity = publication is PlainPublication || (publication is ReceiptedPublication && sentTo != Unknown);
-        if (!needsOnlyCapacity || publication is not { OnDisk: null, Progress: null, WaitsIndefinitely: false }
+        if (!needsOnlyCapacity || publication is not { RequiredDiskCopies: null, Progress: null, WaitsIndefinitely: false }
             || _blueprint.Settings.Peer.HasLogFile
             || !_messages.MayBuffer(publication.Type, publication.Payload))
             return false;
 
         var message = _messages.Compose(publication.Type, publication.PayloadToKeep(), target: null, _blueprint.Clock.Now);
-        publication.Message = message;
+        publication.NumberedMessage = message;
         if (publication.SignalForTopics is OwnObjectBroadcast ownObject)
             _blueprint.Memory.Topics!.DeliverLocally(ownObject);
 

@@ -49,7 +49,7 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
         {
             var packs = Grab(_in);
             packs.Send(_clock.Now, _onClosed);
-            foreach (var (link, _) in packs.Copies)
+            foreach (var (link, _) in packs.Frames)
             {
                 if (!_links.Contains(link))
                     _links.Add(link);

@@ -17,7 +17,7 @@ internal sealed class OutgoingPacks
     private bool _isSent;
 
     /// <summary>A frame for each pack and link. The frames of a pack share its bytes.</summary>
-    public List<(ILink Link, BroadcastFrame Frame)> Copies { get; } = [];
+    public List<(ILink Link, BroadcastFrame Frame)> Frames { get; } = [];
 
     /// <summary>The number of packs.</summary>
     public int Count { get; private set; }
@@ -27,10 +27,10 @@ internal sealed class OutgoingPacks
 
     public void Add(ILink link, BroadcastFrame frame)
     {
-        if (Copies is not [.., var last] || last.Frame.Envelope != frame.Envelope)
+        if (Frames is not [.., var last] || last.Frame.Envelope != frame.Envelope)
             (Count, Bytes) = (Count + 1, Bytes + frame.Envelope.Length);
 
-        Copies.Add((link, frame));
+        Frames.Add((link, frame));
     }
 
     /// <summary>
@@ -46,7 +46,7 @@ internal sealed class OutgoingPacks
                 return;
 
             _isSent = true;
-            foreach (var (link, frame) in Copies)
+            foreach (var (link, frame) in Frames)
             {
                 var bytes = FrameCodec.Encode(frame) with { Decoded = frame };
                 if (!(Bytes <= ShortBytes ? link.TrySendInline(bytes, now) : link.TrySend(bytes, now)))

@@ -29,13 +29,13 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// <summary>
     /// How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.
     /// </summary>
-    public (int Copies, TimeSpan Limit)? OnDisk { get; init; }
+    public (int Copies, TimeSpan Limit)? RequiredDiskCopies { get; init; }
 
     /// <summary>Receives reports on how much of the message other peers have. Null if the caller wants none.</summary>
-    public ProgressReports? Progress { get; init; }
+    public ProgressReporter? Progress { get; init; }
 
     /// <summary>The message with its sequence number, if the number was assigned on the caller's thread.</summary>
-    public EnvelopeBody? Message { get; set; }
+    public EnvelopeBody? NumberedMessage { get; set; }
 
     /// <summary>Whether the publication is the payload's only owner, so that no copy is needed.</summary>
     public bool OwnsPayload { get; set; }
@@ -79,12 +79,12 @@ internal sealed class ReceiptedPublication(string type, ReadOnlyMemory<byte> pay
 internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> payload, TimeSpan limit)
     : Publication<ReachKnown>(type, payload)
 {
-    public TimeSpan Limit => limit;
+    public TimeSpan ReachTimeout => limit;
 
-    /// <summary>Does nothing: the caller keeps waiting for <see cref="Reached"/>.</summary>
+    /// <summary>Does nothing: the caller keeps waiting for <see cref="Complete"/>.</summary>
     public override void Succeed(EnvelopeBody message, int sentTo)
     {
     }
 
-    public void Reached(ReachKnown reach) => Result.TrySetResult(reach);
+    public void Complete(ReachKnown reach) => Result.TrySetResult(reach);
 }

@@ -44,7 +44,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    /// <summary>Whether <c>Pause</c> holds the publications back.</summary>
+    /// <summary>Whether <c>SetPaused</c> holds the publications back.</summary>
     public bool IsPaused => Volatile.Read(ref _isPaused);
 
     /// <summary>Whether full links or late acknowledgements cause back-pressure.</summary>
@@ -79,20 +79,20 @@ internal sealed class PublishQueue(PublishSettings settings)
             (peer, _idleActor) = (_idleActor, null);
         }
 
-        peer?.Tell(Filled.Instance, ActorRefs.NoSender);
+        peer?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
     }
 
     /// <summary>
     /// Admits publications up to the given capacity, unless any are waiting. Call it after all taken publications have been processed.
     /// </summary>
-    public void Open(IAdmission admission, PublishCapacity capacity)
+    public void StartAdmitting(IAdmission admission, PublishCapacity capacity)
     {
         lock (_lock)
             (_admission, _capacity) =
                 (admission, Waiting == 0 && !_isPaused ? capacity.Minus(_admitted.Count, _admittedBytes) : PublishCapacity.None);
     }
 
-    /// <summary>Admits no more until the next <see cref="Open"/>.</summary>
+    /// <summary>Admits no more until the next <see cref="StartAdmitting"/>.</summary>
     public void StopAdmitting()
     {
         lock (_lock)
@@ -127,9 +127,9 @@ internal sealed class PublishQueue(PublishSettings settings)
     }
 
     /// <summary>
-    /// Returns true if there is nothing to take. In that case the actor receives <see cref="Filled"/> as soon as there is.
+    /// Returns true if there is nothing to take. In that case the actor receives <see cref="ItemsAvailable"/> as soon as there is.
     /// </summary>
-    public bool TrySleep(IActorRef actor)
+    public bool RegisterWakeUpIfEmpty(IActorRef actor)
     {
         lock (_lock)
         {
@@ -168,7 +168,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// Begins or ends a pause, in which publications wait without a time-out: the peer is about to join its network, or the topics do not
     /// know the subscribers yet.
     /// </summary>
-    public void Pause(bool isPaused)
+    public void SetPaused(bool isPaused)
     {
         lock (_lock)
         {
@@ -176,7 +176,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             _backlog = _waiting.Count;
             _expiry?.Dispose();
             _expiry = ExpireAfter(settings.MaxWait);
-            _idleActor?.Tell(Filled.Instance, ActorRefs.NoSender);
+            _idleActor?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
         }
     }
 
@@ -250,8 +250,8 @@ internal sealed class PublishQueue(PublishSettings settings)
         new($"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
 
     /// <summary>The queue has something to take.</summary>
-    internal sealed class Filled : IDeadLetterSuppression, INoSerializationVerificationNeeded
+    internal sealed class ItemsAvailable : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
-        public static readonly Filled Instance = new();
+        public static readonly ItemsAvailable Instance = new();
     }
 }

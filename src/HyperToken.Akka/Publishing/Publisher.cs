@@ -26,11 +26,11 @@ internal sealed class Publisher(
     /// </summary>
     private const int ElementBytes = 128 << 10;
 
-    private readonly BroadcastAdmission _admission = new(peer.Messages, blueprint);
+    private readonly BroadcastAdmission _admission = new(peer.MessageFactory, blueprint);
     private readonly PublishQueue _queue = blueprint.Memory.Publications;
     private readonly NodeParts _parts = blueprint.Memory.Parts;
     private readonly Dictionary<MessageId, AcknowledgedPublication> _awaitingReach = [];
-    private readonly Dictionary<MessageId, ProgressReports> _progress = [];
+    private readonly Dictionary<MessageId, ProgressReporter> _progress = [];
     private readonly List<(Publication Publication, EnvelopeBody Message)> _callers = [];
     private PackStream? _stream = new(self, blueprint.Clock, blueprint.Materializer);
 
@@ -49,7 +49,7 @@ internal sealed class Publisher(
     /// <summary>Whether the queue is empty, and all receivers have acknowledged.</summary>
     public bool IsAllAcknowledged => _queue.Count == 0 && peer.IsAllAcknowledged;
 
-    /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message arrives first.</summary>
+    /// <summary>The time at which <see cref="Pump"/> has to be called, unless a message arrives first.</summary>
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
 
     /// <summary>
@@ -71,22 +71,22 @@ internal sealed class Publisher(
     {
         foreach (var publication in _queue.TakeAdmitted())
         {
-            peer.Buffer(publication.Message!);
-            Trace(publication.Message!);
+            peer.Buffer(publication.NumberedMessage!);
+            Trace(publication.NumberedMessage!);
             if (publication.SignalForTopics is null)
-                blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Message!.Payload);
+                blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.NumberedMessage!.Payload);
         }
     }
 
-    /// <summary>Takes the admitted messages, and admits no others until the next <see cref="Continue"/>.</summary>
-    public void TakeLastAdmitted()
+    /// <summary>Takes the admitted messages, and admits no others until the next <see cref="Pump"/>.</summary>
+    public void StopAdmittingAndDrain()
     {
         _queue.StopAdmitting();
         TakeAdmitted();
     }
 
     /// <summary>Records that the next pack may go to other contacts than the last one.</summary>
-    public void OnNeighboursChanged() => _admission.SentTo = null;
+    public void OnNeighboursChanged() => _admission.FanOut = null;
 
     public void Handle(PackStream.Notice notice)
     {
@@ -111,13 +111,13 @@ internal sealed class Publisher(
     /// <summary>
     /// Builds the next packs if the stream has demand. Call it after every actor message, because each may have freed capacity.
     /// </summary>
-    public void Continue(Instant now)
+    public void Pump(Instant now)
     {
         if (_lastNotice is PackStream.Demand demand)
             Supply(demand, now);
 
         var capacity = Capacity;
-        _queue.Open(_admission, capacity);
+        _queue.StartAdmitting(_admission, capacity);
 
         // Back-pressure must be the opposite of IsAvailable, so equal values need an update. Skip that until the stream's next notice: a
         // send buffer that waits for demand is full only for a moment.
@@ -125,15 +125,15 @@ internal sealed class Publisher(
             _queue.SetBackPressured(!capacity.IsAvailable);
 
         // Wake this actor only if it can send more now. Otherwise the next demand or acknowledgement wakes it.
-        _hasMore = _lastNotice is PackStream.Demand && capacity.IsAvailable && !_queue.TrySleep(self);
+        _hasMore = _lastNotice is PackStream.Demand && capacity.IsAvailable && !_queue.RegisterWakeUpIfEmpty(self);
         if (_hasMore)
-            self.Tell(PublishQueue.Filled.Instance);
+            self.Tell(PublishQueue.ItemsAvailable.Instance);
     }
 
     private void Supply(PackStream.Demand demand, Instant now)
     {
         for (var left = Capacity.Messages; left > 0
-            && _packs.Copies.Count == 0
+            && _packs.Frames.Count == 0
             && Capacity.IsAvailable
             && _queue.TryTake(out var publication); left--)
             Publish(publication, now);
@@ -141,10 +141,10 @@ internal sealed class Publisher(
         while (!IsElementFull && peer.PackDueAt <= now)
         {
             peer.SendPack(now, this);
-            _admission.SentTo = peer.LastSentTo;
+            _admission.FanOut = peer.LastRecipientCount;
         }
 
-        if (_packs.Copies.Count > 0)
+        if (_packs.Frames.Count > 0)
         {
             (_lastNotice, _pushed, _packs) = (null, _packs, new OutgoingPacks());
             demand.Push(_pushed);
@@ -152,7 +152,7 @@ internal sealed class Publisher(
 
         _parts.SendSignals();
         foreach (var (publication, message) in _callers)
-            publication.Succeed(message, peer.LastSentTo);
+            publication.Succeed(message, peer.LastRecipientCount);
 
         _callers.Clear();
     }
@@ -174,7 +174,7 @@ internal sealed class Publisher(
         catch (Exception crash)
         {
             // The publication has left the queue and may not be in the pack yet, so nothing else would answer its caller.
-            publication.Fail(PeerApplication.Failure(crash).Cause);
+            publication.Fail(PeerRequestHandler.CrashResponse(crash).Cause);
             throw;
         }
 
@@ -186,10 +186,12 @@ internal sealed class Publisher(
 
     private void PublishPacked(Publication publication, Instant now)
     {
-        var payload = peer.Messages.MayBuffer(publication.Type, publication.Payload) ? publication.PayloadToKeep() : publication.Payload;
+        var payload = peer.MessageFactory.MayBuffer(publication.Type, publication.Payload)
+            ? publication.PayloadToKeep()
+            : publication.Payload;
         var message = peer.BroadcastPacked(publication.Type, payload, publication.ClientId, now, this);
-        if (PeerLog.IsAwaitedBy(publication, blueprint.Settings.Peer.HasLogFile))
-            _parts.StartLog().AwaitDisk(publication, message);
+        if (PeerLog.WaitsForCommit(publication, blueprint.Settings.Peer.HasLogFile))
+            _parts.StartLog().DeferReplyUntilCommit(publication, message);
         else
             _callers.Add((publication, message));
 
@@ -202,21 +204,21 @@ internal sealed class Publisher(
         if (peer.IsSending(message.Id))
             _progress.Add(message.Id, progress);
         else
-            progress.Add(new BroadcastProgress(message.Payload.Length, message.Payload.Length));
+            progress.Update(new BroadcastProgress(message.Payload.Length, message.Payload.Length));
     }
 
     private void PublishAlone(AcknowledgedPublication publication, Instant now)
     {
-        var (id, _) = peer.BroadcastAcknowledged(publication.Type, publication.Payload, publication.Limit, now, this);
+        var (id, _) = peer.BroadcastAcknowledged(publication.Type, publication.Payload, publication.ReachTimeout, now, this);
         _awaitingReach[id] = publication;
         if (MessageTraces.IsEnabled)
-            MessageTraces.Published(id, publication.Type, peer.Self.Id.ShortId);
+            MessageTraces.RecordPublish(id, publication.Type, peer.Self.Id.ShortId);
     }
 
     private void Trace(EnvelopeBody message)
     {
         if (MessageTraces.IsEnabled)
-            MessageTraces.Published(message.Id, message.Type, peer.Self.Id.ShortId);
+            MessageTraces.RecordPublish(message.Id, message.Type, peer.Self.Id.ShortId);
     }
 
     /// <summary>Payloads for open links go into the stream. The peer's actor sends everything else, and dials where it has to.</summary>
@@ -249,9 +251,9 @@ internal sealed class Publisher(
     /// Adds a failover link, over which the last pack is resent, to the links whose capacity the stream checks. A leaf would otherwise wait
     /// for a frozen supernode.
     /// </summary>
-    public void NoteFailover(Contact to, BroadcastFrame frame)
+    public void WatchFailoverLink(Contact to, BroadcastFrame frame)
     {
-        if (_lastNotice is PackStream.LinksFull full && _pushed.Copies[^1].Frame.Envelope == frame.Envelope
+        if (_lastNotice is PackStream.LinksFull full && _pushed.Frames[^1].Frame.Envelope == frame.Envelope
             && links.Find(to.Id) is { } link)
             full.AddLink(link);
     }
@@ -277,19 +279,19 @@ internal sealed class Publisher(
     }
 
     /// <summary>Reports to the caller of an acknowledged broadcast how many peers it has reached.</summary>
-    public void Answer(ReachKnown reach)
+    public void ReportReach(ReachKnown reach)
     {
         if (_awaitingReach.Remove(reach.Id, out var publication))
-            publication.Reached(reach);
+            publication.Complete(reach);
     }
 
     /// <summary>Reports to the caller of a large broadcast how much of it other peers have received.</summary>
-    public void Report(BroadcastProgressed progressed)
+    public void ReportProgress(BroadcastProgressed progressed)
     {
         if (!_progress.TryGetValue(progressed.Id, out var reports))
             return;
 
-        reports.Add(new BroadcastProgress(progressed.Bytes, progressed.Length));
+        reports.Update(new BroadcastProgress(progressed.Bytes, progressed.Length));
         if (progressed.Bytes == progressed.Length)
             _progress.Remove(progressed.Id);
     }

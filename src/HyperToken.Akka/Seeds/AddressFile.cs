@@ -49,7 +49,7 @@ internal static class AddressFile
         if (isTruncated)
             read = Math.Max(0, bytes.AsSpan().LastIndexOfAny((byte)'\r', (byte)'\n'));
 
-        var lines = new TextLines(new MemoryStream(bytes, 0, read), MaxLineLength);
+        var lines = new BoundedLineReader(new MemoryStream(bytes, 0, read), MaxLineLength);
         var addresses = new List<string>();
         string? firstLine = null;
         string? warning = null;
@@ -59,13 +59,15 @@ internal static class AddressFile
             var text = WithoutComment(line);
             if (PeerAddress.ParseAll(text) is not { } found)
             {
-                var remedy = SavedText.ProblemOf(text) is { } problem ? $"It {problem}" : "Addresses look like ws://host:port/overlay.";
-                warning ??= $"{path} has a line that is not an address and is skipped, line {lines.Number}. {remedy}";
+                var remedy = UserTextFile.EncodingProblemOf(text) is { } problem
+                    ? $"It {problem}"
+                    : "Addresses look like ws://host:port/overlay.";
+                warning ??= $"{path} has a line that is not an address and is skipped, line {lines.LineNumber}. {remedy}";
                 continue;
             }
 
             if (PeerAddress.Split(text).Any(address => address.Any(char.IsWhiteSpace)))
-                warning ??= $"{path} has words after an address that become a part of it, line {lines.Number}. Comments begin with #.";
+                warning ??= $"{path} has words after an address that become a part of it, line {lines.LineNumber}. Comments begin with #.";
 
             foreach (var address in found.Where(address => !addresses.Contains(address)))
                 addresses.Add(address);
@@ -73,13 +75,13 @@ internal static class AddressFile
             if (addresses.Count > MaxAddresses)
             {
                 addresses = addresses[..MaxAddresses];
-                warning = $"{path} has more than {MaxAddresses} addresses. Those from line {lines.Number} on are not used.";
+                warning = $"{path} has more than {MaxAddresses} addresses. Those from line {lines.LineNumber} on are not used.";
                 break;
             }
         }
 
         if (isTruncated)
-            warning = $"{path} is longer than {MaxBytes} bytes. What follows line {lines.Number} is not read.";
+            warning = $"{path} is longer than {MaxBytes} bytes. What follows line {lines.LineNumber} is not read.";
 
         return new AddressList(addresses, warning) { HasUnrelatedContent = addresses.Count == 0 && firstLine?.StartsWith('#') == false };
     }

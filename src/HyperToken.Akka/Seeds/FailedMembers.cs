@@ -12,7 +12,7 @@ internal sealed class FailedMembers
     /// <summary>
     /// Records a failure. Returns true if it needs no warning: the member runs no peer, or fails for the first time and may be leaving.
     /// </summary>
-    public bool RecordAndTolerate(string address, Exception failure)
+    public bool TryTolerateFailure(string address, Exception failure)
     {
         var isRepeated = _failed.Contains(address);
         Forget(address);

@@ -13,10 +13,10 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     private Instant _due = Instant.Zero;
 
     /// <summary>Whether every source has answered at least once.</summary>
-    public bool HaveAnswered => !_addressesBySource.Contains(null);
+    public bool HaveAllSourcesAnswered => !_addressesBySource.Contains(null);
 
     /// <summary>Whether the peer looks only among the members of a cluster.</summary>
-    public bool AreMembers => sources is [IMemberSource];
+    public bool AreClusterMembersOnly => sources is [IMemberSource];
 
     /// <summary>Whether an address is that of a member of the cluster.</summary>
     public bool IsMember(string address) =>

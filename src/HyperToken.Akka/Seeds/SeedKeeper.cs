@@ -141,7 +141,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         var isAlone = IsAlone(report);
         if (isAlone)
         {
-            var level = _addresses.AreMembers ? LogLevel.InfoLevel : LogLevel.WarningLevel;
+            var level = _addresses.AreClusterMembersOnly ? LogLevel.InfoLevel : LogLevel.WarningLevel;
             if (_hasJoined)
                 _log.Log(level, cause: null, "Peer {Peer} has lost every other peer and looks for its network again", _peer.Id.ShortId);
 
@@ -167,7 +167,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         if (!isAlone && _saved is not null)
             await SaveAsync(_saved, report).ConfigureAwait(false);
         if (!_reporter.IsInNetwork)
-            _reporter.OnAlone(isFirst: _addresses.HaveAnswered && named.All(HasNoOtherPeer));
+            _reporter.OnAlone(isFirst: _addresses.HaveAllSourcesAnswered && named.All(HasNoOtherPeer));
 
         _tried.TrySetResult(new JoinCompleted(0, 0, 0));
     }
@@ -311,7 +311,7 @@ public sealed class SeedKeeper : IAsyncDisposable
 
         var retryAt = _backoff.Failed(address, _clock.Now);
         _nextPollAt = Instant.Min(_nextPollAt, retryAt);
-        if (_addresses.IsMember(address) && _failedMembers.RecordAndTolerate(address, failure))
+        if (_addresses.IsMember(address) && _failedMembers.TryTolerateFailure(address, failure))
             _log.Debug("Peer {Peer} cannot use a member of its cluster now: {Cause}", _peer.Id.ShortId, failure.Message);
         else
             _reporter.OnFailed(failure.Message, retryAt - _clock.Now);

@@ -20,5 +20,5 @@ public sealed record SeedOptions
     public Action<ISeedEvent>? Report { get; init; }
 
     /// <summary>Whether events go only to <see cref="Report"/> and not to the log, because both write to the same stream.</summary>
-    internal bool OnlyReports { get; init; }
+    internal bool SuppressesLogging { get; init; }
 }

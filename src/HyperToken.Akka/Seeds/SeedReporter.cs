@@ -8,7 +8,7 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
     private const int MaxWarnings = 4096;
 
     /// <summary>For log lines that duplicate an <see cref="ISeedEvent"/>.</summary>
-    private readonly ILoggingAdapter _eventLog = options.OnlyReports ? NoLogger.Instance : log;
+    private readonly ILoggingAdapter _eventLog = options.SuppressesLogging ? NoLogger.Instance : log;
     private readonly HashSet<string> _warned = [];
     private readonly HashSet<string> _fileWarnings = [];
     private bool _wasInNetwork;
@@ -20,7 +20,7 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
     public void OnConnected()
     {
         IsInNetwork = _wasInNetwork = true;
-        peer.NotReadyReason = peer.WhyAlone = null;
+        peer.NotReadyReason = peer.IsolationReason = null;
     }
 
     public void OnContactsLost() => IsInNetwork = false;
@@ -30,7 +30,7 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
     {
         var what = _wasInNetwork ? "It has lost every other peer." : "It has reached none of the peers through which it should join.";
         var why = $"{what} {_lastFailure}".TrimEnd();
-        peer.WhyAlone = isFirst && !_wasInNetwork && saved is not { Addresses.Count: > 0 } ? null : why;
+        peer.IsolationReason = isFirst && !_wasInNetwork && saved is not { Addresses.Count: > 0 } ? null : why;
 
         // A ready peer stays ready: if all others are gone, load balancers must not drop the last running relay.
         if (peer.NotReadyReason is not null)

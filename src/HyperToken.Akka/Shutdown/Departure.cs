@@ -31,7 +31,7 @@ internal sealed class Departure(Publisher publisher, NodeParts parts)
     public void Fail(Status.Failure failure) => _caller?.Tell(failure);
 
     /// <summary>Advances the departure. Returns true once, when the peer should send its goodbye.</summary>
-    public bool IsDue(Instant now, [NotNullWhen(true)] out IActorRef? caller)
+    public bool TryFinish(Instant now, [NotNullWhen(true)] out IActorRef? caller)
     {
         caller = null;
 
@@ -40,7 +40,7 @@ internal sealed class Departure(Publisher publisher, NodeParts parts)
             return false;
         if (_steps.TryBeginHandOver(hasLog: parts.Log is not null, publisher.IsAllSent, now))
             parts.HandOverLog();
-        if (_steps.IsDue(publisher.IsAllAcknowledged, now))
+        if (_steps.TryFinish(publisher.IsAllAcknowledged, now))
             (caller, _caller) = (_caller, null);
 
         return caller is not null;

@@ -23,7 +23,7 @@ internal sealed record LeavePhase(string Name)
     private string TimeoutSetting => $"akka.coordinated-shutdown.phases.{Name}.timeout";
 
     /// <summary>Returns the longest time that a peer needs to leave.</summary>
-    public static TimeSpan TimeFor(HyperTokenSettings settings) => settings.Publish.LeaveWait + Reserve;
+    public static TimeSpan MaxLeaveDuration(HyperTokenSettings settings) => settings.Publish.LeaveWait + Reserve;
 
     /// <summary>
     /// Chooses the phase for a cluster member's peer. A configuration written for an earlier release may allow enough time only in the
@@ -31,11 +31,11 @@ internal sealed record LeavePhase(string Name)
     /// </summary>
     public static LeavePhase ForMember(HyperTokenPeer peer)
     {
-        var (shutdown, needed) = (CoordinatedShutdown.Get(peer.Extension.System), TimeFor(peer.Settings));
+        var (shutdown, needed) = (CoordinatedShutdown.Get(peer.Extension.System), MaxLeaveDuration(peer.Settings));
         if (shutdown.Timeout(OfMembers.Name) >= Shorter(needed, shutdown.Timeout(OfPeers.Name)))
             return OfMembers;
 
-        peer.Extension.Limits.WarnOf(
+        peer.Extension.LimitLog.WarnOf(
             nameof(LeavePhase),
             $"The peer will leave before shards and singletons hand over. Set {OfMembers.TimeoutSetting} to {needed.TotalSeconds} s.");
         return OfPeers;
@@ -48,7 +48,7 @@ internal sealed record LeavePhase(string Name)
     {
         try
         {
-            var needed = TimeFor(HyperTokenSettings.Create(config));
+            var needed = MaxLeaveDuration(HyperTokenSettings.Create(config));
             var time = $"{(long)needed.TotalMilliseconds} ms";
             return needed > config.WithFallback(ConfigurationFactory.Default())
                 .GetTimeSpan("akka.coordinated-shutdown.default-phase-timeout")

@@ -45,7 +45,7 @@ public sealed record FailedDelivery
         var isObject = message is { Topic.Length: > 0 };
         return new FailedDelivery
         {
-            Id = ObjectStamp.Format(failed.Id),
+            Id = ObjectStamp.FormatId(failed.Id),
             Attempts = failed.Attempts,
             Cause = failed.Cause,
             IsParked = failed.IsParked,

@@ -45,7 +45,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
         return ([.. subscriptions], result.Unresponsive);
     }
 
-    private static ulong IdOf(string messageId) => ObjectStamp.TryParse(messageId, out var id)
+    private static ulong IdOf(string messageId) => ObjectStamp.TryParseId(messageId, out var id)
         ? id
         : throw new ArgumentException("The id of a message has 16 hexadecimal digits.", nameof(messageId));
 
@@ -55,14 +55,14 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
         return new CursorName
         {
             Node = subscription.IsGroup ? "" : subscription.Node ?? _peer.Log.Settings.NodeName,
-            Topic = subscription.IsPattern ? LoggedTopic.OfPattern(subscription.Topic) : subscription.Topic,
+            Topic = subscription.IsPattern ? TopicOrPattern.OfPattern(subscription.Topic) : subscription.Topic,
             Name = subscription.Name,
             IsGroup = subscription.IsGroup,
         };
     }
 
     private Task<int> RetryOrSkipAsync(SubscriptionId subscription, ulong? id, bool isRetry) =>
-        AskAsync<int>(new SteerMessages(NameOf(subscription), id, isRetry));
+        AskAsync<int>(new RetryOrSkipMessages(NameOf(subscription), id, isRetry));
 
     /// <summary>
     /// Sends a request to the log. The time-out covers several steps: the log waits for links, asks the nodes for their subscriptions,
@@ -70,7 +70,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     /// </summary>
     private async Task<T> AskAsync<T>(SteeringRequest request)
     {
-        var answer = await _peer.AskAsync<object>(_peer.Actor, new NodeMessage(new LogRequest(request)), 5 * LogRequests.Timeout)
+        var answer = await _peer.AskAsync<object>(_peer.Actor, new ExternalSignal(new LogRequest(request)), 5 * LogRequests.Timeout)
             .ConfigureAwait(false);
         return answer is SteeringRefused refused ? throw new InvalidOperationException(refused.Reason) : (T)answer;
     }

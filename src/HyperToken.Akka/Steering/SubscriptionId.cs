@@ -9,7 +9,7 @@ public sealed record SubscriptionId
     {
         ArgumentNullException.ThrowIfNull(topic);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        (Topic, Name, IsPattern) = (topic, name, LoggedTopic.HasWildcard(topic));
+        (Topic, Name, IsPattern) = (topic, name, TopicOrPattern.HasWildcard(topic));
     }
 
     /// <summary>The topic or the pattern; empty for a peer's broadcasts.</summary>

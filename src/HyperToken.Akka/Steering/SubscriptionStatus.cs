@@ -38,7 +38,7 @@ public sealed record SubscriptionStatus
 
     internal static SubscriptionStatus Of(SurveyedSubscription found)
     {
-        var (info, name, topic) = (found.Info, found.Info.Name, LoggedTopic.ToDisplayName(found.Info.Name.Topic));
+        var (info, name, topic) = (found.Info, found.Info.Name, TopicOrPattern.ToDisplayName(found.Info.Name.Topic));
         var id = name.IsGroup ? SubscriptionId.Group(topic, name.Name) : SubscriptionId.Named(topic, name.Name) with { Node = name.Node };
         return new SubscriptionStatus
         {

@@ -24,7 +24,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<(PeerId Peer, PeerId Key), StoredKey> _pending = [];
+    private readonly Dictionary<(PeerId Peer, PeerId Key), KeyClaims> _pending = [];
     private readonly Queue<(PeerId Peer, IActorRef Asker)> _readers = [];
     private Job? _job;
     private bool _isDroppingRemovals;
@@ -40,7 +40,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     {
         switch (message)
         {
-            case StoredKey changed:
+            case KeyClaims changed:
                 Add(changed);
                 break;
             case Read read:
@@ -90,7 +90,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         }
     }
 
-    private void Add(StoredKey changed)
+    private void Add(KeyClaims changed)
     {
         var name = (changed.Peer, changed.Key);
         if (changed.Claims.Count > 0 || _pending.Count < MaxPendingForRemoval || _pending.ContainsKey(name))
@@ -104,7 +104,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         }
     }
 
-    private StoredKey[] Unwritten() => [.. (_job?.Keys ?? []).Where(key => !_pending.ContainsKey((key.Peer, key.Key))), .. _pending.Values];
+    private KeyClaims[] Unwritten() => [.. (_job?.Keys ?? []).Where(key => !_pending.ContainsKey((key.Peer, key.Key))), .. _pending.Values];
 
     private void StartNext()
     {
@@ -167,7 +167,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
 
         job.Asker.Tell(new Status.Failure(new ClaimFileException($"The file of claims {path} cannot be used: {cause.Message}", cause)));
         (_job, state.Failure) = (null, cause.Message);
-        state.Failures++;
+        state.FailureCount++;
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryDelay);
     }
 
@@ -175,9 +175,9 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     internal sealed record Read(PeerId Peer) : IInternalMessage;
 
     /// <summary>One unit of disk I/O: writes some keys, then optionally reads the claims of one peer.</summary>
-    private sealed class Job(StoredKey[] keys, PeerId? reader, IActorRef asker)
+    private sealed class Job(KeyClaims[] keys, PeerId? reader, IActorRef asker)
     {
-        public StoredKey[] Keys { get; } = keys;
+        public KeyClaims[] Keys { get; } = keys;
 
         public PeerId? Reader { get; } = reader;
 
@@ -200,5 +200,5 @@ internal sealed class ClaimFileState
     /// <summary>The cause of the latest failure; null if there was none, or a write has succeeded since.</summary>
     public string? Failure { get; set; }
 
-    public long Failures { get; set; }
+    public long FailureCount { get; set; }
 }

@@ -12,11 +12,11 @@ internal interface IClaimDatabase : IDisposable
     /// <summary>
     /// Atomically replaces the claims of the given keys. Once the call returns, the change survives a crash of the machine.
     /// </summary>
-    void Write(IReadOnlyCollection<StoredKey> keys);
+    void Write(IReadOnlyCollection<KeyClaims> keys);
 }
 
 /// <summary>The claims that a peer keeps for a key.</summary>
 /// <param name="Peer">The peer.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Claims">The key's claims; empty if the peer has removed them.</param>
-internal sealed record StoredKey(PeerId Peer, PeerId Key, IReadOnlyList<Claim> Claims);
+internal sealed record KeyClaims(PeerId Peer, PeerId Key, IReadOnlyList<Claim> Claims);

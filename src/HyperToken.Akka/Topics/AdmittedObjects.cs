@@ -19,7 +19,8 @@ internal sealed class AdmittedObjects(PublishQueue queue) : IAdmission
     /// <summary>The number of objects that have left the queue and are not routed yet.</summary>
     public int Count => _taken.Count;
 
-    public void Open(bool hasCapacity) => queue.Open(this, hasCapacity ? SendBuffer.Capacity.Minus(Count, _bytes) : PublishCapacity.None);
+    public void UpdateAdmission(bool hasCapacity) =>
+        queue.StartAdmitting(this, hasCapacity ? SendBuffer.Capacity.Minus(Count, _bytes) : PublishCapacity.None);
 
     public bool TryTake([NotNullWhen(true)] out RoutedPublication? next)
     {
@@ -39,7 +40,7 @@ internal sealed class AdmittedObjects(PublishQueue queue) : IAdmission
 
     bool IAdmission.TryAdmit(Publication publication)
     {
-        if (publication is not RoutedPublication { MayEndEarly: true } routed)
+        if (publication is not RoutedPublication { MayCompleteBeforeRouting: true } routed)
             return false;
 
         routed.Admit(Topics);

@@ -38,9 +38,9 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
     /// <summary>Warns if a topic contains wildcards. These calls take them literally, which is most likely not intended.</summary>
     public void WarnIfPattern(string topic, string call)
     {
-        if (LoggedTopic.HasWildcard(topic))
+        if (TopicOrPattern.HasWildcard(topic))
         {
-            peer.Extension.Limits.WarnOf(
+            peer.Extension.LimitLog.WarnOf(
                 $"pattern {call}",
                 $"{call} takes '{topic}' as the name of one topic. For a pattern, call ReadAsync or HandleAsync with a Name or a Group.");
         }
@@ -50,7 +50,7 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
     private static async Task ReportRejectionAsync(Subscriber subscription, IActorRef actor)
     {
         await subscription.WaitUntilStartedAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (subscription.Refusal is { } cause)
+        if (subscription.StartFailure is { } cause)
         {
             var failure = new InvalidOperationException($"Subscription {subscription.Key} cannot begin: {cause.Message}", cause);
             actor.Tell(new Status.Failure(failure), ActorRefs.NoSender);

@@ -54,7 +54,7 @@ public sealed class HyperTokenTopics : ITopics
     public static async Task<HyperTokenTopics> StartAsync(HyperTokenPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        if (!TopicsHandle.IsPrivate(peer.Contact, peer.Settings))
+        if (!TopicsHandle.IsPrivateNetwork(peer.Contact, peer.Settings))
         {
             throw new InvalidOperationException(
                 "Topics create objects from what other peers send. Set hypertoken.network-secret or hypertoken.allowed-peers, " +
@@ -75,7 +75,7 @@ public sealed class HyperTokenTopics : ITopics
     /// its own start, and none of selective topics, which travel only to their subscribers (<c>hypertoken.topics.selective</c>).
     /// </param>
     public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
-        Tell(SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
+        Tell(SubscriptionOf(Topic(topic), subscriber) with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent });
 
     /// <summary>Like <see cref="Subscribe"/>. The task completes when the subscription has begun.</summary>
     /// <param name="topic">The topic.</param>
@@ -91,13 +91,13 @@ public sealed class HyperTokenTopics : ITopics
     /// <summary>Like <see cref="Subscribe"/>. The task completes when the subscription has begun.</summary>
     public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent) =>
         RequestAsync(
-            SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
+            SubscriptionOf(Topic(topic), subscriber) with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent });
 
     /// <summary>Ends a subscription.</summary>
     public void Unsubscribe(string topic, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        Tell(new RemoveSubscriber(Topic(topic), new HostRef(subscriber)));
+        Tell(new RemoveSubscriber(Topic(topic), new HostHandle(subscriber)));
     }
 
     /// <summary>Ends a subscription. The task completes after the last delivery.</summary>
@@ -282,25 +282,25 @@ public sealed class HyperTokenTopics : ITopics
     public Task<bool> SendToAllAsync(string name, object message, SendOptions options) =>
         _publisher.SendAsync(options.SkipsThisNode ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, name, message, options);
 
-    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, RoutePart? part = null) =>
+    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, RouteScope? part = null) =>
         _publisher.RouteAsync(route, name, message, sender, part: part);
 
     internal void WarnIfPattern(string topic, string call) => _durable.WarnIfPattern(topic, call);
 
-    internal Task<ListenerInfo[]> ListenersAsync(ListListeners which) => Peer.AskAsync<ListenerInfo[]>(Actor, new NodeMessage(which));
+    internal Task<ListenerInfo[]> ListenersAsync(ListListeners which) => Peer.AskAsync<ListenerInfo[]>(Actor, new ExternalSignal(which));
 
     internal Task RemoveAsync(Registration from, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return Peer.AskUnlessStoppedAsync(Actor, new RemoveSubscriber(from, new HostRef(subscriber)));
+        return Peer.AskUnlessStoppedAsync(Actor, new RemoveSubscriber(from, new HostHandle(subscriber)));
     }
 
-    private Task RequestAsync(TopicRequest request) => Peer.AskAsync<PeerRequests.Done>(Actor, new NodeMessage(request));
+    private Task RequestAsync(TopicRequest request) => Peer.AskAsync<PeerRequests.Done>(Actor, new ExternalSignal(request));
 
     private AddSubscriber SubscriptionOf(Registration to, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return Handle.Subscription(to, subscriber);
+        return Handle.PrepareSubscribeRequest(to, subscriber);
     }
 
     private static Registration Topic(string topic)
@@ -314,7 +314,8 @@ public sealed class HyperTokenTopics : ITopics
         ArgumentException.ThrowIfNullOrEmpty(pattern);
         return TopicPattern.IsValid(pattern)
             ? new Registration(RegistrationKind.Pattern, pattern)
-            : throw new ArgumentException($"'{pattern}' is not a valid pattern. A pattern has {TopicPattern.Form}.", nameof(pattern));
+            : throw new ArgumentException(
+                $"'{pattern}' is not a valid pattern. A pattern has {TopicPattern.SyntaxDescription}.", nameof(pattern));
     }
 
     private static Registration ActorName(string name)

@@ -18,21 +18,21 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     private bool _isDeliveredHere;
 
     /// <summary>Whether the call may complete before the object is routed, because the caller needs no count of receivers.</summary>
-    public bool MayEndEarly { get; init; }
+    public bool MayCompleteBeforeRouting { get; init; }
 
     /// <summary>The object's broadcast, if the caller needs one regardless of subscribers.</summary>
     public Publication? Broadcast { get; init; }
 
-    /// <inheritdoc cref="RoutedObject.Part"/>
-    public RoutePart? Part { get; init; }
+    /// <inheritdoc cref="RoutedObject.Scope"/>
+    public RouteScope? Part { get; init; }
 
-    public RoutedObject Routed =>
-        new(route, name, Payload, _isDeliveredHere ? HostRef.None : Own, IsBroadcastAnyway: Broadcast is not null) { Part = Part };
+    public RoutedObject RoutedObject =>
+        new(route, name, Payload, _isDeliveredHere ? HostHandle.None : Own, IsBroadcastAnyway: Broadcast is not null) { Scope = Part };
 
-    private HostRef Own => new(new OwnObject(name, message, sender, Payload));
+    private HostHandle Own => new(new OwnObject(name, message, sender, Payload));
 
     /// <summary>The number of nodes that get it, once it is routed.</summary>
-    public int Receivers { get; set; }
+    public int ReceiverCount { get; set; }
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Succeed();
 
@@ -46,7 +46,7 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
         Succeed();
     }
 
-    public void Succeed() => Result.TrySetResult(Receivers);
+    public void Succeed() => Result.TrySetResult(ReceiverCount);
 }
 
 /// <summary>The additional broadcast of a <see cref="RoutedPublication"/>, for logs and older peers.</summary>

@@ -27,7 +27,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     public long Dropped => Interlocked.Read(ref _dropped);
 
     /// <summary>For each topic with a slow actor, the length of the longest mailbox.</summary>
-    public IReadOnlyList<KeyValuePair<string, long>> Mailboxes =>
+    public IReadOnlyList<KeyValuePair<string, long>> MailboxLengths =>
     [
         .. _watched.Where(each => each.Value.IsSlow).GroupBy(
             each => each.Value.Topic,
@@ -35,7 +35,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     ];
 
     /// <summary>Samples the mailbox lengths of an object's receivers. Only the topics' actor calls it.</summary>
-    public void OnDelivered(string topic, ReadOnlySpan<HostRef> receivers)
+    public void OnDelivered(string topic, ReadOnlySpan<HostHandle> receivers)
     {
         if (++_deliveries % SampleEvery != 0)
             return;
@@ -52,7 +52,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     public void OnDropped(string topic, int bufferSize)
     {
         Interlocked.Increment(ref _dropped);
-        extension.Limits.WarnOf(
+        extension.LimitLog.WarnOf(
             nameof(OnDropped),
             $"A reader of '{topic}' is too slow, and drops objects: {bufferSize} wait for it. Give it a Name, " +
             "so that they wait in the log.");
@@ -61,7 +61,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     public void OnGivenUp(string topic, string cause)
     {
         Interlocked.Increment(ref _dropped);
-        extension.Limits.WarnOf(
+        extension.LimitLog.WarnOf(
             nameof(OnGivenUp), $"A reader of '{topic}' drops an object, because only a Name or a Group can park one. {cause}");
     }
 
@@ -85,7 +85,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
         }
     }
 
-    private void Warn(IActorRef actor, string topic, int length) => extension.Limits.WarnOf(
+    private void Warn(IActorRef actor, string topic, int length) => extension.LimitLog.WarnOf(
         nameof(SlowSubscribers),
         $"{actor.Path} cannot keep up with topic '{topic}': its mailbox has grown to {length} messages, and has no limit. " +
         "Speed it up, or use a named subscription or ReadAsync, which are bounded.");

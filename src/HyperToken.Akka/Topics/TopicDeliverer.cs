@@ -16,7 +16,7 @@ internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, P
 {
     public TopicReader Reader => reader;
 
-    public void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers)
+    public void Deliver(TopicMessage message, ReadOnlySpan<HostHandle> receivers)
     {
         if (reader.Read(message) is not { } read)
             return;
@@ -33,7 +33,7 @@ internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, P
         slow.OnDelivered(message.Topic, receivers);
     }
 
-    public void DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers)
+    public void DeliverOwn(HostHandle message, ReadOnlySpan<HostHandle> receivers)
     {
         var own = (OwnObject)message.Target!;
         foreach (var receiver in receivers)
@@ -53,18 +53,18 @@ internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, P
         MemberOf(task.Subscriber).Deliver(message, task);
     }
 
-    public void Withdraw(OpenTask task) => MemberOf(task.Subscriber).Withdraw(new HostRef(task));
+    public void Withdraw(OpenTask task) => MemberOf(task.Subscriber).Withdraw(new HostHandle(task));
 
-    public object? KeyOf(TopicMessage message, HostRef member) =>
-        reader.Read(message) is { } read ? MemberOf(member).Setup.KeyOf(read.Content) : QueuedJob.UnknownKey;
+    public object? KeyOf(TopicMessage message, HostHandle member) =>
+        reader.Read(message) is { } read ? MemberOf(member).Setup.OrderingKeyOf(read.Content) : QueuedJob.UnknownKey;
 
-    public void ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => MemberOf(member).ReportGap(gap);
+    public void ReportGap(SubscriptionKey group, LogGap gap, HostHandle member) => MemberOf(member).ReportGap(gap);
 
-    public void StopMember(HostRef member) => MemberOf(member).Stop();
+    public void StopMember(HostHandle member) => MemberOf(member).Stop();
 
-    public void CloseMember(HostRef member) => MemberOf(member).Close();
+    public void CloseMember(HostHandle member) => MemberOf(member).Close();
 
-    private static GroupMember MemberOf(HostRef subscriber) => (GroupMember)subscriber.Target!;
+    private static GroupMember MemberOf(HostHandle subscriber) => (GroupMember)subscriber.Target!;
 }
 
 /// <summary>An object that this node publishes, as its own subscribers get it.</summary>

@@ -48,7 +48,7 @@ internal sealed class TopicHost : ComponentHost
         {
             Incarnation = PeerMemory.ClockSequenceNumber,
             Name = log.Settings.NodeName.Length > 0 ? log.Settings.NodeName : self.Id.ShortId,
-            Member = log.Cluster?.Self ?? "",
+            ClusterAddress = log.Cluster?.Self ?? "",
         };
         (_broadcasts, _hasFile, _hasSelectiveTopics) = (broadcasts, log.HasFile, settings.SelectiveTopics.Count > 0);
         _context = new TopicContext(self, node, settings.Peer, log.Settings, this) { Now = Clock.Now, MaxLinks = settings.MaxLinks };
@@ -58,7 +58,7 @@ internal sealed class TopicHost : ComponentHost
         _queue = new PublishQueue(settings.Publish);
 
         // Advance ends the pause once the subscribers of the other nodes are known.
-        _queue.Pause(true);
+        _queue.SetPaused(true);
         _admitted = new AdmittedObjects(_queue);
     }
 
@@ -71,13 +71,13 @@ internal sealed class TopicHost : ComponentHost
         HyperTokenExtension extension, Contact self, HyperTokenSettings settings, LogHandle log, IActorRef peer, PublishQueue broadcasts)
     {
         var host = new TopicHost(extension, self, settings, log, broadcasts);
-        host.Outbox.Add(NodePart.Peer, peer);
+        host.Outbox.AddPart(NodePart.Peer, peer);
         var actor = ComponentActor.Start(host, extension.System, $"topics-{self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
         var writer = new TopicWriter((ExtendedActorSystem)extension.System);
         var handle = new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._tooManyNodes.Task)
         {
             Feeders = host._feeders,
-            Slow = host._slow,
+            SlowSubscribers = host._slow,
         };
         host._admitted.Topics = handle;
         return handle;
@@ -86,7 +86,7 @@ internal sealed class TopicHost : ComponentHost
     public override void OnStarted(IActorContext actor)
     {
         base.OnStarted(actor);
-        _queue.TrySleep(actor.Self);
+        _queue.RegisterWakeUpIfEmpty(actor.Self);
         if (_queue.Count > 0 || _hasSelectiveTopics)
             _topics.Handle(new StartRouter(), Clock.Now);
     }
@@ -114,18 +114,18 @@ internal sealed class TopicHost : ComponentHost
     {
         switch (message)
         {
-            case PublishQueue.Filled:
+            case PublishQueue.ItemsAvailable:
                 _topics.Handle(new StartRouter(), now);
                 return true;
             case Terminated { ActorRef: var stopped }:
-                _topics.Handle(new RemoveStopped(new HostRef(stopped)), now);
+                _topics.Handle(new RemoveStoppedSubscriber(new HostHandle(stopped)), now);
                 _feeders.OnStopped(stopped);
                 _slow.OnStopped(stopped);
                 return true;
             case RoutedPublication { Part.IsThisNode: true } forThisNode:
                 Route(forThisNode, now);
                 return true;
-            case AcknowledgedRequest acknowledged:
+            case AddSubscriberWithAck acknowledged:
                 Handle(acknowledged.Request, now);
                 acknowledged.Receiver.Tell(acknowledged.Acknowledgement, acknowledged.Sender);
                 return true;
@@ -147,12 +147,12 @@ internal sealed class TopicHost : ComponentHost
             _tooManyNodes.TrySetResult();
         if (_topics.HasLeft)
             _queue.Close("The peer has left its network, so nobody would get the message.");
-        else if (_queue.IsPaused && _topics.KnowsListeners)
-            _queue.Pause(false);
+        else if (_queue.IsPaused && _topics.CanRoute)
+            _queue.SetPaused(false);
 
         _queue.SetBackPressured(!_topics.HasCapacity);
-        _admitted.Open(_topics.HasCapacity);
-        _hasMoreToRoute = (!_queue.TrySleep(Actor.Self) || _admitted.Count > 0) && _topics.HasCapacity;
+        _admitted.UpdateAdmission(_topics.HasCapacity);
+        _hasMoreToRoute = (!_queue.RegisterWakeUpIfEmpty(Actor.Self) || _admitted.Count > 0) && _topics.HasCapacity;
     }
 
     public override void Signal(NodeSignal signal)
@@ -176,7 +176,7 @@ internal sealed class TopicHost : ComponentHost
         var reason = $"Peer {_context.Self.Id.ShortId} has stopped.";
         _queue.Close(reason);
         if (_admitted.Count + _queue.Count is > 0 and var unsent)
-            Extension.Limits.WarnOf(nameof(AdmittedObjects), $"{reason} {unsent} objects for selective topics or names were not sent.");
+            Extension.LimitLog.WarnOf(nameof(AdmittedObjects), $"{reason} {unsent} objects for selective topics or names were not sent.");
     }
 
     protected override NodeSignal Report() => new TopicsReported(_context.Counters with { });
@@ -196,11 +196,14 @@ internal sealed class TopicHost : ComponentHost
 
     private void Route(RoutedPublication publication, Instant now)
     {
-        (publication.Receivers, var broadcast) = _topics.Route(publication.Routed, now);
+        (publication.ReceiverCount, var broadcast) = _topics.Route(publication.RoutedObject, now);
         if (broadcast is not null)
         {
             var own = publication.Broadcast
-                ?? new SelectiveBroadcast(broadcast.Payload, publication) { OnDisk = _hasFile ? (1, TimeSpan.FromHours(1)) : null };
+                ?? new SelectiveBroadcast(broadcast.Payload, publication)
+                {
+                    RequiredDiskCopies = _hasFile ? (1, TimeSpan.FromHours(1)) : null,
+                };
             Broadcast(own, broadcast);
         }
 
@@ -230,6 +233,6 @@ internal sealed class TopicHost : ComponentHost
     internal sealed record SendAdmitted : TopicRequest;
 
     /// <summary>Adds a subscriber, and sends an acknowledgement before the subscriber gets its first object.</summary>
-    internal sealed record AcknowledgedRequest(AddSubscriber Request, object Acknowledgement, IActorRef Receiver, IActorRef Sender)
+    internal sealed record AddSubscriberWithAck(AddSubscriber Request, object Acknowledgement, IActorRef Receiver, IActorRef Sender)
         : INoSerializationVerificationNeeded;
 }

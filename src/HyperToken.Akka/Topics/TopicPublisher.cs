@@ -28,7 +28,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) => BroadcastAsync(
         topic, message, ActorCell.GetCurrentSelfOrNoSender(),
-        payload => new PlainPublication(TopicMessage.MessageType, payload) { OnDisk = PeerSender.CheckCopies(copies, limit) });
+        payload => new PlainPublication(TopicMessage.MessageType, payload) { RequiredDiskCopies = PeerSender.CheckCopies(copies, limit) });
 
     public async Task<T> AskAsync<T>(string topic, object question, TimeSpan limit)
     {
@@ -56,14 +56,15 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     /// to track subscribers, it broadcasts a topic's object and returns <c>SessionTable.MaxNodes</c>.
     /// </summary>
     public Task<int> RouteAsync(
-        TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false, RoutePart? part = null)
+        TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false, RouteScope? part = null)
     {
         if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && part is null && handle.TooManyNodes.IsCompleted)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, peer.Id);
         var payload = handle.Writer.Write(name, message, sender, isSelective: true);
-        return QueueAsync(new RoutedPublication(route, name, message, sender, payload) { MayEndEarly = mayEndEarly, Part = part });
+        return QueueAsync(
+            new RoutedPublication(route, name, message, sender, payload) { MayCompleteBeforeRouting = mayEndEarly, Part = part });
 
         async Task<int> PublishToAllAsync()
         {
@@ -97,7 +98,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         (broadcast.WaitsIndefinitely, broadcast.OwnsPayload) = (isSelective, true);
         broadcast.SignalForTopics = isSelective
             ? null
-            : new OwnObjectBroadcast(topic, new HostRef(new OwnObject(topic, message, sender, broadcast.Payload)));
+            : new OwnObjectBroadcast(topic, new HostHandle(new OwnObject(topic, message, sender, broadcast.Payload)));
         return isSelective ? RouteFirstAsync() : peer.Sender.PublishAsync(broadcast);
 
         async Task<TResult> RouteFirstAsync()
@@ -110,7 +111,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     private Task<int> QueueAsync(RoutedPublication publication)
     {
-        if (OwnMessages.ValidateLength(publication.Payload, peer.Settings.Peer.Broadcast.MaxPayloadBytes) is { } refusal)
+        if (MessageFactory.ValidateLength(publication.Payload, peer.Settings.Peer.Broadcast.MaxPayloadBytes) is { } refusal)
             publication.Fail(refusal);
         else
             handle.Queue.Add(publication);

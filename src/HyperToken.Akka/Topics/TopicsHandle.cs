@@ -23,9 +23,9 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
 
     public required ActorFeeders Feeders { get; init; }
 
-    public GroupTypes GroupTypes { get; } = new();
+    public GroupMessageTypes GroupTypes { get; } = new();
 
-    public required SlowSubscribers Slow { get; init; }
+    public required SlowSubscribers SlowSubscribers { get; init; }
 
     /// <summary>The DistributedPubSub-compatible mediator, or null. At shutdown its mailbox may still hold published objects.</summary>
     public IActorRef? Mediator { get; set; }
@@ -33,15 +33,15 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     /// <summary>
     /// Whether untrusted peers cannot connect: the peer has no key for network links, or a secret, an allow-list or a cluster protects it.
     /// </summary>
-    public static bool IsPrivate(Contact self, HyperTokenSettings settings) =>
+    public static bool IsPrivateNetwork(Contact self, HyperTokenSettings settings) =>
         !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0
             || (self.IsDialable && !UrlDialler.CanDial(self.Address));
 
     /// <summary>Makes the request that adds a plain subscriber.</summary>
-    public AddSubscriber Subscription(Registration to, object subscriber)
+    public AddSubscriber PrepareSubscribeRequest(Registration to, object subscriber)
     {
         _subscribed.Add(to);
-        return new AddSubscriber(to, new HostRef(subscriber));
+        return new AddSubscriber(to, new HostHandle(subscriber));
     }
 
     /// <summary>
@@ -50,10 +50,10 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     public void DeliverLocally(OwnObjectBroadcast ownObject)
     {
         if (_subscribed.MayInclude(ownObject.Topic))
-            Actor.Tell(new NodeMessage(ownObject), ActorRefs.NoSender);
+            Actor.Tell(new ExternalSignal(ownObject), ActorRefs.NoSender);
     }
 
-    public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);
+    public void Tell(TopicRequest request) => Actor.Tell(new ExternalSignal(request), ActorRefs.Nobody);
 
     /// <summary>Answered by the <see cref="Mediator"/> when it has passed all earlier objects to the topics.</summary>
     internal sealed record DrainMediator : IInternalMessage;
@@ -66,9 +66,9 @@ internal sealed record TopicReport(TopicCounters Counters, IReadOnlyList<KeyValu
 {
     public static readonly TopicReport Idle = new(new TopicCounters(), []);
 
-    /// <inheritdoc cref="SlowSubscribers.Mailboxes"/>
+    /// <inheritdoc cref="SlowSubscribers.MailboxLengths"/>
     public IReadOnlyList<KeyValuePair<string, long>> LongMailboxes { get; init; } = [];
 
     /// <inheritdoc cref="SlowSubscribers.Dropped"/>
-    public long DroppedByReaders { get; init; }
+    public long DroppedBySlowSubscribers { get; init; }
 }

@@ -5,7 +5,7 @@ namespace HyperToken.UserInput;
 /// <summary>Parses the start time that <c>--since</c> and <c>rewind</c> accept.</summary>
 internal static class PastTime
 {
-    public const string Allowed = "all, an age such as 30s, 10m or 2d, or a time in UTC such as 2030-01-31 or 2030-01-31T18:00";
+    public const string AllowedFormats = "all, an age such as 30s, 10m or 2d, or a time in UTC such as 2030-01-31 or 2030-01-31T18:00";
 
     private static readonly string[] DateFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
 

@@ -30,7 +30,7 @@ internal sealed record ClaimsEvent(
     public override IEnumerable<string> ToLines()
     {
         if (Values.Count == 0)
-            return [$"{Name} {Key}: nothing was claimed, {Figure.Count(Answers, "peer")} answered"];
+            return [$"{Name} {Key}: nothing was claimed, {NumberFormatter.Count(Answers, "peer")} answered"];
 
         var values = Values switch
         {
@@ -40,7 +40,8 @@ internal sealed record ClaimsEvent(
         };
         var reason = Refusal is null ? "" : $": {Refusal}";
         return [string.Create(
-            CultureInfo.InvariantCulture, $"{Name} {Key}: {values}, kept by {Keepers} of {Figure.Count(Answers, "peer")}{reason}")];
+            CultureInfo.InvariantCulture,
+            $"{Name} {Key}: {values}, kept by {Keepers} of {NumberFormatter.Count(Answers, "peer")}{reason}")];
     }
 
     private static string ReasonOf(ClaimOutcome refusal) => refusal switch

@@ -39,8 +39,8 @@ internal sealed class TransientPeerOptions
     /// <exception cref="HyperTokenConfigurationException">A setting is wrong.</exception>
     public ClaimsRun Read(ParseResult parsed)
     {
-        var config = ConfigurationFactory.ParseString(SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
-            .WithFallback(UpSettings.Compose(parsed.GetValue(_config), strategy: null, links: null, k: null, alpha: null, ttl: null));
+        var config = ConfigurationFactory.ParseString(SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret)))
+            .WithFallback(UpSettings.MergeConfig(parsed.GetValue(_config), strategy: null, links: null, k: null, alpha: null, ttl: null));
 
         // Rejects invalid settings before anything runs.
         HyperTokenSettings.Create(config);

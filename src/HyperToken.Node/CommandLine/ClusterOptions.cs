@@ -56,7 +56,7 @@ internal sealed class ClusterOptions
     /// <summary>Converts the options to Akka.NET settings in HOCON; empty without <c>--cluster</c>.</summary>
     /// <param name="parsed">The options.</param>
     /// <param name="config">The other settings, which may switch on TLS.</param>
-    public string ToSettings(ParseResult parsed, Config config)
+    public string ToHocon(ParseResult parsed, Config config)
     {
         if (parsed.GetValue(_node) is not { } node)
             return "";

@@ -28,7 +28,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     /// and still run with <c>--leaf</c>, which forbids <c>--listen</c>.
     /// </summary>
     private static readonly string[] Defaults =
-        [EndpointOption.Variable, NetworkOptions.AdvertiseVariable, AdminRequestOptions.TokenVariable];
+        [EndpointOption.ListenVariable, NetworkOptions.AdvertiseVariable, AdminRequestOptions.TokenVariable];
 
     private readonly SortedDictionary<string, string> _variables = new(
         environment.Keys.Cast<string>()
@@ -41,7 +41,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     /// <summary>
     /// Appends the variables in use to an error message, because the error may concern an option that the user did not type.
     /// </summary>
-    public string Explain(string message) =>
+    public string AppendVariablesInUse(string message) =>
         _inUse.Count == 0 ? message : $"{message.TrimEnd('.')}. Variables in use: {string.Join(", ", _inUse)}.";
 
     /// <summary>Parses a command line together with the variables.</summary>
@@ -123,7 +123,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
             : null;
         foreach (var name in _variables.Keys.Except(readers.SelectMany(OptionsOf).Select(VariableOf)))
         {
-            if (config is [var file] && ConfigFile.Uses(file.Value, name))
+            if (config is [var file] && ConfigFile.UsesVariable(file.Value, name))
                 continue;
 
             var similar = OptionsOf(verb)

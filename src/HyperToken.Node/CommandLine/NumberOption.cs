@@ -25,7 +25,7 @@ internal static class NumberOption
     };
 
     /// <summary>An option that takes any 64-bit number.</summary>
-    public static Option<ulong> OfAny(string name, string description, ulong defaultValue) => new(name)
+    public static Option<ulong> OfUInt64(string name, string description, ulong defaultValue) => new(name)
     {
         Description = description,
         HelpName = "N",

@@ -19,12 +19,12 @@ internal static class SecretFile
     {
         try
         {
-            var text = SavedText.Read(path);
+            var text = UserTextFile.Read(path);
             var secrets = text.Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
             if (secrets.Length == 0)
                 throw new UsageException($"{option} {path} is empty. Make a secret with: openssl rand -hex 32 > {path}");
 
-            var problem = SavedText.ProblemOf(text) is { } encoding ? $"it {encoding}"
+            var problem = UserTextFile.EncodingProblemOf(text) is { } encoding ? $"it {encoding}"
                 : secrets.Length > maxCount ? $"it has more than {(maxCount == 1 ? "one line" : $"{maxCount} lines")}. {Rule}"
                 : secrets is [var only] ? ProblemOf(only)
                 : secrets.Any(secret => secret is ['#', ..] or ['/', '/', ..])
@@ -42,12 +42,12 @@ internal static class SecretFile
 
     /// <summary>Converts the file of <see cref="CommonOptions.Secret"/> to a HOCON setting; empty if there is no file.</summary>
     /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>
-    public static string ToNetworkSecret(string? path) =>
-        ToSetting("hypertoken.network-secret", "--secret-file", path, SettingsReader.MaxSecrets);
+    public static string ToNetworkSecretHocon(string? path) =>
+        ToHocon("hypertoken.network-secret", "--secret-file", path, SettingsReader.MaxSecrets);
 
     /// <summary>Converts the secrets in a file to a HOCON setting; empty if there is no file.</summary>
     /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>
-    public static string ToSetting(string setting, string option, string? path, int maxCount) =>
+    public static string ToHocon(string setting, string option, string? path, int maxCount) =>
         path is null ? "" : $"{setting} = {HoconVariables.Quote(string.Join(' ', Read(option, path, maxCount)))}\n";
 
     /// <summary>Describes why a secret is invalid without revealing any of it; null if it is valid.</summary>

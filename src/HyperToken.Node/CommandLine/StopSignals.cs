@@ -31,7 +31,7 @@ internal sealed class StopSignals : IDisposable
     public CancellationToken Token => _stop.Token;
 
     /// <summary>Also stops when the reader of standard output closes it. For verbs that would otherwise print forever.</summary>
-    public static StopSignals OrClosedOutput(CancellationToken cancellation) => new(cancellation, StandardStreams.OutputClosed);
+    public static StopSignals IncludingClosedOutput(CancellationToken cancellation) => new(cancellation, StandardStreams.OutputClosed);
 
     public void Dispose()
     {

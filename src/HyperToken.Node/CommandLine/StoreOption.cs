@@ -32,5 +32,5 @@ internal sealed class StoreOption : Option<string?>
         + "The default retention is one day, up to 1 GiB. Print it with 'hypertoken log'");
 
     /// <summary>Converts the option to a HOCON setting; empty if the option is not given.</summary>
-    public string ToSetting(ParseResult parsed) => parsed.GetValue(this) is { } path ? $"{_setting} = {HoconVariables.Quote(path)}\n" : "";
+    public string ToHocon(ParseResult parsed) => parsed.GetValue(this) is { } path ? $"{_setting} = {HoconVariables.Quote(path)}\n" : "";
 }

@@ -18,10 +18,10 @@ internal static partial class ConfigFile
     public static Config Read(string path, Func<string, string?> variable, TextWriter error)
     {
         var hocon = ReadText(path);
-        if (SavedText.FindUndecodableLine(HoconSyntax.WithoutComments(hocon)) is { } wrongLine)
+        if (UserTextFile.FindUndecodableLine(HoconSyntax.WithoutComments(hocon)) is { } wrongLine)
             error.WriteLine($"hypertoken: --config {path}: {wrongLine}");
 
-        hocon = SavedText.ReplaceUndecodable(hocon);
+        hocon = UserTextFile.ReplaceUndecodable(hocon);
         var syntax = new HoconSyntax(hocon);
         if (syntax.HasBrokenList)
             throw NotHocon("a list in it has a } too many");
@@ -69,12 +69,12 @@ internal static partial class ConfigFile
             return;
         if (!HasContent(path))
             throw new UsageException($"--config {path} is empty, missing or a pipe.");
-        if (new HoconSyntax(SavedText.ReplaceUndecodable(ReadText(path))).FirstMistake is { } mistake)
+        if (new HoconSyntax(UserTextFile.ReplaceUndecodable(ReadText(path))).FirstMistake is { } mistake)
             throw new UsageException($"--config {path} may be misread: {mistake}.");
     }
 
     /// <summary>Whether a file refers to an environment variable.</summary>
-    public static bool Uses(string path, string variable) => HasContent(path, $"{variable}}}");
+    public static bool UsesVariable(string path, string variable) => HasContent(path, $"{variable}}}");
 
     /// <summary>Whether a path names a readable, non-empty file that contains the given text.</summary>
     private static bool HasContent(string path, string part = "")
@@ -83,7 +83,7 @@ internal static partial class ConfigFile
         {
             // A pipe has no length, and can be read only once.
             return (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Length: > 0 }
-                && SavedText.Read(path).Contains(part, StringComparison.Ordinal);
+                && UserTextFile.Read(path).Contains(part, StringComparison.Ordinal);
         }
         catch (Exception failed) when (IsUnreadable(failed))
         {
@@ -97,7 +97,7 @@ internal static partial class ConfigFile
         try
         {
             // Akka.NET recognises only LF line endings, and misses an = that is the last character.
-            return SavedText.Read(path).ReplaceLineEndings("\n") + "\n";
+            return UserTextFile.Read(path).ReplaceLineEndings("\n") + "\n";
         }
         catch (Exception failed) when (IsUnreadable(failed))
         {

@@ -20,7 +20,7 @@ internal static class HealthCommand
 
         Examples:
           hypertoken health 127.0.0.1:3000
-          {EndpointOption.Variable}=0.0.0.0:3000 hypertoken health
+          {EndpointOption.ListenVariable}=0.0.0.0:3000 hypertoken health
 
         """;
 
@@ -30,7 +30,7 @@ internal static class HealthCommand
     {
         var address = new Argument<string?>("ADDRESS:PORT")
         {
-            Description = $"The --listen address of the peer or relay [default: the environment variable {EndpointOption.Variable}]",
+            Description = $"The --listen address of the peer or relay [default: the environment variable {EndpointOption.ListenVariable}]",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("health", "Checks whether a peer or relay is running. Use it as a container health check.");
@@ -43,12 +43,12 @@ internal static class HealthCommand
 
     private static IPEndPoint Read(string? given)
     {
-        var text = given ?? Environment.GetEnvironmentVariable(EndpointOption.Variable);
+        var text = given ?? Environment.GetEnvironmentVariable(EndpointOption.ListenVariable);
         if (string.IsNullOrEmpty(text))
             throw new UsageException("health needs the ADDRESS:PORT where the peer or relay listens, as in 127.0.0.1:3000.");
         if (EndpointOption.TryParse(text) is not { } listener)
             throw new UsageException(
-                $"{(given is null ? EndpointOption.Variable : "ADDRESS:PORT")} is '{text}'; allowed: "
+                $"{(given is null ? EndpointOption.ListenVariable : "ADDRESS:PORT")} is '{text}'; allowed: "
                 + "an IP address and a port, as in 127.0.0.1:3000.");
 
         // A peer that listens at all addresses listens at loopback, too.

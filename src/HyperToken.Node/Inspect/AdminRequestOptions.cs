@@ -46,14 +46,14 @@ internal sealed class AdminRequestOptions
     {
         Description = "The address that a peer or relay was given with --admin",
         Arity = ArgumentArity.ZeroOrOne,
-        DefaultValueFactory = static _ => InspectSettings.DefaultUrl,
+        DefaultValueFactory = static _ => AdminRequestSettings.DefaultUrl,
     };
 
     /// <summary>Returns the validated options.</summary>
     /// <exception cref="UsageException">The URL or the token is invalid.</exception>
-    public InspectSettings Read(ParseResult parsed, string url) => new()
+    public AdminRequestSettings Read(ParseResult parsed, string url) => new()
     {
-        Endpoint = InspectSettings.ReadEndpoint(url),
+        Endpoint = AdminRequestSettings.ReadEndpoint(url),
         Token = ReadToken(parsed.GetValue(_token)),
         Json = parsed.GetValue(_json),
         WatchInterval = parsed.GetValue(_watch) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,

@@ -11,7 +11,7 @@ internal sealed class InspectCommand
 {
     private readonly Argument<string> _url = new("URL")
     {
-        Description = $"The address that the process was given with --admin. A query alone goes to {InspectSettings.DefaultUrl}",
+        Description = $"The address that the process was given with --admin. A query alone goes to {AdminRequestSettings.DefaultUrl}",
     };
 
     private readonly Argument<string?> _query = new("QUERY")
@@ -49,16 +49,16 @@ internal sealed class InspectCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var settings = await ReadAsync(parsed);
-        using var signals = StopSignals.OrClosedOutput(cancellation);
-        return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
+        using var signals = StopSignals.IncludingClosedOutput(cancellation);
+        return await new AdminRequestRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
             .RunAsync(signals.Token);
     }
 
-    private async Task<InspectSettings> ReadAsync(ParseResult parsed)
+    private async Task<AdminRequestSettings> ReadAsync(ParseResult parsed)
     {
-        var (url, query) = await InspectSettings.CompleteAsync(parsed.GetValue(_url)!, parsed.GetValue(_query), IsHostAsync);
+        var (url, query) = await AdminRequestSettings.ResolveUrlAndQueryAsync(parsed.GetValue(_url)!, parsed.GetValue(_query), IsHostAsync);
         var argument = parsed.GetValue(_argument);
-        InspectSettings.CheckQuery(query, argument);
+        AdminRequestSettings.CheckQuery(query, argument);
         return _ask.Read(parsed, url) with { Query = query, Argument = argument };
     }
 

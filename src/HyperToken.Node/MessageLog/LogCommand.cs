@@ -65,7 +65,7 @@ internal static class LogCommand
 
             var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
             var run = new LogRun(parsed.GetValue(topic), new EventWriter(output, parsed.GetValue(json)), error);
-            using var signals = StopSignals.OrClosedOutput(cancellation);
+            using var signals = StopSignals.IncludingClosedOutput(cancellation);
             var start = PastTime.TryParse(parsed.GetValue(since), DateTimeOffset.UtcNow);
             return await run.RunAsync(path, start, parsed.GetValue(follow), signals.Token);
         });
@@ -76,5 +76,6 @@ internal static class LogCommand
     private static string? ConfiguredPath(string? configFile) =>
         Environment.GetEnvironmentVariable(Variable)?.Trim() is { Length: > 0 } path
             ? path
-            : UpSettings.Compose(configFile, strategy: null, links: null, k: null, alpha: null, ttl: null).GetString("hypertoken.log.path");
+            : UpSettings.MergeConfig(configFile, strategy: null, links: null, k: null, alpha: null, ttl: null)
+                .GetString("hypertoken.log.path");
 }

@@ -23,7 +23,7 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
     {
         try
         {
-            await new LogFileView(path, since ?? DateTimeOffset.UnixEpoch, OnMessage, OnDamage).ReadAsync(follows, stop);
+            await new LogFileReader(path, since ?? DateTimeOffset.UnixEpoch, OnMessage, OnDamage).ReadAsync(follows, stop);
             if (!_hasShown)
                 Warn(
                     $"{path} keeps no message{(topic is null ? "" : $" of the topic '{topic}'")}"

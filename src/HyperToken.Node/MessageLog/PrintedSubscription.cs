@@ -69,7 +69,7 @@ internal sealed class PrintedSubscription(string name, string? since)
                     return;
 
                 _stallReason = $"Its standard output cannot be written: {failure}. Fix that; no restart is needed.";
-                peer.Extension.Limits.WarnOf(
+                peer.Extension.LimitLog.WarnOf(
                     nameof(PrintedSubscription), $"Subscription '{name}' waits, because standard output cannot be written: {failure}.");
                 await Task.Delay(RetryInterval);
             }

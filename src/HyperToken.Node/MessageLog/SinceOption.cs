@@ -8,11 +8,11 @@ internal static class SinceOption
 {
     public static Option<string?> Create(string effect)
     {
-        var option = new Option<string?>("--since") { Description = $"{effect}: {PastTime.Allowed}", HelpName = "TIME" };
+        var option = new Option<string?>("--since") { Description = $"{effect}: {PastTime.AllowedFormats}", HelpName = "TIME" };
         option.Validators.Add(result =>
         {
             if (PastTime.TryParse(result.GetValue(option), DateTimeOffset.UtcNow) is null)
-                result.AddError($"--since is '{result.GetValue(option)}'; allowed: {PastTime.Allowed}");
+                result.AddError($"--since is '{result.GetValue(option)}'; allowed: {PastTime.AllowedFormats}");
         });
         return option;
     }

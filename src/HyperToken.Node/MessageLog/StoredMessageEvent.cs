@@ -41,7 +41,7 @@ internal sealed record StoredMessageEvent(
         var text = message.ClientId is not null ? PeerMessageEvent.TextOf(message)
             : Utf8.IsValid(content) ? Encoding.UTF8.GetString(content)
             : null;
-        var id = ObjectStamp.Format(ObjectStamp.Of(message, arrivedAt: default).Id);
+        var id = ObjectStamp.FormatId(ObjectStamp.Of(message, arrivedAt: default).Id);
         return new StoredMessageEvent(
             Timestamp.Of(at), message.Origin.ToString(), message.Sequence, id, message.Type, published?.Topic, published?.Manifest,
             published is null ? null : ObjectTypes.FindName(published), message.ClientId, text, text is null ? content.ToArray() : null);
@@ -50,5 +50,6 @@ internal sealed record StoredMessageEvent(
     public override IEnumerable<string> ToLines() =>
         [$"{At} {Client ?? From[..8]} #{Number}{(Topic is null ? "" : $"/{Id}")} {Topic ?? Type}: {Text ?? Describe()}"];
 
-    private string Describe() => $"({(ObjectType is null ? "" : $"{ObjectType}, ")}{Figure.Count(Base64!.Length, "byte")}, not text)";
+    private string Describe() =>
+        $"({(ObjectType is null ? "" : $"{ObjectType}, ")}{NumberFormatter.Count(Base64!.Length, "byte")}, not text)";
 }

@@ -42,7 +42,7 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
 
         await Task.WhenAll(_inFlight);
         if (unsent > 0)
-            Report($"{Figure.Count(unsent, "line")} at the end of the input could not be broadcast before the peer stopped.");
+            Report($"{NumberFormatter.Count(unsent, "line")} at the end of the input could not be broadcast before the peer stopped.");
     }
 
     private async Task BeginBroadcastAsync(string line)

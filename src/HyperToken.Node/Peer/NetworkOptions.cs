@@ -16,7 +16,7 @@ namespace HyperToken.Node.Peer;
 internal sealed class NetworkOptions
 {
     /// <summary>Explains the exit codes of these verbs.</summary>
-    public const string ExitCodes = """
+    public const string ExitCodesHelp = """
         Exit code:
           0  the process was stopped, or an operator made it leave the network
           1  the process crashed, or its Akka cluster downed it; the log says why
@@ -87,7 +87,7 @@ internal sealed class NetworkOptions
         _admin.AddTo(command);
         _pbm.AddTo(command);
         _cluster.AddTo(command);
-        _claims.Requires(_key, PeerSetup.ClaimsNeedKey);
+        _claims.Requires(_key, PeerSetup.ClaimsNeedKeyError);
         _name.Validators.Add(result =>
         {
             if (result.GetValue(_name) is { } name && (name.Length is 0 or > NodeStatus.MaxNameLength || name.Any(char.IsControl)))
@@ -120,7 +120,7 @@ internal sealed class NetworkOptions
     /// <summary>Reserves standard output for the events, and with <c>--log-json</c> for the log.</summary>
     public EventWriter OpenOutput(ParseResult parsed)
     {
-        var output = EventWriter.QueueStandardOutput(parsed.GetValue(_json) || parsed.GetValue(_logJson));
+        var output = EventWriter.OpenQueuedStandardOutput(parsed.GetValue(_json) || parsed.GetValue(_logJson));
         if (parsed.GetValue(_logJson))
             StandardErrorLogger.Events = output;
 
@@ -131,8 +131,8 @@ internal sealed class NetworkOptions
     /// <exception cref="UsageException">The file of the secret cannot be read.</exception>
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
-            _cluster.ToSettings(parsed, config) + _claims.ToSetting(parsed) + _messageLog.ToSetting(parsed)
-            + SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
+            _cluster.ToHocon(parsed, config) + _claims.ToHocon(parsed) + _messageLog.ToHocon(parsed)
+            + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret)))
             .WithFallback(config);
 
     /// <summary>The validated options.</summary>
@@ -145,7 +145,7 @@ internal sealed class NetworkOptions
         return new PeerSettings
         {
             Listen = EndpointOption.TryParse(parsed.GetValue(_listen))!,
-            Seeds = _join.Read(parsed) with { OnlyReports = parsed.GetValue(_logJson) },
+            Seeds = _join.Read(parsed) with { SuppressesLogging = parsed.GetValue(_logJson) },
             Advertise = ReadAdvertised(parsed),
             KeyPath = parsed.GetValue(_key),
             Name = parsed.GetValue(_name) ?? Environment.MachineName,

@@ -47,9 +47,9 @@ internal sealed class PeerCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var settings = _network.Read(parsed, () => Compose(parsed));
-        var files = _files.ReadFiles(parsed, HyperTokenSettings.Create(settings.Config).Peer.Broadcast.MaxPayloadBytes);
+        var files = _files.FilesToSend(parsed, HyperTokenSettings.Create(settings.Config).Peer.Broadcast.MaxPayloadBytes);
         var folder = _files.OpenFolder(parsed);
-        using var signals = StopSignals.OrClosedOutput(cancellation);
+        using var signals = StopSignals.IncludingClosedOutput(cancellation);
         using var output = _network.OpenOutput(parsed);
         return await new PeerRun(settings, parsed.GetValue(_leaf), files, folder, _subscription.Read(parsed), output)
             .RunAsync(signals.Token);
@@ -60,7 +60,7 @@ internal sealed class PeerCommand
     {
         var config = _network.Configure(
             parsed,
-            UpSettings.Compose(_network.ConfigPath(parsed), parsed.GetValue(_strategy), links: null, k: null, alpha: null, ttl: null));
+            UpSettings.MergeConfig(_network.ConfigPath(parsed), parsed.GetValue(_strategy), links: null, k: null, alpha: null, ttl: null));
         OverlayListenerSettings.Create(config);
         return config;
     }

@@ -31,7 +31,7 @@ internal sealed record PeerReadyEvent(
 /// <summary>The peer has joined a network through a bootstrap peer.</summary>
 internal sealed record PeerJoinedEvent(string Seed, int Contacts) : ProgramEvent("joined")
 {
-    public override IEnumerable<string> ToLines() => [$"joined through {Seed}: {Figure.Count(Contacts, "contact")}"];
+    public override IEnumerable<string> ToLines() => [$"joined through {Seed}: {NumberFormatter.Count(Contacts, "contact")}"];
 }
 
 /// <summary>A bootstrap peer could not be reached, or the contacts could not be saved; the peer tries again.</summary>

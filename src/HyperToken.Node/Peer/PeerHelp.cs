@@ -12,7 +12,7 @@ internal static class PeerHelp
 
         The peer runs until Ctrl-C, SIGTERM or SIGHUP, then leaves the network gracefully. It keeps running when its input ends.
 
-        {NetworkOptions.ExitCodes}
+        {NetworkOptions.ExitCodesHelp}
 
         Examples:
           A first peer, and a second one that joins it:

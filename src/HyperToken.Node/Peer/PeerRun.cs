@@ -59,10 +59,11 @@ internal sealed class PeerRun
             _settings, peer, new Reloader(_settings, peer, config => listener?.Reload(OverlayListenerSettings.Create(config)), _output)))
         {
             PbmHost.Start(_settings, system);
-            _output.Report(new PeerReadyEvent(Engine.Name, peer.Id.ToString(), address is null ? null : PeerSetup.AddressOf(peer))
-            {
-                Admin = admin?.Address.ToString(),
-            });
+            _output.Report(
+                new PeerReadyEvent(VersionInfo.EngineName, peer.Id.ToString(), address is null ? null : PeerSetup.AddressOf(peer))
+                {
+                    Admin = admin?.Address.ToString(),
+                });
             PbmHost.Announce(_settings.Pbm, _output);
             if (!_isLeaf)
                 PeerSetup.WarnAboutListenAddress(_settings, HyperTokenExtension.For(system).Settings, _output);

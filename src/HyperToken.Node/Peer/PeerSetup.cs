@@ -19,7 +19,7 @@ namespace HyperToken.Node.Peer;
 /// <summary>The startup and shutdown steps that <c>peer</c> and <c>relay</c> share. An unusable port or file is a usage error.</summary>
 internal static class PeerSetup
 {
-    public const string ClaimsNeedKey =
+    public const string ClaimsNeedKeyError =
         "--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.";
 
     private static readonly TimeSpan ClusterLeaveTimeout = TimeSpan.FromSeconds(15);
@@ -30,7 +30,7 @@ internal static class PeerSetup
     {
         // A peer without an address is a leaf, which keeps no claims.
         if (settings.KeyPath is null && options.Address is not null && system.HyperToken().Settings.ClaimsFile is not null)
-            throw new UsageException(ClaimsNeedKey);
+            throw new UsageException(ClaimsNeedKeyError);
 
         if (settings.IsInCluster && Cluster.Get(system) is var cluster && cluster.Settings.SeedNodes.All(cluster.SelfAddress.Equals))
             system.Log.Warning(
@@ -38,7 +38,7 @@ internal static class PeerSetup
                 + "Give every node the same --cluster-seed options: this node first, then one or two others.");
 
         var peer = await (settings.IsInCluster ? ClusterPeer.StartPeerAsync(system, options) : system.HyperToken().StartPeerAsync(options));
-        _ = IdleCollector.RunAsync(peer.Stopped);
+        _ = IdleGarbageCollector.RunAsync(peer.Stopped);
 
         // The listener already serves /ready, so mark the peer as not ready until it has tried to join.
         if (settings.IsInCluster || settings.Seeds is { Sources.Count: > 0 } or { ContactsPath: not null })

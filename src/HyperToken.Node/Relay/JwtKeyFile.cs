@@ -27,7 +27,7 @@ internal static class JwtKeyFile
     {
         try
         {
-            var text = SavedText.Read(path);
+            var text = UserTextFile.Read(path);
             return text.Contains(PemDelimiter, StringComparison.Ordinal) ? ReadPublicKeys(path, text) : ReadSecrets(path, text);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)

@@ -100,7 +100,7 @@ internal sealed class RelayCommand
         var clients = ClientSettings.Create(peer.Config);
         var settings = new RelayRunSettings(peer, jwt?.ApplyTo(clients) ?? clients, certificate) { Jwt = jwt };
         PrepareFolder(clients.RoomFolder);
-        using var signals = StopSignals.OrClosedOutput(cancellation);
+        using var signals = StopSignals.IncludingClosedOutput(cancellation);
         using var output = _network.OpenOutput(parsed);
         return await new RelayRun(settings, output).RunAsync(signals.Token);
     }
@@ -110,7 +110,7 @@ internal sealed class RelayCommand
         try
         {
             if (folder is not null)
-                RoomFolder.Prepare(folder);
+                RoomFileStore.Prepare(folder);
         }
         catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -122,12 +122,12 @@ internal sealed class RelayCommand
     private Config Compose(ParseResult parsed)
     {
         var baseConfig = _network.Configure(
-            parsed, UpSettings.Compose(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
+            parsed, UpSettings.MergeConfig(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
             .WithFallback(Defaults);
         var clientHocon = RateLimit(parsed.GetValue(_rateLimit), baseConfig)
-            + SecretFile.ToSetting(
+            + SecretFile.ToHocon(
                 "hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
-            + SecretFile.ToSetting("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)
+            + SecretFile.ToHocon("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)
             + (parsed.GetValue(_roomFolder) is { } folder ? $"hypertoken.relay.room.folder = {HoconVariables.Quote(folder)}\n" : "");
         var config = ConfigurationFactory.ParseString(clientHocon).WithFallback(baseConfig);
         HyperTokenSettings.Create(config);

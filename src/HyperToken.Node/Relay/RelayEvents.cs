@@ -24,7 +24,7 @@ internal sealed record RelayNetworkEvent(int Clients, int Relays, int RemoteClie
     public override IEnumerable<string> ToLines() =>
     [
         Relays == 0
-            ? Figure.Count(Clients, "client")
-            : $"{Figure.Count(Clients, "client")} here, {RemoteClients} at {Figure.Count(Relays, "other relay")}",
+            ? NumberFormatter.Count(Clients, "client")
+            : $"{NumberFormatter.Count(Clients, "client")} here, {RemoteClients} at {NumberFormatter.Count(Relays, "other relay")}",
     ];
 }

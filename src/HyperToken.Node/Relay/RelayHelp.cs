@@ -17,7 +17,7 @@ internal static class RelayHelp
 
         The relay runs until Ctrl-C, SIGTERM or SIGHUP, then notifies its clients and leaves the network gracefully.
 
-        {NetworkOptions.ExitCodes}
+        {NetworkOptions.ExitCodesHelp}
 
         Examples:
           A first relay, and a second one that joins it:

@@ -43,7 +43,7 @@ internal sealed class RelayRun
         await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, ReloaderOf(server, peer, relay), new RelayQuery(relay)))
         {
             PbmHost.Start(peerSettings, system);
-            _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), clientAddress, PeerSetup.AddressOf(peer))
+            _output.Report(new RelayReadyEvent(VersionInfo.EngineName, peer.Id.ToString(), clientAddress, PeerSetup.AddressOf(peer))
             {
                 Admin = admin?.Address.ToString(),
             });
@@ -82,7 +82,7 @@ internal sealed class RelayRun
     /// <summary>Applies new settings. A half-written file must not switch off the relay's token or origin checks.</summary>
     private void Reload(RelayServer server, ClientRelay relay, Config config)
     {
-        var (running, reloaded) = (relay.Memory.Settings, ClientSettings.Create(config));
+        var (running, reloaded) = (relay.Shared.Settings, ClientSettings.Create(config));
         if ((running.ClientToken is not null && reloaded.ClientToken is null)
             || (running.AllowedOrigins.Count > 0 && reloaded.AllowedOrigins.Count == 0))
             throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");

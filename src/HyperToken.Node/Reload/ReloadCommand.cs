@@ -40,9 +40,10 @@ internal static class ReloadCommand
         requestOptions.AddWithoutWatchTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var settings = requestOptions.Read(parsed, parsed.GetValue(url)!) with { Query = "reload", IsCommand = true, View = LinesOf };
-            using var signals = StopSignals.OrClosedOutput(cancellation);
-            return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
+            var settings =
+                requestOptions.Read(parsed, parsed.GetValue(url)!) with { Query = "reload", IsCommand = true, FormatResponse = LinesOf };
+            using var signals = StopSignals.IncludingClosedOutput(cancellation);
+            return await new AdminRequestRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
                 .RunAsync(signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });

@@ -14,8 +14,8 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
     public static EventWriter OpenStandardOutput(bool isJson) => Reserve(StandardStreams.OpenOutput(), isJson);
 
     /// <summary>Creates a writer for standard output that never blocks. A warning replaces events that had to be dropped.</summary>
-    public static EventWriter QueueStandardOutput(bool isJson) =>
-        Reserve(StandardStreams.QueueOutput(gap => LinesOf(new PeerWarningEvent($"{gap}."), isJson).Single()), isJson);
+    public static EventWriter OpenQueuedStandardOutput(bool isJson) =>
+        Reserve(StandardStreams.OpenQueuedOutput(gap => LinesOf(new PeerWarningEvent($"{gap}."), isJson).Single()), isJson);
 
     public void Report(ProgramEvent programEvent)
     {
@@ -37,7 +37,7 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
     /// <summary>Reserves standard output for events, and redirects all other console output to standard error.</summary>
     private static EventWriter Reserve(TextWriter output, bool isJson)
     {
-        StandardStreams.QueueError();
+        StandardStreams.MakeErrorNonBlocking();
         Console.SetOut(Console.Error);
         return new EventWriter(output, isJson);
     }

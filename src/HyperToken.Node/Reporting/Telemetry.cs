@@ -70,7 +70,8 @@ internal sealed class Telemetry : IAsyncDisposable
         // The operator's variables override our description of the service.
         var sdk = new Builder(new ServiceCollection())
             .ConfigureResource(resource =>
-                resource.AddService("hypertoken", serviceVersion: Engine.Version, serviceInstanceId: name).AddEnvironmentVariableDetector())
+                resource.AddService("hypertoken", serviceVersion: VersionInfo.ProductVersion, serviceInstanceId: name)
+                    .AddEnvironmentVariableDetector())
             .WithMetrics(metrics => metrics.AddMeter(PeerMetrics.MeterName, RuntimeMeter))
             .WithTracing(traces => traces.AddSource(PeerMetrics.MeterName));
         if (!hasSampler)

@@ -49,7 +49,7 @@ internal sealed class SimulateCommand
         "--search",
         "Search for protocol faults: run N random scenarios and check the protocol's invariants in each",
         1,
-        SearchSettings.MaxSeeds);
+        SearchSettings.MaxSeedCount);
 
     private SimulateCommand(SimulationRunner? simulator, FaultSearcher searcher) => (_simulator, _searcher) = (simulator, searcher);
 

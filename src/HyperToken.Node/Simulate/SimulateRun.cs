@@ -85,7 +85,7 @@ internal sealed class SimulateRun(
 
     private void Write(ReportFile file, IReadOnlyList<SimulationResult> results, ExpectationCheck check)
     {
-        var page = new HtmlReport(settings.Title, file.Command, Engine.Version)
+        var page = new HtmlReport(settings.Title, file.Command, VersionInfo.ProductVersion)
             .Format(Options, results, check.Broken.Select(limit => $"{limit}"));
         error.WriteLine($"report: {file.Folder.Write(file.Name, Encoding.UTF8.GetBytes(page))}");
     }

@@ -28,7 +28,7 @@ internal static class SoakCommand
     {
         var peers = NumberOption.Of("--peers", "Number of peers to run in this process", 10, 10_000, 100);
         var minutes = NumberOption.Of("--minutes", "Duration of the measurement, in minutes", 1, 100_000, 10);
-        var seed = NumberOption.OfAny("--seed", "Random seed", 1);
+        var seed = NumberOption.OfUInt64("--seed", "Random seed", 1);
         var command = new Command(
             "soak",
             "Checks for leaks: runs a network in this process with crashes, joins and unreliable links, and verifies that memory, handles, "
@@ -38,7 +38,7 @@ internal static class SoakCommand
 
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var signals = StopSignals.OrClosedOutput(cancellation);
+            using var signals = StopSignals.IncludingClosedOutput(cancellation);
             var run = new SoakRun(
                 parsed.GetValue(peers),
                 TimeSpan.FromMinutes(parsed.GetValue(minutes)),

@@ -43,7 +43,7 @@ internal sealed class SoakRun
             $"hypertoken.broadcast.repair {{ window = {_repairWindow.TotalSeconds:0} s, retention = "
             + $"{2 * _repairWindow.TotalSeconds:0} s }}");
         var config = ConfigurationFactory.ParseString(window)
-            .WithFallback(UpSettings.Compose(null, strategy: null, links: "pipe", null, null, null));
+            .WithFallback(UpSettings.MergeConfig(null, strategy: null, links: "pipe", null, null, null));
         _settings = new UpSettings
         {
             Peers = peers,
@@ -59,7 +59,7 @@ internal sealed class SoakRun
     public async Task<int> RunAsync(CancellationToken stop)
     {
         await using var network = new UpNetwork(_settings, _tracker);
-        network.Links.Pair = FlakyLinks.Pair;
+        network.Transport.CreateChannelPair = FlakyLinks.Pair;
         try
         {
             await network.StartAsync(new StartProgress(_settings.Peers), stop);
@@ -87,7 +87,7 @@ internal sealed class SoakRun
             if (now - lastChurnAt >= ChurnInterval)
             {
                 lastChurnAt = now;
-                var killed = await network.KillAsync(network.Live, Math.Max(1, _settings.Peers / 100), stop);
+                var killed = await network.KillAsync(network.LivePeers, Math.Max(1, _settings.Peers / 100), stop);
                 await network.SpawnAsync(new StartProgress(killed.Length), stop);
             }
 
@@ -97,7 +97,7 @@ internal sealed class SoakRun
                 _samples.Add(SoakSample.Of(await network.InspectAsync(stop)));
             }
 
-            await window.PublishAsync(network.RandomPeer(), $"line {line}", network.Live, stop);
+            await window.PublishAsync(network.RandomPeer(), $"line {line}", network.LivePeers, stop);
             await timer.WaitForNextTickAsync(stop);
         }
 
@@ -122,8 +122,11 @@ internal sealed class SoakRun
         _output.WriteLine();
         _output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{_totals.Broadcasts} lines, {Figure.Percent(_totals.DeliveryRate)} delivered ({missing} missing, {_tracker.DeliveredAgain} "
+            $"{_totals.Broadcasts} lines, {NumberFormatter.Percent(_totals.DeliveryRate)} delivered ({missing} missing, "
+            + $"{_tracker.DuplicateDeliveries} "
             + $"twice), {_totals.CopiesPerPeer:0.00} copies a peer; {_tracker.KilledCount} peers crashed and were replaced"));
-        return allSeries.All(series => series.IsFlat) && missing == 0 && _tracker.DeliveredAgain == 0 ? ExitCode.Success : ExitCode.Failure;
+        return allSeries.All(series => series.IsFlat) && missing == 0 && _tracker.DuplicateDeliveries == 0
+            ? ExitCode.Success
+            : ExitCode.Failure;
     }
 }

@@ -63,10 +63,10 @@ internal static class StatusCommand
         {
             var settings = ask.Read(parsed, parsed.GetValue(url)!);
             settings = parsed.GetValue(clients)
-                ? settings with { Query = "relay", Argument = "clients", View = StatusText.OfClients }
-                : settings with { Query = "network", View = StatusText.Of };
-            using var signals = StopSignals.OrClosedOutput(cancellation);
-            return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
+                ? settings with { Query = "relay", Argument = "clients", FormatResponse = StatusText.OfClients }
+                : settings with { Query = "network", FormatResponse = StatusText.Of };
+            using var signals = StopSignals.IncludingClosedOutput(cancellation);
+            return await new AdminRequestRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
                 .RunAsync(signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });

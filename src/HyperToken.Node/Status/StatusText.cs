@@ -57,7 +57,7 @@ internal static class StatusText
     {
         var view = answer.Deserialize<ClientsView>(JsonSerializerOptions.Web)!;
         var (count, clients) = view;
-        var summary = Figure.Count(count, "client")
+        var summary = NumberFormatter.Count(count, "client")
             + (count > clients.Count ? $", of which these {clients.Count} are the busiest" : count > 1 ? ", the busiest first" : "");
         IEnumerable<string> table = count == 0 ? [] : ["", .. Table([ClientColumns, .. clients.Select(Row)], textColumns: 2)];
         return [summary, .. table, .. Rooms(view)];
@@ -65,7 +65,7 @@ internal static class StatusText
 
     private static IEnumerable<string> Rooms(ClientsView view)
     {
-        var summary = $"{Figure.Count(view.RoomCount, "room")} at all relays"
+        var summary = $"{NumberFormatter.Count(view.RoomCount, "room")} at all relays"
             + (view.RoomCount > view.Rooms.Count ? $", of which these {view.Rooms.Count} are the largest" : "");
         return view.RoomCount == 0 ? [] : ["", summary, "", .. Table([RoomColumns, .. view.Rooms.Select(Row)], textColumns: 1)];
     }
@@ -145,7 +145,7 @@ internal static class StatusText
             "first start. If it had run before then, it may have missed messages. Later restarts do not clear this note");
         var failures = nodes.SelectMany(node => node.Subscriptions.Where(each => each.OldestFailed is not null), (node, each) =>
             Printable.Of($"oldest failed message of {each.Name} on {node.Name}: {each.OldestFailed}, " +
-                $"{Figure.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));
+                $"{NumberFormatter.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));
         return rows.Length == 0
             ? []
             : ["", .. Table([SubscriptionColumns, .. rows], textColumns: 4), .. failures, .. cursorWarnings, .. omissions];
@@ -162,7 +162,7 @@ internal static class StatusText
 
     private static string Summary(NetworkView network)
     {
-        var peers = Figure.Count((int)Math.Min(network.Peers, int.MaxValue), "peer");
+        var peers = NumberFormatter.Count((int)Math.Min(network.Peers, int.MaxValue), "peer");
         if (network.WhyAlone is { } why)
             return $"{peers}, alone. {Printable.Of(why)}";
         if (network.IsSample)
@@ -182,11 +182,11 @@ internal static class StatusText
         Printable.Of(node.Version),
         FormatDuration(TimeSpan.FromMilliseconds(node.UptimeMs)),
         node.Hops == 0 ? "asked" : Text($"{node.AnswerMs:0} ms, {node.Hops}"),
-        node.IsRelay ? Text($"{node.Clients}") : Figure.None,
+        node.IsRelay ? Text($"{node.Clients}") : NumberFormatter.Placeholder,
         Text($"{node.Links}"),
-        Figure.Bytes(node.BytesOut),
+        NumberFormatter.Bytes(node.BytesOut),
         Text($"{node.Delivered}"),
-        node.Delivered == 0 ? Figure.None : Text($"{(double)node.Payloads / node.Delivered:0.00}"),
+        node.Delivered == 0 ? NumberFormatter.Placeholder : Text($"{(double)node.Payloads / node.Delivered:0.00}"),
         Text($"{node.Repaired}"),
         Text($"{node.Dropped}"),
         Text($"{node.MemoryMiB} MiB"),
@@ -199,26 +199,26 @@ internal static class StatusText
         Printable.Of(client.Address),
         FormatDuration(TimeSpan.FromMilliseconds(client.ConnectedMs)),
         Text($"{client.ReceivedPerSecond:0.0}"),
-        Figure.Bytes(client.ReceivedBytes),
+        NumberFormatter.Bytes(client.ReceivedBytes),
         Text($"{client.SentPerSecond:0.0}"),
-        Figure.Bytes(client.SentBytes),
-        Figure.Bytes(client.WaitingBytes),
+        NumberFormatter.Bytes(client.SentBytes),
+        NumberFormatter.Bytes(client.WaitingBytes),
         Text($"{client.Dropped}"),
-        Printable.Of(client.Room ?? Figure.None),
+        Printable.Of(client.Room ?? NumberFormatter.Placeholder),
     ];
 
-    private static string[] Row(RoomLine room) =>
+    private static string[] Row(AdminRoomView room) =>
     [
         Printable.Of(room.Code),
         Text($"{room.Members}"),
         Text($"{room.Here}"),
-        Figure.Bytes(room.StateCharacters),
-        room.KeepStateMs > 0 ? FormatDuration(TimeSpan.FromMilliseconds(room.KeepStateMs)) : Figure.None,
+        NumberFormatter.Bytes(room.StateCharacters),
+        room.KeepStateMs > 0 ? FormatDuration(TimeSpan.FromMilliseconds(room.KeepStateMs)) : NumberFormatter.Placeholder,
     ];
 
     private static string Encryption(NodeView node) => node.Encryption.Count switch
     {
-        0 => Figure.None,
+        0 => NumberFormatter.Placeholder,
         1 => node.Encryption.Keys.Single(),
         _ => string.Join(", ", node.Encryption.OrderByDescending(kind => kind.Value).Select(kind => Text($"{kind.Value} {kind.Key}"))),
     };
@@ -226,7 +226,7 @@ internal static class StatusText
     private static string[] Row(SubscriptionView subscription, NodeView node) =>
     [
         Printable.Of(subscription.Name),
-        Printable.Of(subscription.Topic ?? Figure.None),
+        Printable.Of(subscription.Topic ?? NumberFormatter.Placeholder),
         Printable.Of(node.Name),
         subscription switch
         {
@@ -245,7 +245,7 @@ internal static class StatusText
     private static string[] Row(UnattendedView subscription) =>
     [
         Printable.Of(subscription.Name),
-        Printable.Of(subscription.Topic ?? Figure.None),
+        Printable.Of(subscription.Topic ?? NumberFormatter.Placeholder),
         Text($"{subscription.Behind}"),
         FormatDuration(TimeSpan.FromMilliseconds(subscription.DelayMs)),
         Text($"{subscription.Failing}"),

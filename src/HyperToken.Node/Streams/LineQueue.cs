@@ -36,7 +36,7 @@ internal sealed class LineQueue
     public Encoding Encoding { get; init; } = Encoding.UTF8;
 
     /// <summary>Called with the reason when the queue starts dropping lines. Must not block.</summary>
-    public Action<string>? OnGap { get; init; }
+    public Action<string>? OnDropping { get; init; }
 
     /// <summary>Queues a line or drops it, and never waits for the output.</summary>
     public void Add(string line)
@@ -71,8 +71,8 @@ internal sealed class LineQueue
         {
             while (_lines.Count > 0)
             {
-                var written = _output.Written;
-                if (!Monitor.Wait(_lines, stallTimeout) && _output.Written == written)
+                var written = _output.BytesWritten;
+                if (!Monitor.Wait(_lines, stallTimeout) && _output.BytesWritten == written)
                     return Describe(_lost + _lines.Count, TooSlow);
             }
 
@@ -157,7 +157,7 @@ internal sealed class LineQueue
         _reason = reason;
         _lost++;
         if (++_lostSinceNotice == 1)
-            OnGap?.Invoke(reason);
+            OnDropping?.Invoke(reason);
     }
 
     private readonly record struct Line(byte[] Bytes, TaskCompletionSource<string?>? Outcome = null);

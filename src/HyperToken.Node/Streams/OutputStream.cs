@@ -4,7 +4,9 @@ namespace HyperToken.Node.Streams;
 /// <param name="write">Writes some of the bytes and returns their number, which is 0 if the reader has closed its end.</param>
 internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWayStream
 {
-    /// <summary>Long texts are written in chunks, so that <see cref="Written"/> distinguishes a slow reader from a stalled one.</summary>
+    /// <summary>
+    /// Long texts are written in chunks, so that <see cref="BytesWritten"/> distinguishes a slow reader from a stalled one.
+    /// </summary>
     private const int MaxChunkBytes = 4096;
 
     private long _written;
@@ -14,7 +16,7 @@ internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWay
     public override bool CanWrite => true;
 
     /// <summary>The number of bytes written so far.</summary>
-    public long Written => Interlocked.Read(ref _written);
+    public long BytesWritten => Interlocked.Read(ref _written);
 
     /// <summary>The reason for the most recent write failure; null if no write has failed.</summary>
     public string? Failure { get; private set; }

@@ -5,8 +5,8 @@ using HyperToken.Node.Logs;
 namespace HyperToken.Node.Streams;
 
 /// <summary>
-/// Standard output and standard error of the process. Writing to them never throws. <see cref="QueueOutput"/> and <see cref="QueueError"/>
-/// also make it non-blocking.
+/// Standard output and standard error of the process. Writing to them never throws. <see cref="OpenQueuedOutput"/> and
+/// <see cref="MakeErrorNonBlocking"/> also make it non-blocking.
 /// </summary>
 internal static class StandardStreams
 {
@@ -25,12 +25,12 @@ internal static class StandardStreams
     public static CancellationToken OutputClosed => Closed.Token;
 
     /// <summary>Redirects <see cref="Console"/> to these streams. Call this first at startup.</summary>
-    public static void Open()
+    public static void RedirectConsole()
     {
         var encoding = OperatingSystem.IsWindows() ? WindowsConsole.Utf8 : Console.Out.Encoding;
         Console.SetOut(new StreamWriter(Output, encoding) { AutoFlush = true });
         Console.SetError(new StreamWriter(Error, encoding) { AutoFlush = true });
-        AppDomain.CurrentDomain.UnhandledException += (_, _) => Finish();
+        AppDomain.CurrentDomain.UnhandledException += (_, _) => TryFlush();
 
         // Watch for a broken pipe, which an idle peer would never notice by writing. A closing terminal sends SIGHUP instead.
         if (Console.IsOutputRedirected && !OperatingSystem.IsWindows())
@@ -46,11 +46,11 @@ internal static class StandardStreams
 
     /// <summary>Returns a non-blocking UTF-8 writer for standard output, for verbs that must keep up with the network.</summary>
     /// <param name="formatNotice">Formats a notice about dropped lines for the output.</param>
-    public static TextWriter QueueOutput(Func<string, string> formatNotice)
+    public static TextWriter OpenQueuedOutput(Func<string, string> formatNotice)
     {
-        _outputQueue = new LineQueue(Output, MemoryBudgets.OfProcess.Of(MaxOutputBytes), formatNotice)
+        _outputQueue = new LineQueue(Output, MemoryBudgets.ProcessShare.Scale(MaxOutputBytes), formatNotice)
         {
-            OnGap = reason => Console.Error.WriteLine($"hypertoken: standard output loses lines: {reason}."),
+            OnDropping = reason => Console.Error.WriteLine($"hypertoken: standard output loses lines: {reason}."),
         };
         OutputClosed.Register(() =>
             Console.Error.WriteLine("hypertoken: stopping, because the program that read standard output has ended."));
@@ -58,19 +58,19 @@ internal static class StandardStreams
     }
 
     /// <inheritdoc cref="LineQueue.WriteAsync"/>
-    /// <remarks>Call <see cref="QueueOutput"/> first.</remarks>
+    /// <remarks>Call <see cref="OpenQueuedOutput"/> first.</remarks>
     public static Task<string?> WriteOutputAsync(string line) => _outputQueue!.WriteAsync(line);
 
     /// <summary>Makes <see cref="Console.Error"/> non-blocking, so that actors can log safely.</summary>
-    public static void QueueError()
+    public static void MakeErrorNonBlocking()
     {
-        _errorQueue ??= new LineQueue(Error, MaxErrorBytes, StandardErrorLogger.FormatGap) { Encoding = Console.Error.Encoding };
+        _errorQueue ??= new LineQueue(Error, MaxErrorBytes, StandardErrorLogger.FormatDropNotice) { Encoding = Console.Error.Encoding };
         Console.SetError(new LineWriter(_errorQueue.Add));
     }
 
     /// <summary>Flushes the queued lines. Call this last before the process exits.</summary>
     /// <returns>False if output to a file or pipe was lost. Output lost to a closed terminal does not count.</returns>
-    public static bool Finish()
+    public static bool TryFlush()
     {
         var loss = _outputQueue?.Drain(OutputStallTimeout) ?? Output.Failure;
         if (loss is not null)

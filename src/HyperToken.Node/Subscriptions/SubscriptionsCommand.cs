@@ -13,7 +13,7 @@ internal sealed class SubscriptionsCommand
     private readonly Argument<string[]> _words = new("URL VERB NAME ID|TIME")
     {
         Description = $"The --admin address of the process (default: "
-            + $"{InspectSettings.DefaultUrl}), followed by one of the verbs below and its arguments",
+            + $"{AdminRequestSettings.DefaultUrl}), followed by one of the verbs below and its arguments",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
@@ -48,18 +48,18 @@ internal sealed class SubscriptionsCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var settings = Read(parsed);
-        using var signals = StopSignals.OrClosedOutput(cancellation);
-        var run = new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        using var signals = StopSignals.IncludingClosedOutput(cancellation);
+        var run = new AdminRequestRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
         return await run.RunAsync(signals.Token);
     }
 
-    private InspectSettings Read(ParseResult parsed)
+    private AdminRequestSettings Read(ParseResult parsed)
     {
         // Only a word with a colon is a URL. Otherwise a mistyped verb would name a host, which would receive the admin token.
         var words = parsed.GetValue(_words) ?? [];
         var hasUrl = words is [var first, ..] && first.Contains(':', StringComparison.Ordinal);
         var command = ReadCommand(words[(hasUrl ? 1 : 0)..], parsed);
-        var settings = _requestOptions.Read(parsed, hasUrl ? words[0] : InspectSettings.DefaultUrl);
+        var settings = _requestOptions.Read(parsed, hasUrl ? words[0] : AdminRequestSettings.DefaultUrl);
         if (command.Verb.IsChange && settings.WatchInterval is not null)
             throw UsageError($"--watch would repeat '{command.Verb.Name}'; it goes with list, failed and show.");
 

@@ -7,7 +7,7 @@ namespace HyperToken.Node.Up;
 internal static class PeerReports
 {
     /// <summary>Whether the peer knows others, in its routing table or as its supernodes.</summary>
-    public static bool KnowsOthers(this PeerReport report) => report.Table.Count > 0 || report.Supernodes().Count > 0;
+    public static bool HasContacts(this PeerReport report) => report.Table.Count > 0 || report.Supernodes().Count > 0;
 
     /// <summary>The supernodes that a leaf is attached to; empty for other peers.</summary>
     public static IReadOnlyList<Overlay.Identity.Contact> Supernodes(this PeerReport report) =>

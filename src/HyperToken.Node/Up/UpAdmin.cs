@@ -25,7 +25,8 @@ internal sealed class UpAdmin : IAsyncDisposable
     public async Task StartAsync()
     {
         if (_settings is not null)
-            _server = await AdminServer.StartAsync(_settings, UpQueries.Of(_network), await PeerMetrics.StartAsync(_network.Live[0].Peer));
+            _server = await AdminServer.StartAsync(
+                _settings, UpQueries.Of(_network), await PeerMetrics.StartAsync(_network.LivePeers[0].Peer));
     }
 
     public async ValueTask DisposeAsync()

@@ -30,7 +30,7 @@ internal sealed class UpCommand
         "--alpha", "Kademlia's alpha: the number of concurrent queries in a lookup", 1, 32);
     private readonly Option<int?> _ttl = NumberOption.Of(
         "--ttl", "Hop limit of epidemic broadcasts. Tree broadcasts, the default, always have a limit of 64", 1, 255);
-    private readonly Option<ulong> _seed = NumberOption.OfAny(
+    private readonly Option<ulong> _seed = NumberOption.OfUInt64(
         "--seed", "Random seed. Runs with the same seed have the same peer ids and random choices, but not the same timing", 1);
     private readonly StoreOption _claims = StoreOption.Claims(
         "All peers of this process share the file. Use the same --seed to give them the same ids again");
@@ -67,8 +67,8 @@ internal sealed class UpCommand
 
     internal UpSettings Read(ParseResult parsed)
     {
-        var claims = ConfigurationFactory.ParseString(_claims.ToSetting(parsed));
-        var config = _logLevel.Apply(parsed, claims.WithFallback(UpSettings.Compose(
+        var claims = ConfigurationFactory.ParseString(_claims.ToHocon(parsed));
+        var config = _logLevel.Apply(parsed, claims.WithFallback(UpSettings.MergeConfig(
             parsed.GetValue(_config),
             parsed.GetValue(_strategy),
             parsed.GetValue(_links),
@@ -99,7 +99,7 @@ internal sealed class UpCommand
                 "hypertoken: --ttl changes nothing here: broadcasts along a tree always have 64 hops.");
 
         var terminal = new UpTerminal(settings);
-        using var signals = StopSignals.OrClosedOutput(cancellation);
+        using var signals = StopSignals.IncludingClosedOutput(cancellation);
         var lines = terminal.OpenLines();
         await using var output = terminal.OpenOutput();
         return await new UpRun(settings, lines, output).RunAsync(signals.Token);

@@ -9,7 +9,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>The peers of the process and their actor system. Not thread-safe, but any thread may read <see cref="Live"/>.</summary>
+/// <summary>The peers of the process and their actor system. Not thread-safe, but any thread may read <see cref="LivePeers"/>.</summary>
 internal sealed class UpNetwork : IAsyncDisposable
 {
     // Enough to keep all cores busy. With many more, responses wait in mailboxes until the callers time out.
@@ -37,16 +37,16 @@ internal sealed class UpNetwork : IAsyncDisposable
     }
 
     /// <summary>Peers that have not been killed, sorted by index.</summary>
-    public IReadOnlyList<UpPeer> Live => _live;
+    public IReadOnlyList<UpPeer> LivePeers => _live;
 
     /// <summary>Opens the links between the peers.</summary>
-    public InProcessNetwork Links => _extension.Network;
+    public InProcessNetwork Transport => _extension.InProcessNetwork;
 
     /// <summary>How many contacts a lookup returns.</summary>
     public int K => _extension.Settings.Peer.Kademlia.K;
 
     /// <summary>How many peers have been started.</summary>
-    public int Started => _started;
+    public int StartedCount => _started;
 
     /// <summary>The random source for all choices of the run.</summary>
     public RandomSource Random => _random;
@@ -76,7 +76,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     public Task SwitchStrategyAsync(RoutingStrategy wanted, CancellationToken stop)
     {
         SetStrategy(wanted);
-        return ForEachAsync(Live, async peer =>
+        return ForEachAsync(LivePeers, async peer =>
         {
             await peer.Peer.SwitchStrategyAsync(wanted);
             return wanted;
@@ -205,7 +205,7 @@ internal sealed class UpNetwork : IAsyncDisposable
             Id = id,
             Settings = _settings.HyperToken.WithoutLogFile with { Peer = _settings.HyperToken.Peer with { Strategy = _strategy } },
             RandomSeed = id.Prefix,
-            Observer = _tracker.Observe(index),
+            Observer = _tracker.CreateObserver(index),
         });
         return new UpPeer(index, peer);
     }

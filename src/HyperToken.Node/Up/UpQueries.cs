@@ -11,7 +11,7 @@ internal static class UpQueries
         new Peers(network),
 
         // The peers of a run have no subscriptions.
-        .. PeerQueries.Of(network.Live[0].Peer).Where(query => query is not SubscriptionsQuery)
+        .. PeerQueries.Of(network.LivePeers[0].Peer).Where(query => query is not SubscriptionsQuery)
             .Select(query =>
                 query.Argument is null ? (IInspectionQuery)new AnyPeerQuery(query, network) : new FirstPeerQuery(query, network)),
     ];
@@ -29,7 +29,8 @@ internal static class UpQueries
 
         public bool AsksOthers => query.AsksOthers;
 
-        public Task<object> AnswerAsync(string argument, CancellationToken stop) => Find(network.Live[0], Name).AnswerAsync(argument, stop);
+        public Task<object> AnswerAsync(string argument, CancellationToken stop) =>
+            Find(network.LivePeers[0], Name).AnswerAsync(argument, stop);
     }
 
     /// <summary>A query about the first live peer, or the one that is named.</summary>
@@ -43,7 +44,7 @@ internal static class UpQueries
 
         public Task<object> AnswerAsync(string argument, CancellationToken stop)
         {
-            var peer = argument.Length == 0 ? network.Live[0] : Resolve(argument);
+            var peer = argument.Length == 0 ? network.LivePeers[0] : Resolve(argument);
             return Find(peer, Name).AnswerAsync("", stop);
         }
 
@@ -51,7 +52,7 @@ internal static class UpQueries
         {
             try
             {
-                return PeerReference.Resolve(argument, network);
+                return PeerResolver.Resolve(argument, network);
             }
             catch (SlashCommandException unknown)
             {

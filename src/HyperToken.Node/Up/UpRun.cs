@@ -45,8 +45,8 @@ internal sealed class UpRun
         }
 
         var roles = await RolesAtEndAsync(network);
-        var duplicates = _tracker.DeliveredAgain;
-        Report(SummaryEvent.Of(BroadcastSums.Of(_totals)) with { Roles = roles, DeliveredAgain = duplicates });
+        var duplicates = _tracker.DuplicateDeliveries;
+        Report(SummaryEvent.Of(BroadcastStatistics.Of(_totals)) with { Roles = roles, DeliveredAgain = duplicates });
         return _hasErrors || duplicates > 0 || _totals.Delivered < _totals.Expected ? ExitCode.Failure : ExitCode.Success;
     }
 
@@ -56,7 +56,7 @@ internal sealed class UpRun
         {
             Note = network.HasRoles ? "supernodes and leaves are ready within a minute" : null,
         };
-        _output.Starting(progress);
+        _output.ShowStartProgress(progress);
         await network.StartAsync(progress, stop);
         var joined = progress.Elapsed;
         await admin.StartAsync();
@@ -67,9 +67,9 @@ internal sealed class UpRun
             roles = new RoleStart(_settings.HyperToken.SupernodePreset, isSettled, Math.Round(progress.Elapsed.TotalSeconds, 3));
         }
 
-        _output.Running(() => network.Live.Count, _totals);
+        _output.ShowStatistics(() => network.LivePeers.Count, _totals);
         var reports = await network.InspectAsync(stop);
-        var isolated = _settings.Peers == 1 ? 0 : reports.Count(report => !report.KnowsOthers());
+        var isolated = _settings.Peers == 1 ? 0 : reports.Count(report => !report.HasContacts());
         if (isolated > 0)
             Report(new ErrorEvent($"{isolated} of {_settings.Peers} peers have not found the others yet; they keep trying"));
 
@@ -77,7 +77,7 @@ internal sealed class UpRun
     }
 
     /// <summary>The roles for the summary. The run has ended, so this waits only briefly for slow peers, and then returns null.</summary>
-    private static async Task<RoleSums?> RolesAtEndAsync(UpNetwork network)
+    private static async Task<RoleStatistics?> RolesAtEndAsync(UpNetwork network)
     {
         if (!network.HasRoles)
             return null;
@@ -85,7 +85,7 @@ internal sealed class UpRun
         try
         {
             using var deadline = new CancellationTokenSource(FinalInspectionTimeout);
-            return RoleSums.Of(await network.InspectAsync(deadline.Token).WaitAsync(deadline.Token));
+            return RoleStatistics.Of(await network.InspectAsync(deadline.Token).WaitAsync(deadline.Token));
         }
         catch (Exception unanswered) when (unanswered is OperationCanceledException or PeerUnavailableException or AskTimeoutException)
         {
@@ -105,7 +105,7 @@ internal sealed class UpRun
             {
                 if (!line.StartsWith('/'))
                 {
-                    await window.PublishAsync(network.RandomPeer(), line, network.Live, stop);
+                    await window.PublishAsync(network.RandomPeer(), line, network.LivePeers, stop);
                     continue;
                 }
 

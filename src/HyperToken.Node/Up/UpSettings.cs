@@ -42,7 +42,7 @@ internal sealed record UpSettings
     /// this too.
     /// </summary>
     /// <exception cref="UsageException">The file or an environment variable cannot be used.</exception>
-    public static Config Compose(
+    public static Config MergeConfig(
         string? path, string? strategy, string? links, int? k, int? alpha, int? ttl, string? supernodePreset = null)
     {
         var commandLine = new StringBuilder();

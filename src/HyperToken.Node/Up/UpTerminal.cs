@@ -45,7 +45,7 @@ internal sealed class UpTerminal
 
         var view = new LiveView(AnsiConsole.Console, _editor);
         if (Console.IsErrorRedirected)
-            StandardStreams.QueueError();
+            StandardStreams.MakeErrorNonBlocking();
         else
             Console.SetError(new LineWriter(view.Log));
 

@@ -17,7 +17,7 @@ internal interface IBroadcastPlan
     /// <param name="from">The contact that the message came from, or null if this peer published it.</param>
     /// <param name="random">The peer's source of randomness.</param>
     /// <param name="chosen">Receives the contacts, each of them once.</param>
-    void Choose(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen);
+    void ChooseNextHops(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen);
 }
 
 /// <summary>
@@ -34,7 +34,7 @@ internal sealed class EpidemicPlan : IBroadcastPlan
 
     public BroadcastPlan Plan => BroadcastPlan.Epidemic;
 
-    public void Choose(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen)
+    public void ChooseNextHops(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen)
     {
         var table = neighbours.Table;
         var bucketCount = PeerId.Bits - table.LowestBucket;
@@ -130,7 +130,7 @@ internal sealed class NaivePlan : IBroadcastPlan
 {
     public BroadcastPlan Plan => BroadcastPlan.Naive;
 
-    public void Choose(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen)
+    public void ChooseNextHops(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen)
     {
         foreach (var contact in neighbours.Linked)
         {

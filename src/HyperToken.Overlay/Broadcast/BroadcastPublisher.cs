@@ -27,22 +27,22 @@ internal sealed class BroadcastPublisher(
     public MessageSigner? Signer { get; init; }
 
     /// <summary>Detects overload in a cluster. Null unless acknowledgements are delayed.</summary>
-    public ClusterQueues? Queues { get; init; }
+    public ClusterOverloadDetector? OverloadDetector { get; init; }
 
     /// <inheritdoc cref="BroadcastRouter.OwnUnacknowledged"/>
-    public int OwnUnacknowledged => tree.Own.Unacknowledged + uplink.Count + large.Own.Unfinished + Unsent;
+    public int OwnUnacknowledged => tree.Own.Unacknowledged + uplink.Count + large.OwnChunks.PendingMessageCount + UnsentCount;
 
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
-    public bool IsWindowFull => InFlight >= window.Size || large.Own.IsFull;
+    public bool IsWindowFull => InFlight >= window.Size || large.OwnChunks.IsFull;
 
     /// <summary>The number of messages in the send buffer.</summary>
-    public int Unsent => memory.Unsent?.Count ?? 0;
+    public int UnsentCount => memory.SendBuffer?.Count ?? 0;
 
     private int InFlight => tree.Own.InFlight + uplink.InFlight;
 
     /// <summary>The time from which the host should send the next pack. Every input may change it.</summary>
     public Instant PackDueAt(TimeSpan linger) =>
-        InFlight < window.Size ? memory.Unsent!.DueAt(linger, BatchDelay(memory.Unsent)) : Instant.Never;
+        InFlight < window.Size ? memory.SendBuffer!.DueAt(linger, BatchDelay(memory.SendBuffer)) : Instant.Never;
 
     /// <summary>Publishes a message of this peer.</summary>
     /// <param name="body">The message.</param>
@@ -67,19 +67,19 @@ internal sealed class BroadcastPublisher(
     /// <summary>Returns how much more the host may broadcast now. Live and simulated peers share this flow control.</summary>
     public PublishCapacity CapacityWithin(PublishSettings limits)
     {
-        var awaited = tree.Own.Awaited;
-        if (large.Own.IsFull || limits.MaxAwaited?.Minus(awaited.Envelopes, awaited.Bytes).IsAvailable == false)
+        var awaited = tree.Own.ReceiverBacklog;
+        if (large.OwnChunks.IsFull || limits.MaxReceiverBacklog?.Minus(awaited.Envelopes, awaited.Bytes).IsAvailable == false)
             return PublishCapacity.None;
 
         // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.
         var capacity = InFlight < window.Size ? SendBuffer.Capacity : new PublishCapacity(Pack.MaxMessages, Pack.MaxBytes);
-        return capacity.Minus(Unsent, memory.Unsent?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
+        return capacity.Minus(UnsentCount, memory.SendBuffer?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
     }
 
     /// <summary>Adds a message of this peer to the send buffer.</summary>
     public void Buffer(EnvelopeBody message)
     {
-        (memory.Unsent ??= new SendBuffer()).Add(message);
+        (memory.SendBuffer ??= new SendBuffer()).Add(message);
         counters.Published++;
     }
 
@@ -87,10 +87,10 @@ internal sealed class BroadcastPublisher(
     /// <returns>The number of contacts that it was sent to.</returns>
     public int SendPack(BroadcastPlan plan, Turn turn)
     {
-        var messages = memory.Unsent!.Take(turn.Now);
+        var messages = memory.SendBuffer!.Take(turn.Now);
 
         // Other members would mistake the time in the send buffer for queueing delay, and all would keep throttling each other.
-        if (Queues is not null)
+        if (OverloadDetector is not null)
             messages[0] = messages[0] with { CreatedMicros = turn.Now.Micros };
 
         return Publish(Seal(messages, turn), messages[0].Origin, plan, reachLimit: null, firstHop: null, turn);
@@ -101,7 +101,7 @@ internal sealed class BroadcastPublisher(
     public int PublishChunks(Turn turn)
     {
         var sentTo = 0;
-        while (large.Own.TryNext(out var chunk, out var message))
+        while (large.OwnChunks.TryNext(out var chunk, out var message))
         {
             var held = Seal([chunk], turn);
 
@@ -109,12 +109,12 @@ internal sealed class BroadcastPublisher(
             var reachLimit = message.IsSent ? message.ReachLimit : null;
             var firstHop = reachLimit is null && Forwarder.UsesTree(message.Plan)
                 ? (message.FirstHops ??= new FirstHopSelector(
-                    turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, message.Chunks, random)).Next()
+                    turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, message.ChunkCount, random)).Next()
                 : null;
             sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, firstHop, turn);
         }
 
-        large.Own.Report(turn.Output);
+        large.OwnChunks.ReportProgress(turn.Output);
         return sentTo;
     }
 
@@ -127,14 +127,14 @@ internal sealed class BroadcastPublisher(
 
     /// <summary>
     /// Returns how long a pack that is not full waits for more messages, counted from the previous pack. If callers wait for the log file,
-    /// <c>CommitGroup</c> applies. Otherwise, a pack in a cluster waits only under overload. Outside a cluster, each pack costs every peer
-    /// a signature check and a hop, which causes no back-pressure on this peer's links. So Nagle's algorithm (RFC 896) applies: messages
-    /// are batched until the previous pack is acknowledged, up to a time limit.
+    /// <c>GroupCommitSize</c> applies. Otherwise, a pack in a cluster waits only under overload. Outside a cluster, each pack costs every
+    /// peer a signature check and a hop, which causes no back-pressure on this peer's links. So Nagle's algorithm (RFC 896) applies:
+    /// messages are batched until the previous pack is acknowledged, up to a time limit.
     /// </summary>
     private TimeSpan BatchDelay(SendBuffer buffer)
     {
-        var mustWait = buffer.CommitGroup > 0 ? buffer.Count < buffer.CommitGroup : Queues is null && InFlight > 0;
-        var pause = mustWait ? SendBuffer.AckWait + tree.Timeouts.Lateness : Queues?.PauseFor(buffer) ?? TimeSpan.Zero;
+        var mustWait = buffer.GroupCommitSize > 0 ? buffer.Count < buffer.GroupCommitSize : OverloadDetector is null && InFlight > 0;
+        var pause = mustWait ? SendBuffer.AckWait + tree.Timeouts.Lateness : OverloadDetector?.PauseFor(buffer) ?? TimeSpan.Zero;
         return pause < SendBuffer.MaxPause ? pause : SendBuffer.MaxPause;
     }
 
@@ -149,7 +149,7 @@ internal sealed class BroadcastPublisher(
         if (turn.Neighbours.IsLeaf)
             return uplink.Publish(held, reachLimit, turn);
 
-        var sentTo = forwarder.ToLeaves(held, origin, origin, turn);
+        var sentTo = forwarder.SendToLeaves(held, origin, origin, turn);
         if (firstHop is not null)
         {
             tree.PublishThrough(firstHop, held, plan, turn);
@@ -163,7 +163,7 @@ internal sealed class BroadcastPublisher(
 
         // No acknowledgement will arrive for this message.
         if (held.ForwardingState is not TreeMessage { IsOwnUnacknowledged: true })
-            large.Own.OnHandedOver(held, turn.Now);
+            large.OwnChunks.OnHandedOver(held, turn.Now);
 
         return sentTo;
     }
@@ -174,8 +174,8 @@ internal sealed class BroadcastPublisher(
     /// </summary>
     private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
     {
-        var staysUnsigned = messages[0].Chunk is null && memory.Cluster?.IsAmongMembers(turn.Neighbours) == true;
-        var held = memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : Signer?.Prove(messages)), messages, turn.Now);
+        var staysUnsigned = messages[0].Chunk is null && memory.Cluster?.AreAllPeersMembers(turn.Neighbours) == true;
+        var held = memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : Signer?.SignNow(messages)), messages, turn.Now);
         if (staysUnsigned)
             held.PostponeSignature();
 

@@ -68,23 +68,23 @@ public sealed class BroadcastRouter : IPeerFeature
         _large = new LargeMessages(settings, memory, random, counters);
 
         var window = new PublishWindow();
-        var own = new OwnBroadcasts(window, _large.Own);
+        var own = new OwnBroadcasts(window, _large.OwnChunks);
         var meshFanOut = supernode?.MeshFanOut ?? settings.Tree.FanOut;
         _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, random, counters, scratch.Subtrees, own, delaysAcks);
         _subtrees = _tree.Subtrees;
-        _uplink = new LeafUplink(_tree.Timeouts, counters, window, _large.Own);
+        _uplink = new LeafUplink(_tree.Timeouts, counters, window, _large.OwnChunks);
 
         var forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch);
-        var queues = delaysAcks ? new ClusterQueues() : null;
+        var overloadDetector = delaysAcks ? new ClusterOverloadDetector() : null;
         Publisher = new BroadcastPublisher(settings, memory, _tree, forwarder, _uplink, _large, window, random, counters)
         {
             Signer = signer,
-            Queues = queues,
+            OverloadDetector = overloadDetector,
         };
         Receiver = new PayloadReceiver(settings, memory, _tree, forwarder, _large, supernode?.AnnouncementWait ?? default, random, counters)
         {
             OnConflict = onConflict,
-            Queues = queues,
+            OverloadDetector = overloadDetector,
         };
     }
 
@@ -114,16 +114,16 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <inheritdoc cref="TreeBroadcasts.Timeouts"/>
     internal ResponseTimeouts Timeouts => _tree.Timeouts;
 
-    /// <inheritdoc cref="OwnBroadcasts.TakenOver"/>
-    internal int TakenOver => _tree.Own.TakenOver;
+    /// <inheritdoc cref="OwnBroadcasts.PendingFromLeaves"/>
+    internal int PendingFromLeaves => _tree.Own.PendingFromLeaves;
 
     /// <summary>The large messages of other peers that still lack chunks.</summary>
-    internal PartialMessages Partial => _large.Partial;
+    internal PartialMessages PartialMessages => _large.PartialMessages;
 
     private IPeerFeature Feature => this;
 
     /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
-    public bool IsSending(in MessageId id) => _large.Own.Contains(id);
+    public bool IsSending(in MessageId id) => _large.OwnChunks.Contains(id);
 
     /// <summary>Publishes a message of this peer, and returns the number of contacts that it was sent to.</summary>
     public int Publish(
@@ -198,7 +198,7 @@ public sealed class BroadcastRouter : IPeerFeature
             case WantFrame want:
                 _subtrees.OnWant(from, want, turn);
                 break;
-            case ServeFrame serve when Forwarder.ServesNobody(turn.Neighbours):
+            case ServeFrame serve when Forwarder.CannotServeSubtrees(turn.Neighbours):
                 turn.Send(from, new HaveFrame(serve.Id, Served: 0));
                 break;
             case ServeFrame serve:

@@ -69,12 +69,13 @@ public sealed record PublishSettings
     private const int DefaultUnacknowledged = 1024;
 
     /// <summary>
-    /// The default in a cluster. It is higher because members delay their acknowledgements. <see cref="MaxAwaited"/> protects their links.
+    /// The default in a cluster. It is higher because members delay their acknowledgements. <see cref="MaxReceiverBacklog"/> protects their
+    /// links.
     /// </summary>
     private const int UnacknowledgedInCluster = 16_384;
 
     /// <summary>
-    /// The minimum of <see cref="MaxAwaited"/>. With less, a publisher would stall while the receiver waits to fill a batch of
+    /// The minimum of <see cref="MaxReceiverBacklog"/>. With less, a publisher would stall while the receiver waits to fill a batch of
     /// acknowledgements.
     /// </summary>
     private static readonly PublishCapacity MinAwaited = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
@@ -91,18 +92,18 @@ public sealed record PublishSettings
     /// </summary>
     public int MaxUnacknowledged
     {
-        get => ConfiguredUnacknowledged ?? (MaxAwaited is null ? DefaultUnacknowledged : UnacknowledgedInCluster);
-        init => ConfiguredUnacknowledged = value;
+        get => ConfiguredMaxUnacknowledged ?? (MaxReceiverBacklog is null ? DefaultUnacknowledged : UnacknowledgedInCluster);
+        init => ConfiguredMaxUnacknowledged = value;
     }
 
     /// <summary>The user's limit, or null for the default.</summary>
-    internal int? ConfiguredUnacknowledged { get; init; }
+    internal int? ConfiguredMaxUnacknowledged { get; init; }
 
     /// <summary>
     /// The maximum backlog of any responsive receiver, in envelopes and bytes. Null outside a cluster, where links differ so much that the
     /// slowest must not set the pace.
     /// </summary>
-    internal PublishCapacity? MaxAwaited { get; private init; }
+    internal PublishCapacity? MaxReceiverBacklog { get; private init; }
 
     /// <summary>The time that a leaving peer waits until its own last messages are acknowledged, not negative.</summary>
     public TimeSpan LeaveWait { get; init; } = TimeSpan.FromSeconds(3);
@@ -119,6 +120,6 @@ public sealed record PublishSettings
     /// <param name="bytes">The number of bytes that a link's queue holds.</param>
     internal PublishSettings ForCluster(int frames, int bytes) => this with
     {
-        MaxAwaited = new PublishCapacity(Math.Max(MinAwaited.Messages, frames / 4 * 3), Math.Max(MinAwaited.Bytes, bytes / 4 * 3)),
+        MaxReceiverBacklog = new PublishCapacity(Math.Max(MinAwaited.Messages, frames / 4 * 3), Math.Max(MinAwaited.Bytes, bytes / 4 * 3)),
     };
 }

@@ -128,7 +128,7 @@ public sealed class Envelope
         if (messages is [var single] && EnvelopeCodec.TrySplit(Bytes, out var encoded, out _))
             MessageProof.HashOf(single, encoded.Span, hash);
         else
-            Pack.TreeOf(messages).Root.Span.CopyTo(hash);
+            Pack.HashTreeOf(messages).Root.Span.CopyTo(hash);
     }
 
     /// <summary>Returns the same envelope backed by another buffer.</summary>
@@ -136,7 +136,7 @@ public sealed class Envelope
         new(buffer, body: null) { _ids = Ids, Length = Length, IsArchived = isArchived };
 
     /// <summary>Returns the envelope without its cached content, which at the origin holds a second copy of the payload.</summary>
-    internal Envelope WithoutContent() => _body is null || AwaitsSignature ? this : WithBuffer(Bytes, IsArchived);
+    internal Envelope WithoutDecodedContent() => _body is null || AwaitsSignature ? this : WithBuffer(Bytes, IsArchived);
 
     /// <summary>Adds the signature of this peer, before another thread gets the message.</summary>
     internal void Sign(MessageProof proof)
@@ -151,7 +151,7 @@ public sealed class Envelope
     /// Drops the cached content of a received envelope but keeps its ids. Reading the content decodes it again. This saves two
     /// thirds of the memory for messages that are only kept for repair.
     /// </summary>
-    internal void DropContent()
+    internal void DropDecodedContent()
     {
         if (_isSealedHere)
             return;
@@ -204,7 +204,8 @@ public sealed record EnvelopeBody(
     public MessageId Id => MessageId.Of(Origin, Incarnation, Sequence);
 
     /// <summary>The id of the message that this is a chunk of, or of this message if it is whole.</summary>
-    internal MessageId WholeId => Chunk is { } chunk ? MessageId.Of(Origin, Chunks.Chunk.OtherStream(Incarnation), chunk.Message) : Id;
+    internal MessageId WholeId =>
+        Chunk is { } chunk ? MessageId.Of(Origin, Chunks.Chunk.PairedIncarnation(Incarnation), chunk.MessageSequence) : Id;
 }
 
 /// <summary>

@@ -15,7 +15,7 @@ internal static class EnvelopeCodec
     public static byte[] Encode(EnvelopeBody body)
     {
         var length = LengthOfBody(body);
-        var bytes = GC.AllocateUninitializedArray<byte>(ProtobufWriter.LengthOfContent(length) + LengthOfProof(body.Proof));
+        var bytes = GC.AllocateUninitializedArray<byte>(ProtobufWriter.LengthOfDelimitedField(length) + LengthOfProof(body.Proof));
         var writer = new ProtobufWriter(bytes);
         writer.BeginField(Messages.Envelope.BodyFieldNumber, length);
         WriteBody(body, writer.Reserve(length));
@@ -35,10 +35,10 @@ internal static class EnvelopeCodec
     public static int LengthOfBody(EnvelopeBody body) =>
         LengthOfHead(body)
         + (body.Type.Length == 0 ? 0 : ProtobufWriter.LengthOfText(body.Type))
-        + (body.Payload.IsEmpty ? 0 : ProtobufWriter.LengthOfContent(body.Payload.Length))
-        + (body.Target is null ? 0 : ProtobufWriter.LengthOfContent(PeerId.Size))
+        + (body.Payload.IsEmpty ? 0 : ProtobufWriter.LengthOfDelimitedField(body.Payload.Length))
+        + (body.Target is null ? 0 : ProtobufWriter.LengthOfDelimitedField(PeerId.Size))
         + (string.IsNullOrEmpty(body.ClientId) ? 0 : ProtobufWriter.LengthOfText(body.ClientId))
-        + (body.Chunk is null ? 0 : ProtobufWriter.LengthOfContent(ToMessage(body.Chunk).CalculateSize()));
+        + (body.Chunk is null ? 0 : ProtobufWriter.LengthOfDelimitedField(ToMessage(body.Chunk).CalculateSize()));
 
     /// <summary>
     /// Writes a body: its fields in the order of their numbers, without empty ones. That must never change, because the receivers of a
@@ -62,7 +62,7 @@ internal static class EnvelopeCodec
 
     /// <summary>The length of what <see cref="WriteHead"/> writes.</summary>
     public static int LengthOfHead(EnvelopeBody body) =>
-        ProtobufWriter.LengthOfContent(PeerId.Size)
+        ProtobufWriter.LengthOfDelimitedField(PeerId.Size)
         + ProtobufWriter.LengthOfFixed(body.Incarnation)
         + ProtobufWriter.LengthOfField(body.Sequence)
         + ProtobufWriter.LengthOfField((ulong)body.CreatedMicros);
@@ -79,7 +79,7 @@ internal static class EnvelopeCodec
     /// <summary>Adds the proof to an encoded message.</summary>
     public static byte[] Wrap(ReadOnlySpan<byte> body, MessageProof? proof)
     {
-        var bytes = new byte[ProtobufWriter.LengthOfContent(body.Length) + LengthOfProof(proof)];
+        var bytes = new byte[ProtobufWriter.LengthOfDelimitedField(body.Length) + LengthOfProof(proof)];
         var writer = new ProtobufWriter(bytes);
         writer.WriteField(Messages.Envelope.BodyFieldNumber, body);
         WriteProof(ref writer, proof);
@@ -89,7 +89,7 @@ internal static class EnvelopeCodec
     /// <summary>The length of what <see cref="WriteProof"/> writes.</summary>
     public static int LengthOfProof(MessageProof? proof) => proof is null
         ? 0
-        : ProtobufWriter.LengthOfContent(proof.Point.Length) + ProtobufWriter.LengthOfContent(proof.Signature.Length)
+        : ProtobufWriter.LengthOfDelimitedField(proof.Point.Length) + ProtobufWriter.LengthOfDelimitedField(proof.Signature.Length)
             + (proof.Count == 1 ? 0 : LengthOfMerklePath(proof));
 
     /// <summary>Writes the fields that follow the body or the pack in a signed envelope.</summary>
@@ -114,7 +114,8 @@ internal static class EnvelopeCodec
         if (!TrySplit(bytes, out var encoded, out var proof))
             return false;
 
-        var message = ProtobufReader.TryParseAround(Messages.Body.Parser, encoded, Messages.Body.PayloadFieldNumber, out var payload);
+        var message = ProtobufReader.TryParseAndSliceField(
+            Messages.Body.Parser, encoded, Messages.Body.PayloadFieldNumber, out var payload);
         if (message is null
             || message.Origin.Length != PeerId.Size
             || (message.Target.Length != 0 && message.Target.Length != PeerId.Size)
@@ -139,12 +140,12 @@ internal static class EnvelopeCodec
 
     private static Messages.Chunk ToMessage(Chunk chunk) => new()
     {
-        Message = chunk.Message,
+        Message = chunk.MessageSequence,
         Index = (uint)chunk.Index,
         Count = (uint)chunk.Count,
-        Length = (uint)chunk.Length,
-        Root = UnsafeByteOperations.UnsafeWrap(chunk.Root),
-        Path = UnsafeByteOperations.UnsafeWrap(chunk.Path),
+        Length = (uint)chunk.MessageLength,
+        Root = UnsafeByteOperations.UnsafeWrap(chunk.MerkleRoot),
+        Path = UnsafeByteOperations.UnsafeWrap(chunk.MerklePath),
     };
 
     /// <summary>Converts a parsed chunk header. Numbers out of range become negative, which makes the chunk invalid.</summary>
@@ -206,5 +207,5 @@ internal static class EnvelopeCodec
 
     private static int LengthOfMerklePath(MessageProof proof) =>
         ProtobufWriter.LengthOfField((ulong)proof.Index) + ProtobufWriter.LengthOfField((ulong)proof.Count)
-        + ProtobufWriter.LengthOfContent(proof.Path.Length);
+        + ProtobufWriter.LengthOfDelimitedField(proof.Path.Length);
 }

@@ -22,7 +22,7 @@ internal sealed class Forwarder(
     /// Whether this peer is a leaf with an empty routing table, and so cannot serve (forward to) any subtree. Peers that remember it as a
     /// supernode may still ask it to.
     /// </summary>
-    public static bool ServesNobody(PeerNeighbours neighbours) => neighbours.IsLeaf && neighbours.Table.Count == 0;
+    public static bool CannotServeSubtrees(PeerNeighbours neighbours) => neighbours.IsLeaf && neighbours.Table.Count == 0;
 
     /// <summary>
     /// Returns whether this peer has to acknowledge a broadcast and forward it to a subtree. A payload sent to a leaf goes no further, and
@@ -33,7 +33,7 @@ internal sealed class Forwarder(
     {
         if (!UsesTree(header.Plan) || (turn.Neighbours.IsLeaf && header.Height == 0))
             return false;
-        if (!ServesNobody(turn.Neighbours))
+        if (!CannotServeSubtrees(turn.Neighbours))
             return true;
 
         turn.Send(from, new HaveFrame(header.Id, Served: 0));
@@ -41,7 +41,7 @@ internal sealed class Forwarder(
     }
 
     /// <summary>Sends a new message to the leaves of this supernode.</summary>
-    public int ToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn)
+    public int SendToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn)
     {
         if (turn.Neighbours.Role is not { } role
             || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0)
@@ -49,7 +49,7 @@ internal sealed class Forwarder(
             return 0;
 
         var sentTo = LeafService.SendToLeaves(held, role, origin, from, turn);
-        held.Leaves = (ushort)Math.Min(ushort.MaxValue, sentTo);
+        held.LeavesReached = (ushort)Math.Min(ushort.MaxValue, sentTo);
         counters.PayloadsSent += sentTo * held.Count;
         return sentTo;
     }
@@ -79,7 +79,7 @@ internal sealed class Forwarder(
             tree.OnNewPayload(held, body.Origin, from, header, turn);
 
         if (from.Mode == ContactMode.Leaf)
-            tree.Own.TakeOver(held);
+            tree.Own.TakeOverFromLeaf(held);
     }
 
     /// <summary>Sends a message by one of the plans without acknowledgements.</summary>
@@ -91,8 +91,8 @@ internal sealed class Forwarder(
             return 0;
         }
 
-        var chosen = scratch.Chosen;
-        plan.Choose(turn.Neighbours, origin, from, random, chosen);
+        var chosen = scratch.Recipients;
+        plan.ChooseNextHops(turn.Neighbours, origin, from, random, chosen);
         // The header is the same for all receivers, so they share one frame.
         var frame = new BroadcastFrame(header, held.Envelope);
         foreach (var contact in chosen)

@@ -7,7 +7,7 @@ internal enum LinkTrust
     None,
 
     /// <summary>The frames come from the holder of the other side's key, who may be hostile.</summary>
-    Key,
+    Authenticated,
 
     /// <summary>The frames come from a member of this node's cluster, which could send this node any message anyway.</summary>
     Cluster,

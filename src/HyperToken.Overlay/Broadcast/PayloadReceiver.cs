@@ -30,8 +30,8 @@ internal sealed class PayloadReceiver(
     /// </summary>
     public Action<EnvelopeBody, Turn>? OnConflict { get; init; }
 
-    /// <inheritdoc cref="BroadcastPublisher.Queues"/>
-    public ClusterQueues? Queues { get; init; }
+    /// <inheritdoc cref="BroadcastPublisher.OverloadDetector"/>
+    public ClusterOverloadDetector? OverloadDetector { get; init; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _announcements?.NextDeadline ?? Instant.Never;
@@ -84,7 +84,7 @@ internal sealed class PayloadReceiver(
         if (memory.Signatures is not { } signatures || message.Chunk is not null)
             return null;
         if (trust == LinkTrust.Cluster && memory.Cluster?.Includes(from.Id) == true)
-            return message.Proof is null && (message.Origin == from.Id || signatures.Signs(message))
+            return message.Proof is null && (message.Origin == from.Id || signatures.IsOriginKnownToSign(message))
                 ? MessageForm.Unsigned
                 : MessageForm.Whole;
 
@@ -110,12 +110,12 @@ internal sealed class PayloadReceiver(
 
         held.Hops = header.Hops;
         if (first.Origin == from.Id && first.Chunk is null && header.Plan != BroadcastPlan.Repair)
-            Queues?.OnArrived(first, turn.Now);
+            OverloadDetector?.OnArrived(first, turn.Now);
 
         foreach (var message in messages)
             Deliver(message, header, turn);
 
-        forwarder.ToLeaves(held, first.Origin, from.Id, turn);
+        forwarder.SendToLeaves(held, first.Origin, from.Id, turn);
         if (header.Plan != BroadcastPlan.Repair)
         {
             forwarder.Forward(held, header, first, from, turn);
@@ -175,7 +175,7 @@ internal sealed class PayloadReceiver(
     /// </summary>
     private ReceiveOutcome RefuseTooLong(Contact from, BroadcastFrame frame, EnvelopeBody message, Turn turn)
     {
-        memory.Skip(frame.Envelope.Stream, message, turn.Now);
+        memory.MarkReceived(frame.Envelope.Stream, message, turn.Now);
         if (Forwarder.AcceptOrDecline(from, frame.Header, turn))
             tree.AcknowledgeOnly(from, frame.Header, turn);
 
@@ -193,7 +193,7 @@ internal sealed class PayloadReceiver(
     {
         foreach (var message in messages)
         {
-            if ((message.Chunk?.Length ?? message.Payload.Length) > settings.MaxPayloadBytes)
+            if ((message.Chunk?.MessageLength ?? message.Payload.Length) > settings.MaxPayloadBytes)
                 return true;
         }
 

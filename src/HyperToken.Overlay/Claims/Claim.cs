@@ -39,7 +39,7 @@ public sealed class Claim
         in PeerId key, long untilSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature)
     {
         Key = key;
-        UntilSeconds = untilSeconds;
+        UntilUnixSeconds = untilSeconds;
         Value = value;
         PublicKey = publicKey;
         Signature = signature;
@@ -53,7 +53,7 @@ public sealed class Claim
     public ReadOnlyMemory<byte> Value { get; }
 
     /// <summary>The date at which the claim expires, in whole seconds.</summary>
-    public DateTimeOffset Until => DateTimeOffset.FromUnixTimeSeconds(UntilSeconds);
+    public DateTimeOffset Until => DateTimeOffset.FromUnixTimeSeconds(UntilUnixSeconds);
 
     /// <summary>The id that belongs to the author's key.</summary>
     public PeerId Author { get; }
@@ -64,7 +64,7 @@ public sealed class Claim
     /// <summary>The author's signature over key, author, expiry and value.</summary>
     public ReadOnlyMemory<byte> Signature { get; }
 
-    internal long UntilSeconds { get; }
+    internal long UntilUnixSeconds { get; }
 
     /// <summary>The length in bytes that counts towards limits: key, value, public key and signature.</summary>
     internal int Length => PeerId.Size + Value.Length + PublicKey.Length + Signature.Length;
@@ -73,7 +73,7 @@ public sealed class Claim
     internal ClaimTag Tag => (ClaimTag)(_tag ??= ClaimTag.Of(SignedBytes()));
 
     /// <summary>The SHA-256 over key, author and value. It is equal for claims that differ only in their expiry.</summary>
-    internal PeerId Statement => KeyOf([.. Key.ToByteArray(), .. Author.ToByteArray(), .. Value.Span]);
+    internal PeerId StatementHash => KeyOf([.. Key.ToByteArray(), .. Author.ToByteArray(), .. Value.Span]);
 
     /// <summary>The prefix of the signed bytes, for domain separation: nothing else that the author signs begins with it.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken claim v1\0"u8;
@@ -111,7 +111,7 @@ public sealed class Claim
                 $"The value of a claim can have at most {MaxValueLength} bytes, but this one has {value.Length}.", nameof(value));
 
         var unsigned = new Claim(key, until.ToUnixTimeSeconds(), value.ToArray(), author.PublicKey, default);
-        return new Claim(key, unsigned.UntilSeconds, unsigned.Value, author.PublicKey, author.Sign(unsigned.SignedBytes()));
+        return new Claim(key, unsigned.UntilUnixSeconds, unsigned.Value, author.PublicKey, author.Sign(unsigned.SignedBytes()));
     }
 
     /// <summary>
@@ -164,7 +164,7 @@ public sealed class Claim
         Domain.CopyTo(bytes);
         Key.Write(bytes.AsSpan(KeyAt));
         Author.Write(bytes.AsSpan(AuthorAt));
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(UntilAt), UntilSeconds);
+        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(UntilAt), UntilUnixSeconds);
         Value.Span.CopyTo(bytes.AsSpan(ValueAt));
         return bytes;
     }

@@ -41,7 +41,7 @@ internal sealed class ClaimExchange : IPeerFeature
     public DateTimeOffset TimeOrigin { get; set; } = DateTimeOffset.UnixEpoch;
 
     /// <summary>The number of keys for which this peer keeps claims.</summary>
-    public int Kept => _store.Count;
+    public int KeptKeyCount => _store.Count;
 
     /// <summary>All claims that this peer keeps.</summary>
     public IReadOnlyList<Claim> KeptClaims => [.. _store.All.SelectMany(entry => entry.Kept.Claims)];
@@ -104,7 +104,7 @@ internal sealed class ClaimExchange : IPeerFeature
                     _fetcher.OnDigest(from, digest, turn);
 
                 return true;
-            case KeptClaimsFrame { Request: ClaimFetcher.Request } fetched:
+            case KeptClaimsFrame { Request: ClaimFetcher.RequestNumber } fetched:
                 return OnFetched(from, fetched.Claims, turn);
             default:
                 return _searches.OnKeptClaims(from, (KeptClaimsFrame)frame, turn);
@@ -125,9 +125,9 @@ internal sealed class ClaimExchange : IPeerFeature
         {
             KeepClaimFrame keep => keep.Request,
             FindClaimsFrame find => find.Request,
-            _ => ClaimFetcher.Request,
+            _ => ClaimFetcher.RequestNumber,
         };
-        if (request == ClaimFetcher.Request)
+        if (request == ClaimFetcher.RequestNumber)
             _fetcher.GiveUp(contact.Id);
         else
             _searches.OnSendFailed(contact, request, turn);
@@ -136,7 +136,7 @@ internal sealed class ClaimExchange : IPeerFeature
     /// <summary>Handles the broadcast of a conflict. Any broadcast that this causes is deferred to <see cref="Advance"/>.</summary>
     public void OnConflict(EnvelopeBody broadcast, Turn turn)
     {
-        if (Contradiction.Read(broadcast) is not [var first, var second] || !IsCurrent(first, turn.Now) || !IsCurrent(second, turn.Now))
+        if (ConflictCodec.Read(broadcast) is not [var first, var second] || !IsCurrent(first, turn.Now) || !IsCurrent(second, turn.Now))
         {
             _counters.ClaimsRejected++;
             return;
@@ -192,7 +192,7 @@ internal sealed class ClaimExchange : IPeerFeature
     private void OnNeighboursChanged(Instant now)
     {
         if (_store.Count > 0)
-            _rounds.OnChanged(now);
+            _rounds.ScheduleNewcomerSearch(now);
     }
 
     /// <summary>
@@ -209,7 +209,7 @@ internal sealed class ClaimExchange : IPeerFeature
     private bool IsKeeperOf(PeerId key, PeerNeighbours neighbours)
     {
         var distance = key.DistanceTo(_self);
-        return !neighbours.IsLeaf && _rounds.RangeIn(neighbours).Includes(
+        return !neighbours.IsLeaf && _rounds.RangeIn(neighbours).IsKeeper(
             key,
             _self,
             neighbours.Table.Closest(key, KeeperRange.MaxPeers, skipSuspects: true)
@@ -240,7 +240,7 @@ internal sealed class ClaimExchange : IPeerFeature
         ReportChanges(turn.Output);
         var after = _store.Find(key, date);
         if (after.Count > before)
-            _rounds.OnChanged(turn.Now);
+            _rounds.ScheduleNewcomerSearch(turn.Now);
         if (before < 2 && after.Count == 2)
         {
             _announcer.Report(after[0], after[1], wasBroadcast: false, date, turn.Output);

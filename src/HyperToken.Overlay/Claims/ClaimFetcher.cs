@@ -17,7 +17,7 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
     public const int MaxInFlight = 8;
 
     /// <summary>The request number of all fetches. The application's searches never use it.</summary>
-    public const ulong Request = ulong.MaxValue;
+    public const ulong RequestNumber = ulong.MaxValue;
 
     private const int MaxKeepers = 64;
     private const int MaxKeys = 8 * ClaimDigestFrame.MaxKeys;
@@ -91,7 +91,7 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
                 continue;
 
             keeper.InFlight++;
-            turn.Send(keeper.Contact, new FindClaimsFrame(Request, next.Key));
+            turn.Send(keeper.Contact, new FindClaimsFrame(RequestNumber, next.Key));
         }
 
         if (keeper.InFlight == 0)

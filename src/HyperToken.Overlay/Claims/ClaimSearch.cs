@@ -37,16 +37,16 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     public Claim? Claim { get; } = claim;
 
     /// <summary>The number of peers that the current lookup looks for.</summary>
-    public int Width { get; set; } = ClaimResult.MaxKeepers;
+    public int LookupSize { get; set; } = ClaimResult.MaxKeepers;
 
     /// <summary>The number of peers that the largest lookup has queried. The keepers are among them.</summary>
-    public int Contacts { get; set; }
+    public int PeersQueried { get; set; }
 
     /// <summary>
     /// The peers that get the request along with the lookup's queries, so that the search waits for the slowest keeper only once.
     /// </summary>
     public override LookupRange Range =>
-        new(radius, Claim is null ? new FindClaimsFrame(Request, Key) : new KeepClaimFrame(Request, Claim), PlanSet.Claims)
+        new(radius, Claim is null ? new FindClaimsFrame(LookupNumber, Key) : new KeepClaimFrame(LookupNumber, Claim), PlanSet.Claims)
         {
             // A read need not wait for the last keeper, which has nothing new and has probably just left.
             WaitsForAll = Claim is not null,
@@ -65,7 +65,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
                 .ToList();
             return new ClaimResult(Key, _claims, counted, counted + responses.Count - keepers)
             {
-                Contacts = Contacts,
+                PeersQueried = PeersQueried,
                 ClockSkew = _clockSkew,
                 Refusal = Claim is not null && refusals.Count > 0 ? refusals.MaxBy(reason => reason.Value).Key : null,
             };
@@ -75,17 +75,17 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     /// <summary>
     /// Sets the keepers that the lookup has found. Responses from other peers are not counted, but the claims in them are used.
     /// </summary>
-    public void Await(IEnumerable<PeerId> keepers, Instant now)
+    public void ExpectResponsesFrom(IEnumerable<PeerId> keepers, Instant now)
     {
         Deadline = now + ResponseTimeout;
         _keepers = [.. keepers];
-        Awaited.UnionWith(_keepers.Where(keeper => !_responses.ContainsKey(keeper)));
+        PendingKeepers.UnionWith(_keepers.Where(keeper => !_responses.ContainsKey(keeper)));
     }
 
     /// <summary>Shortens the deadline of a read once most keepers have responded. Only a write needs all responses.</summary>
     public override void Continue(Turn turn)
     {
-        if (Claim is null && _keepers is not null && LookupPace.AreEnough(_keepers.Count(_responses.ContainsKey), _keepers.Length))
+        if (Claim is null && _keepers is not null && LookupTiming.HasQuorum(_keepers.Count(_responses.ContainsKey), _keepers.Length))
             Deadline = Instant.Min(Deadline, turn.Now + StragglerTimeout);
     }
 
@@ -98,7 +98,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     /// <param name="date">The current date.</param>
     public bool OnResponse(in PeerId from, ClaimOutcome outcome, IReadOnlyList<Claim> kept, DateTimeOffset date)
     {
-        Awaited.Remove(from);
+        PendingKeepers.Remove(from);
         _clockSkew = kept.Select(claim => date - claim.Until).Append(_clockSkew).Max();
         var current = kept.Where(claim => claim.Until > date).ToList();
         foreach (var other in current)
@@ -109,7 +109,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
             // Two claims prove the conflict, so a third is not verified. If keepers report different expiry dates, the latest counts, but
             // the claim that this search stores is never replaced.
             var same = _claims.FindIndex(other.HasSameStatement);
-            if (same < 0 ? _claims.Count == 2 : _claims[same] == Claim || _claims[same].UntilSeconds >= other.UntilSeconds)
+            if (same < 0 ? _claims.Count == 2 : _claims[same] == Claim || _claims[same].UntilUnixSeconds >= other.UntilUnixSeconds)
                 continue;
             if (!other.Verify())
                 return false;
@@ -126,14 +126,15 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
 
     /// <summary>Whether a response is expected: the first from a keeper, or from any peer while the lookup is running.</summary>
     public bool Expects(in PeerId from) =>
-        !_responses.ContainsKey(from) && (_keepers is null ? _responses.Count < MaxResponses : Awaited.Contains(from));
+        !_responses.ContainsKey(from) && (_keepers is null ? _responses.Count < MaxResponses : PendingKeepers.Contains(from));
 
     /// <summary>
     /// Whether a keeper's claim matches the claim that was made or found, and lasts at least as long. Otherwise a single keeper could
     /// pretend that all keepers store a claim for longer than they do.
     /// </summary>
     private bool IsWanted(Claim kept) =>
-        (Claim is null ? _claims : [Claim]).Exists(wanted => kept.HasSameStatement(wanted) && kept.UntilSeconds >= wanted.UntilSeconds);
+        (Claim is null ? _claims : [Claim]).Exists(wanted =>
+            kept.HasSameStatement(wanted) && kept.UntilUnixSeconds >= wanted.UntilUnixSeconds);
 }
 
 /// <summary>The combined responses of a key's keepers.</summary>
@@ -153,7 +154,7 @@ public sealed record ClaimResult(PeerId Key, IReadOnlyList<Claim> Claims, int Ke
     public ClaimOutcome? Refusal { get; init; }
 
     /// <summary>The number of peers that were queried, most of them only for closer contacts.</summary>
-    internal int Contacts { get; init; }
+    internal int PeersQueried { get; init; }
 
     /// <summary>
     /// The time since the expiry of a claim that a keeper still has. This peer's clock is ahead of the keeper's by at least this much.

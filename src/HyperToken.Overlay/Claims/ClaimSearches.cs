@@ -24,7 +24,7 @@ internal sealed class ClaimSearches(
         var search = new ClaimSearch(++_lastNumber, key, claim, rounds.RangeIn(turn.Neighbours).Radius, turn.Now);
         if (Count < MaxSearches)
         {
-            LookUp(search, search.Width, turn);
+            LookUp(search, search.LookupSize, turn);
         }
         else
         {
@@ -52,13 +52,15 @@ internal sealed class ClaimSearches(
 
     protected override void OnPeersFound(ClaimSearch search, LookupResult lookup, Turn turn)
     {
-        search.Contacts = Math.Max(search.Contacts, lookup.Queries - lookup.Repeated);
+        search.PeersQueried = Math.Max(search.PeersQueried, lookup.Queries - lookup.RetriedQueries);
         Contact[] capable = [.. lookup.Closest.Where(contact => contact.Plans.HasFlag(PlanSet.Claims))];
-        if (capable.Length < ClaimResult.MaxKeepers && lookup.Closest.Count >= search.Width && search.Width < KeeperRange.MaxPeers)
+        if (capable.Length < ClaimResult.MaxKeepers
+            && lookup.Closest.Count >= search.LookupSize
+            && search.LookupSize < KeeperRange.MaxPeers)
         {
             // Some of the closest peers cannot keep claims.
-            search.Width = Math.Min(2 * search.Width, KeeperRange.MaxPeers);
-            LookUp(search, search.Width, turn);
+            search.LookupSize = Math.Min(2 * search.LookupSize, KeeperRange.MaxPeers);
+            LookUp(search, search.LookupSize, turn);
         }
         else
         {
@@ -85,17 +87,17 @@ internal sealed class ClaimSearches(
 
         // The list lacks this peer. If this peer is a keeper, each farther contact has one more keeper ahead of it.
         Contact[] keepers = [.. capable.Where((contact, index) => IsKeeper(contact.Id, index + (isKeeper && index >= closer ? 1 : 0)))];
-        search.Await([.. keepers.Select(contact => contact.Id), .. isKeeper ? [self] : (PeerId[])[]], turn.Now);
+        search.ExpectResponsesFrom([.. keepers.Select(contact => contact.Id), .. isKeeper ? [self] : (PeerId[])[]], turn.Now);
         if (isKeeper)
         {
-            var response = exchange.Respond(self, search.Request, search.Key, search.Claim, turn);
+            var response = exchange.Respond(self, search.LookupNumber, search.Key, search.Claim, turn);
             search.OnResponse(self, response.Outcome, response.Claims, exchange.DateOf(turn.Now));
         }
 
         var lookupRange = search.Range;
         foreach (var keeper in keepers)
         {
-            if (search.Awaited.Contains(keeper.Id) && !lookupRange.SendsRequestTo(keeper, search.Key))
+            if (search.PendingKeepers.Contains(keeper.Id) && !lookupRange.SendsRequestTo(keeper, search.Key))
                 turn.Send(keeper, lookupRange.Request);
         }
 

@@ -28,14 +28,14 @@ internal sealed class ClaimStore
 
     private readonly ClaimSettings _settings;
     private readonly PeerCounters _counters;
-    private readonly CheckBudget _neighbourBudget = new();
+    private readonly PeerRateLimiter _neighbourBudget = new();
 
     /// <summary>
     /// A larger budget of signature checks for fetched claims, because a new keeper fetches all at once. A neighbour cannot spend it with
     /// unsolicited claims.
     /// </summary>
-    private readonly CheckBudget _fetchBudget;
-    private readonly CheckBudget _authorBudget;
+    private readonly PeerRateLimiter _fetchBudget;
+    private readonly PeerRateLimiter _authorBudget;
     private readonly KeeperStore<KeptClaims, DateTimeOffset> _kept;
     private readonly Dictionary<PeerId, (int Claims, long Bytes)> _usageByAuthor = [];
     private readonly HashSet<PeerId> _changed = [];
@@ -44,8 +44,8 @@ internal sealed class ClaimStore
     {
         (_settings, _counters) = (settings, counters);
         _kept = new(self, settings.MaxKeys, settings.MaxBytes);
-        _authorBudget = new CheckBudget(settings.AuthorBurst, settings.AuthorPerSecond);
-        _fetchBudget = new CheckBudget(settings.MaxKeys, FetchChecksPerSecond);
+        _authorBudget = new PeerRateLimiter(settings.AuthorBurst, settings.AuthorPerSecond);
+        _fetchBudget = new PeerRateLimiter(settings.MaxKeys, FetchChecksPerSecond);
     }
 
     /// <summary>The number of keys, as of the last call of <see cref="Put"/> or <see cref="Advance"/>.</summary>
@@ -103,7 +103,7 @@ internal sealed class ClaimStore
     {
         Advance(date);
         var kept = ClaimsOf(claim.Key);
-        if (kept.FirstOrDefault(claim.HasSameStatement) is { } same && same.UntilSeconds >= claim.UntilSeconds)
+        if (kept.FirstOrDefault(claim.HasSameStatement) is { } same && same.UntilUnixSeconds >= claim.UntilUnixSeconds)
             return ClaimOutcome.Kept;
 
         var refusal = CheckLimits(claim, date) ?? Keep(claim, kept, from, isRequested ? _fetchBudget : _neighbourBudget, date, now);
@@ -153,7 +153,7 @@ internal sealed class ClaimStore
     /// <summary>
     /// Adds a claim to its key, or renews an equal claim that expires earlier. Returns the reason if the claim is rejected.
     /// </summary>
-    private ClaimOutcome? Keep(Claim claim, Claim[] before, in PeerId from, CheckBudget checks, DateTimeOffset date, Instant now)
+    private ClaimOutcome? Keep(Claim claim, Claim[] before, in PeerId from, PeerRateLimiter checks, DateTimeOffset date, Instant now)
     {
         Claim[] others = [.. before.Where(other => !other.HasSameStatement(claim) && other.Until - date > ExpiryTolerance)];
         if (others.Length == 2)
@@ -213,7 +213,7 @@ internal sealed class ClaimStore
 }
 
 /// <summary>The claims of one key: one, or two that contradict each other.</summary>
-internal readonly record struct KeptClaims(Claim[] Claims) : IKept<DateTimeOffset>
+internal readonly record struct KeptClaims(Claim[] Claims) : IKeptValue<DateTimeOffset>
 {
     /// <summary>Identifies the claims in digests. It is cached here, because keepers compare tags all the time.</summary>
     public ClaimTag Tag { get; } = Claims is [var only] ? only.Tag : ClaimTag.Conflict;

@@ -101,7 +101,7 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
 
             Remember(first, second, wasBroadcast: true, ExpiryOf(first, second));
             _nextAt = turn.Now + MinBroadcastInterval;
-            broadcast(Contradiction.Write([first, second]), turn);
+            broadcast(ConflictCodec.Write([first, second]), turn);
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
     /// <summary>Identifies a conflict regardless of the order and the expiry of its claims.</summary>
     private static (PeerId, PeerId) IdOf(Claim first, Claim second)
     {
-        var (one, other) = (first.Statement, second.Statement);
+        var (one, other) = (first.StatementHash, second.StatementHash);
         return one.CompareTo(other) < 0 ? (one, other) : (other, one);
     }
 
@@ -137,7 +137,7 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
 }
 
 /// <summary>Encodes and decodes the payload that announces a conflict.</summary>
-internal static class Contradiction
+internal static class ConflictCodec
 {
     private static readonly ConditionalWeakTable<EnvelopeBody, Claim[]> Shared = [];
 

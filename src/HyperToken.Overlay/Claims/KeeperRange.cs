@@ -73,7 +73,7 @@ internal readonly record struct KeeperRange(double Density)
     /// <param name="key">The key.</param>
     /// <param name="peer">The peer.</param>
     /// <param name="closer">The number of known keepers that are closer to the key.</param>
-    public bool Includes(in PeerId key, in PeerId peer, int closer) =>
+    public bool IsKeeper(in PeerId key, in PeerId peer, int closer) =>
         closer < ClaimResult.MaxKeepers || Contains(key, peer);
 
     /// <summary>

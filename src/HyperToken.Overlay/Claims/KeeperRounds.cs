@@ -40,7 +40,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>Schedules a search for newcomers after the neighbours have changed or a claim was stored.</summary>
-    public void OnChanged(Instant now)
+    public void ScheduleNewcomerSearch(Instant now)
     {
         if (_roundAt == Instant.Never)
             _roundAt = now + Interval;
@@ -55,7 +55,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
             return;
 
         _compared.Remove(peer.Id);
-        OnChanged(now);
+        ScheduleNewcomerSearch(now);
     }
 
     /// <inheritdoc cref="ClaimSettings.UsesKeeperRange"/>

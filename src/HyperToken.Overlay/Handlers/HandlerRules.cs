@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Handlers;
 internal sealed record HandlerRules
 {
     /// <summary>The maximum number of messages that the subscriber handles concurrently.</summary>
-    public int MaxRunning { get; init; } = 1;
+    public int MaxConcurrency { get; init; } = 1;
 
     /// <summary>
     /// The maximum number of delivered but unconfirmed messages. An actor or a loop may take the next message before it confirms.

@@ -5,11 +5,11 @@ namespace HyperToken.Overlay.Handlers;
 /// <summary>A message in a <see cref="Worker"/>, over all its attempts there.</summary>
 /// <param name="id">Identifies the message to its subscription or group.</param>
 /// <param name="content">The object or the gap for the subscriber.</param>
-internal sealed class Job(HostRef id, HostRef content) : QueuedJob
+internal sealed class Job(HostHandle id, HostHandle content) : QueuedJob
 {
-    public HostRef Id => id;
+    public HostHandle Id => id;
 
-    public HostRef Content => content;
+    public HostHandle Content => content;
 
     /// <summary>Whether the job is only a notification, such as a gap. It counts as confirmed when it is taken.</summary>
     public bool IsNotice { get; init; }
@@ -22,7 +22,7 @@ internal sealed class Job(HostRef id, HostRef content) : QueuedJob
     /// <summary>Whether the job also goes back to the dispatcher if it waits here for too long.</summary>
     public bool MayBeReassigned { get; init; }
 
-    /// <summary>Whether its dispatcher keeps jobs with the same <see cref="QueuedJob.Key"/> in order.</summary>
+    /// <summary>Whether its dispatcher keeps jobs with the same <see cref="QueuedJob.OrderingKey"/> in order.</summary>
     public bool IsOrdered { get; init; }
 
     /// <summary>Whether the message is marked as a possible duplicate: it may have been handled before it reached this worker.</summary>
@@ -34,7 +34,7 @@ internal sealed class Job(HostRef id, HostRef content) : QueuedJob
     public Instant AddedAt { get; set; }
 
     /// <summary>Its latest attempt here, or null.</summary>
-    public Attempt? Latest { get; set; }
+    public Attempt? LatestAttempt { get; set; }
 
     public bool IsConfirmed { get; set; }
 }
@@ -43,14 +43,14 @@ internal sealed class Job(HostRef id, HostRef content) : QueuedJob
 internal sealed class Attempt(Job job, Instant at)
 {
     /// <summary>The attempt's node in its worker's list.</summary>
-    public LinkedListNode<Attempt> Node => field ??= new(this);
+    public LinkedListNode<Attempt> ListNode => field ??= new(this);
 
     public Job Job => job;
 
     /// <summary>Counts from 1.</summary>
     public int Number { get; } = job.Failures + 1;
 
-    public bool MayBeRepeated { get; } = job.IsPossibleDuplicate || job.Latest is not null;
+    public bool MayBeRepeated { get; } = job.IsPossibleDuplicate || job.LatestAttempt is not null;
 
     public Instant TakenAt { get; } = at;
 
@@ -60,10 +60,10 @@ internal sealed class Attempt(Job job, Instant at)
     /// <summary>
     /// The time at which the preceding attempt was confirmed. Until then, this attempt and all later ones may merely have been queued.
     /// </summary>
-    public Instant WaitedUntil { get; set; }
+    public Instant PreviousConfirmedAt { get; set; }
 
     /// <summary>Whether the attempt has no outcome yet.</summary>
-    public bool IsOpen { get; set; } = true;
+    public bool AwaitsOutcome { get; set; } = true;
 
     /// <summary>Whether the subscriber is still handling the message and has not moved on.</summary>
     public bool IsRunning { get; set; } = true;
@@ -72,5 +72,5 @@ internal sealed class Attempt(Job job, Instant at)
     public bool IsCancelled { get; set; }
 
     /// <summary>The host's object for this attempt. The host needs it for cancellation.</summary>
-    public HostRef Delivered { get; set; }
+    public HostHandle HostObject { get; set; }
 }

@@ -62,7 +62,7 @@ internal sealed class JobQueue<TJob>
     public void RetryNow(TJob job)
     {
         job.NotBefore = Instant.Zero;
-        if (job.State == JobState.Paused && _paused.Remove(job, out _, out _))
+        if (job.State == JobState.AwaitingRetry && _paused.Remove(job, out _, out _))
             MakeReady(job);
     }
 
@@ -70,8 +70,10 @@ internal sealed class JobQueue<TJob>
     public void Finish(TJob job)
     {
         (var state, job.State) = (job.State, JobState.Finished);
-        _ = state == JobState.Ready ? _ready.Remove(job, out _, out _) : state == JobState.Paused && _paused.Remove(job, out _, out _);
-        if (state is JobState.Ready or JobState.Paused or JobState.Taken && job.Key is { } key)
+        _ = state == JobState.Ready
+            ? _ready.Remove(job, out _, out _)
+            : state == JobState.AwaitingRetry && _paused.Remove(job, out _, out _);
+        if (state is JobState.Ready or JobState.AwaitingRetry or JobState.Taken && job.OrderingKey is { } key)
             ReleaseNext(key);
         if (state is not (JobState.AtBarrier or JobState.Finished))
             _admitted--;
@@ -83,14 +85,14 @@ internal sealed class JobQueue<TJob>
     {
         while (_fromBarrier.TryPeek(out var job))
         {
-            var isBarrier = job.Key == QueuedJob.UnknownKey;
+            var isBarrier = job.OrderingKey == QueuedJob.UnknownKey;
             if (job.State != JobState.Finished && _admitted > 0 && (isBarrier || _isBarrierAdmitted))
                 return;
             if (_fromBarrier.Dequeue().State == JobState.Finished)
                 continue;
 
-            (_admitted, _isBarrierAdmitted, job.State) = (_admitted + 1, isBarrier, JobState.InLane);
-            if (job.Key is not { } key || _lanes.TryAdd(key, null))
+            (_admitted, _isBarrierAdmitted, job.State) = (_admitted + 1, isBarrier, JobState.BehindSameKey);
+            if (job.OrderingKey is not { } key || _lanes.TryAdd(key, null))
                 Release(job);
             else
                 (_lanes[key] ??= []).Enqueue(job);
@@ -101,7 +103,7 @@ internal sealed class JobQueue<TJob>
     {
         for (var lane = _lanes.GetValueOrDefault(key); lane?.TryDequeue(out var next) == true;)
         {
-            if (next.State == JobState.InLane)
+            if (next.State == JobState.BehindSameKey)
             {
                 Release(next);
                 return;
@@ -119,7 +121,7 @@ internal sealed class JobQueue<TJob>
             return;
         }
 
-        job.State = JobState.Paused;
+        job.State = JobState.AwaitingRetry;
         _paused.Enqueue(job, job.NotBefore);
     }
 
@@ -140,7 +142,7 @@ internal abstract class QueuedJob
     public static readonly object UnknownKey = new();
 
     /// <summary>Jobs with equal keys run one after the other. Null means no ordering.</summary>
-    public object? Key { get; init; }
+    public object? OrderingKey { get; init; }
 
     /// <summary>The end of the retry delay, or zero if there is none.</summary>
     public Instant NotBefore { get; set; }
@@ -156,10 +158,10 @@ internal enum JobState
     AtBarrier,
 
     /// <summary>Behind another job with its key.</summary>
-    InLane,
+    BehindSameKey,
 
     /// <summary>Waiting for its retry delay to end.</summary>
-    Paused,
+    AwaitingRetry,
     Ready,
     Taken,
     Finished,

@@ -18,7 +18,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private static readonly TimeSpan PrefetchTime = TimeSpan.FromMilliseconds(100);
 
     private readonly JobQueue<Job> _queue = new();
-    private readonly Dictionary<HostRef, Job> _jobs = [];
+    private readonly Dictionary<HostHandle, Job> _jobs = [];
 
     /// <summary>The attempts that are open (without an outcome) or still running, oldest first.</summary>
     private readonly LinkedList<Attempt> _attempts = [];
@@ -54,7 +54,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// </summary>
     public bool HasWork => MayBeginAttempt && (_queue.HasReady || _isStuck);
 
-    private bool MayBeginAttempt => _counts.Running < rules.MaxRunning && _counts.Open < rules.MaxUnconfirmed;
+    private bool MayBeginAttempt => _counts.Running < rules.MaxConcurrency && _counts.Open < rules.MaxUnconfirmed;
 
     public void Add(Job job, Instant now)
     {
@@ -77,15 +77,15 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     public Attempt? Take(Instant now)
     {
         _isStuck &= !MayBeginAttempt;
-        var attempt = MayBeginAttempt && _queue.Take() is { } job ? job.Latest = new Attempt(job, now) : null;
+        var attempt = MayBeginAttempt && _queue.Take() is { } job ? job.LatestAttempt = new Attempt(job, now) : null;
         if (attempt?.Job.IsNotice == true)
         {
-            (attempt.IsOpen, attempt.IsRunning) = (false, false);
+            (attempt.AwaitsOutcome, attempt.IsRunning) = (false, false);
             Finish(attempt.Job, Outcome.Confirmed);
         }
         else if (attempt is not null)
         {
-            _attempts.AddLast(attempt.Node);
+            _attempts.AddLast(attempt.ListNode);
             Tally(attempt, 1);
             ScheduleCheck(DueAt(attempt));
         }
@@ -95,15 +95,15 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     }
 
     /// <summary>Records that the subscriber has moved on from a message. The message can still be confirmed.</summary>
-    public void MoveOn(Attempt attempt, Instant now)
+    public void OnSubscriberMovedOn(Attempt attempt, Instant now)
     {
         if (!attempt.IsRunning)
             return;
         if (attempt.IsCancelled)
             FailOverdue(attempt, now);
 
-        Change(attempt, attempt.IsOpen, isRunning: false);
-        if (attempt is { IsOpen: false, Job.State: JobState.Taken })
+        Change(attempt, attempt.AwaitsOutcome, isRunning: false);
+        if (attempt is { AwaitsOutcome: false, Job.State: JobState.Taken })
             TryAgain(attempt.Job);
 
         ReportCapacity();
@@ -119,11 +119,11 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             return;
 
         attempt.Job.IsConfirmed = true;
-        if (attempt.IsOpen)
+        if (attempt.AwaitsOutcome)
         {
             // Behind a router or a stash, later messages have only been queued until now.
             if (_counts.Held > 0)
-                attempt.Node.Next?.Value.WaitedUntil = now;
+                attempt.ListNode.Next?.Value.PreviousConfirmedAt = now;
 
             var taken = TimeSpan.FromTicks(Math.Min((now - attempt.TakenAt).Ticks, 2 * PrefetchTime.Ticks));
             _averageHandlingTime = (((_averageHandlingTime ?? taken) * 7) + taken) / 8;
@@ -154,14 +154,14 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     }
 
     /// <summary>Drops a message that was confirmed elsewhere, reassigned or skipped.</summary>
-    public void Withdraw(HostRef id)
+    public void Withdraw(HostHandle id)
     {
         if (_jobs.TryGetValue(id, out var job))
             Finish(job, outcome: null);
     }
 
     /// <summary>Ends the retry delay of a failed message.</summary>
-    public void RetryNow(HostRef id)
+    public void RetryNow(HostHandle id)
     {
         if (_jobs.TryGetValue(id, out var job))
             _queue.RetryNow(job);
@@ -171,7 +171,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     public void Stop()
     {
         IsStopping = true;
-        GiveBack(static job => job.Latest is not ({ IsOpen: true } or { IsRunning: true }));
+        GiveBack(static job => job.LatestAttempt is not ({ AwaitsOutcome: true } or { IsRunning: true }));
     }
 
     /// <summary>Hands back all messages.</summary>
@@ -190,10 +190,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         _checkAt = Instant.Never;
         var waitedUntil = Instant.Zero;
         foreach (var attempt in _attempts)
-            attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, waitedUntil = Instant.Max(waitedUntil, attempt.WaitedUntil));
-        foreach (var attempt in _attempts.Where(each => DueAt(each) <= now && (each.IsOpen || each.IsCancelled)).ToArray())
+            attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, waitedUntil = Instant.Max(waitedUntil, attempt.PreviousConfirmedAt));
+        foreach (var attempt in _attempts.Where(each => DueAt(each) <= now && (each.AwaitsOutcome || each.IsCancelled)).ToArray())
             OnOverdue(attempt, now);
-        foreach (var attempt in _attempts.Where(each => each.IsOpen || each.IsCancelled))
+        foreach (var attempt in _attempts.Where(each => each.AwaitsOutcome || each.IsCancelled))
             ScheduleCheck(DueAt(attempt));
 
         var returnAt = _jobs.Values.Where(IsMovable).Select(job => job.AddedAt + MaxWait).DefaultIfEmpty(Instant.Never).Min();
@@ -207,7 +207,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         GiveBack(IsMovable);
     }
 
-    private static bool IsMovable(Job job) => job is { MayBeReassigned: true, Latest: null };
+    private static bool IsMovable(Job job) => job is { MayBeReassigned: true, LatestAttempt: null };
 
     private Instant DueAt(Attempt attempt) => rules.Timeout is { } timeout ? attempt.TimeoutStart + timeout : Instant.Never;
 
@@ -220,14 +220,14 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
         // Such an attempt fails only once its handler returns. An earlier failure would let another member, or the next message with its
         // ordering key, run concurrently with it.
-        var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.Key is not null && attempt.Number >= rules.MaxAttempts);
+        var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.OrderingKey is not null && attempt.Number >= rules.MaxAttempts);
         if (!attempt.IsRunning || !wouldFreeKey)
             FailOverdue(attempt, now);
     }
 
     private void FailOverdue(Attempt attempt, Instant now)
     {
-        if (attempt.IsOpen)
+        if (attempt.AwaitsOutcome)
             Fail(
                 attempt,
                 FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."),
@@ -237,7 +237,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     private void End(Attempt attempt, Instant now, Outcome outcome)
     {
-        if (!attempt.IsOpen)
+        if (!attempt.AwaitsOutcome)
             return;
 
         var job = attempt.Job;
@@ -268,12 +268,12 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private void GiveBack(Func<Job, bool> which)
     {
         foreach (var job in _jobs.Values.Where(which).OrderByDescending(job => job.Order).ToArray())
-            Finish(job, job.Latest is null ? Outcome.Returned : Outcome.Abandoned);
+            Finish(job, job.LatestAttempt is null ? Outcome.Returned : Outcome.Abandoned);
     }
 
     private void Finish(Job job, Outcome? outcome)
     {
-        if (job.Latest is { IsOpen: true } latest)
+        if (job.LatestAttempt is { AwaitsOutcome: true } latest)
         {
             Cancel(latest);
             Change(latest, isOpen: false, latest.IsRunning);
@@ -301,22 +301,22 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private void Change(Attempt attempt, bool isOpen, bool isRunning)
     {
         Tally(attempt, -1);
-        (attempt.IsOpen, attempt.IsRunning) = (isOpen, isRunning);
+        (attempt.AwaitsOutcome, attempt.IsRunning) = (isOpen, isRunning);
         Tally(attempt, 1);
         if (isOpen || isRunning)
             return;
 
-        if (attempt.Node.Next?.Value is { } next)
-            next.WaitedUntil = Instant.Max(next.WaitedUntil, attempt.WaitedUntil);
+        if (attempt.ListNode.Next?.Value is { } next)
+            next.PreviousConfirmedAt = Instant.Max(next.PreviousConfirmedAt, attempt.PreviousConfirmedAt);
 
-        _attempts.Remove(attempt.Node);
+        _attempts.Remove(attempt.ListNode);
     }
 
     private void Tally(Attempt attempt, int step)
     {
-        _counts.Open += attempt.IsOpen ? step : 0;
+        _counts.Open += attempt.AwaitsOutcome ? step : 0;
         _counts.Running += attempt.IsRunning ? step : 0;
-        _counts.Held += attempt is { IsOpen: true, IsRunning: false } ? step : 0;
+        _counts.Held += attempt is { AwaitsOutcome: true, IsRunning: false } ? step : 0;
         _counts.Cancelled += attempt is { IsCancelled: true, IsRunning: true } ? step : 0;
     }
 
@@ -326,7 +326,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// </summary>
     private void ReportCapacity()
     {
-        var free = rules.MaxRunning - _counts.Cancelled;
+        var free = rules.MaxConcurrency - _counts.Cancelled;
         var wanted = _averageHandlingTime is { } average
             ? Math.Min(free * PrefetchTime.Ticks / Math.Max(1, average.Ticks), MaxPrefetch)
             : 0;

@@ -76,7 +76,7 @@ public sealed class LinkHandshake
     public PeerId Remote { get; private set; }
 
     /// <summary>The fingerprint of the secret that the other side has proven; null without one.</summary>
-    internal string? ProvenSecret { get; private set; }
+    internal string? ProvenSecretFingerprint { get; private set; }
 
     /// <summary>Whether the challenges agree on TLS. Then no proof is sent, and the handshake begins again inside TLS.</summary>
     internal bool AgreesOnTls => TlsOffer.IsAgreed(_nonce, _theirNonce);
@@ -120,7 +120,7 @@ public sealed class LinkHandshake
             return HandshakeError.WrongPeer;
 
         var signed = SignedBytes(_isDialler, _keys.Id, Remote, _nonce, _theirNonce);
-        var proof = FrameLayout.Prefixed((FrameKind)ProofKind, Secret is null ? ProofBytes : ProofWithSecretBytes);
+        var proof = FrameLayout.CreateFrame((FrameKind)ProofKind, Secret is null ? ProofBytes : ProofWithSecretBytes);
         _keys.Sign(signed).CopyTo(proof, FrameLayout.PrefixBytes);
         Secret?.Prove(signed).CopyTo(proof, ProofBytes);
         reply = proof;
@@ -137,8 +137,8 @@ public sealed class LinkHandshake
         if (!KeyPair.Verify(_theirKey, signed, frame[FrameLayout.PrefixBytes..ProofBytes]))
             return HandshakeError.BadProof;
 
-        ProvenSecret = Secret?.Verify(signed, frame[ProofBytes..]);
-        if (Secret is null ? frame.Length != ProofBytes : ProvenSecret is null)
+        ProvenSecretFingerprint = Secret?.Verify(signed, frame[ProofBytes..]);
+        if (Secret is null ? frame.Length != ProofBytes : ProvenSecretFingerprint is null)
             return HandshakeError.OtherNetwork;
 
         _step = Step.Proven;
@@ -147,7 +147,7 @@ public sealed class LinkHandshake
 
     private byte[] CreateChallenge()
     {
-        var frame = FrameLayout.Prefixed((FrameKind)ChallengeKind, ChallengeBytes);
+        var frame = FrameLayout.CreateFrame((FrameKind)ChallengeKind, ChallengeBytes);
         (frame[2], frame[3]) = (FrameCodec.Version, FrameCodec.Version);
         _nonce.CopyTo(frame, NonceAt);
         _keys.PublicKey.Span.CopyTo(frame.AsSpan(PublicKeyAt));

@@ -24,7 +24,7 @@ public readonly struct Distance : IEquatable<Distance>, IComparable<Distance>
     public ulong Prefix => _word0;
 
     /// <summary>The number of leading zero bits, from 0 (the farthest half of the id space) to 256 (the same id).</summary>
-    public int LeadingZeros => WordOrder.LeadingZeros(Words);
+    public int LeadingZeros => UInt256Math.LeadingZeros(Words);
 
     /// <summary>The index of the bucket for this distance: i for distances from 2^i to 2^(i+1) - 1, and -1 for distance zero.</summary>
     public int BucketIndex => PeerId.Bits - 1 - LeadingZeros;
@@ -100,7 +100,7 @@ public readonly struct Distance : IEquatable<Distance>, IComparable<Distance>
     }
 
     /// <inheritdoc />
-    public int CompareTo(Distance other) => WordOrder.Compare(Words, other.Words);
+    public int CompareTo(Distance other) => UInt256Math.Compare(Words, other.Words);
 
     /// <inheritdoc />
     public bool Equals(Distance other) => Words == other.Words;

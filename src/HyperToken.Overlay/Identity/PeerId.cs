@@ -146,14 +146,14 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
     public override int GetHashCode() => (int)(_word0 ^ (_word1 >> 32));
 
     /// <summary>Compares the ids as numbers. This has nothing to do with distance.</summary>
-    public int CompareTo(PeerId other) => WordOrder.Compare(Words, other.Words);
+    public int CompareTo(PeerId other) => UInt256Math.Compare(Words, other.Words);
 
     /// <summary>64 lower-case hexadecimal digits.</summary>
     public override string ToString() => $"{_word0:x16}{_word1:x16}{_word2:x16}{_word3:x16}";
 }
 
 /// <summary>Compares 256-bit numbers that are stored as four words, most significant first.</summary>
-internal static class WordOrder
+internal static class UInt256Math
 {
     /// <summary>Compares two unsigned 256-bit numbers by the first word in which they differ.</summary>
     public static int Compare(Vector256<ulong> left, Vector256<ulong> right)

@@ -148,7 +148,7 @@ internal sealed class Membership
                 _changes++;
                 _hasLostContacts |= signal is ContactEvicted;
                 break;
-            case ContactCrowded:
+            case ContactOverNetworkLimit:
                 _lookups.Counters.ContactsCrowded++;
                 break;
             case NeighboursWanted:

@@ -99,7 +99,7 @@ internal struct LookupCandidate(Contact contact, ulong distance, byte depth)
     public bool IsOnPath { get; set; }
 
     /// <summary>Whether the query was sent a second time.</summary>
-    public bool IsRepeated { get; set; }
+    public bool WasRetried { get; set; }
 
     /// <summary>The time of the query.</summary>
     public Instant QueriedAt { get; set; }

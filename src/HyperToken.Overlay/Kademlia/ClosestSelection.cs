@@ -19,13 +19,13 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
 
     /// <summary>Adds buckets in order of their distance from the target until the result is full.</summary>
     /// <returns>The number of contacts found.</returns>
-    public int From(in PeerId self, IBucketsByDepth buckets)
+    public int FillFrom(in PeerId self, IBucketsByDepth buckets)
     {
         // A contact in bucket i differs from this peer in bit i. If the target differs there too, the contact is closer to it than
         // this peer, and a higher bit means closer. Otherwise it is farther, and a higher bit means farther. So whole buckets are
         // already in order, and only the contacts within one bucket have to be sorted.
         var fromSelf = self.DistanceTo(_target);
-        var (depths, count) = (buckets.Depths, 0);
+        var (depths, count) = (buckets.DepthCount, 0);
         for (var depth = 0; depth < depths && count < _result.Length; depth++)
         {
             if (fromSelf.Bit(PeerId.Bits - 1 - depth))
@@ -98,5 +98,5 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         return filled;
     }
 
-    private bool IsLeftOut(in TableEntry entry) => (skipSuspects && entry.IsSuspect) || (_hasExcept && entry.IsOf(_except));
+    private bool IsLeftOut(in TableEntry entry) => (skipSuspects && entry.IsSuspect) || (_hasExcept && entry.HasId(_except));
 }

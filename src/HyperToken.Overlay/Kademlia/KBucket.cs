@@ -21,13 +21,13 @@ internal struct KBucket
     private int _count;
     private int _replacementCount;
 
-    /// <summary>Creates a bucket from the contacts of a snapshot's array (see <see cref="View"/>), which is never modified.</summary>
+    /// <summary>Creates a bucket from the contacts of a snapshot's array (see <see cref="Snapshot"/>), which is never modified.</summary>
     public KBucket(TableEntry[] view, Instant touched)
     {
         _entries = view;
         _count = view.Length;
         _view = view;
-        Touched = touched;
+        TouchedAt = touched;
     }
 
     /// <summary>Creates an empty bucket.</summary>
@@ -40,28 +40,30 @@ internal struct KBucket
 
     public readonly int Count => _count;
 
-    public readonly int WaitingCount => _replacementCount;
+    public readonly int ReplacementCount => _replacementCount;
 
     /// <summary>The time at which a contact last entered the bucket or a lookup last refreshed it.</summary>
-    public Instant Touched { get; set; }
+    public Instant TouchedAt { get; set; }
 
-    /// <summary>Whether the last <see cref="View"/> is out of date. Changes to the last-seen times and order alone do not count.</summary>
+    /// <summary>
+    /// Whether the last <see cref="Snapshot"/> is out of date. Changes to the last-seen times and order alone do not count.
+    /// </summary>
     public readonly bool HasChanged => _view is null && IsLoaded;
 
     public readonly ReadOnlySpan<TableEntry> Entries => _entries.AsSpan(0, _count);
 
     /// <summary>The newcomers in the replacement cache.</summary>
-    public readonly ReadOnlySpan<TableEntry> Waiting => _replacements.AsSpan(0, _replacementCount);
+    public readonly ReadOnlySpan<TableEntry> Replacements => _replacements.AsSpan(0, _replacementCount);
 
     /// <summary>
     /// Returns the contacts in an array that never changes. Until the bucket changes, it is the same array. If the bucket's own array has
     /// no free slot, the bucket shares it, and copies it on the next write.
     /// </summary>
-    public TableEntry[] View() => _view ??= _count == _entries.Length ? _entries : Entries.ToArray();
+    public TableEntry[] Snapshot() => _view ??= _count == _entries.Length ? _entries : Entries.ToArray();
 
     public readonly bool Contains(in PeerId id) => IndexOf(_entries, _count, id) >= 0;
 
-    public SeenOutcome Seen(Contact contact, KademliaSettings settings, Instant now)
+    public SeenOutcome RecordSeen(Contact contact, KademliaSettings settings, Instant now)
     {
         var index = IndexOf(_entries, _count, contact.Id);
         if (index >= 0)
@@ -71,7 +73,7 @@ internal struct KBucket
         if (_count < settings.K)
         {
             Append(ref _entries, ref _count, settings.K, TableEntry.Fresh(contact, now));
-            Touched = now;
+            TouchedAt = now;
             _view = null;
             return SeenOutcome.Added;
         }
@@ -84,7 +86,7 @@ internal struct KBucket
     /// Counts a failure. After <paramref name="maxFailures"/> failures or one refused connection, the contact is evicted and one from the
     /// replacement cache takes its place.
     /// </summary>
-    public FailedOutcome Failed(in PeerId self, in PeerId id, bool refused, int maxFailures, Instant now)
+    public FailedOutcome RecordFailure(in PeerId self, in PeerId id, bool refused, int maxFailures, Instant now)
     {
         var index = IndexOf(_entries, _count, id);
         if (index < 0)
@@ -93,7 +95,7 @@ internal struct KBucket
             return default;
         }
 
-        var entry = _entries[index].Failed();
+        var entry = _entries[index].WithFailure();
         CopyIfShared();
         _view = null;
         if (!refused && entry.Failures < maxFailures)
@@ -110,26 +112,26 @@ internal struct KBucket
     /// Marks a contact as a suspect, which is skipped until it is seen again. Returns false if it is not in the bucket or was a suspect
     /// before.
     /// </summary>
-    public bool Suspect(in PeerId id)
+    public bool MarkSuspect(in PeerId id)
     {
         var index = IndexOf(_entries, _count, id);
         if (index < 0 || _entries[index].IsSuspect)
             return false;
 
         CopyIfShared();
-        _entries[index] = _entries[index].Failed();
+        _entries[index] = _entries[index].WithFailure();
         _view = null;
         return true;
     }
 
-    public void Measured(in PeerId id, TimeSpan roundTrip)
+    public void RecordRoundTrip(in PeerId id, TimeSpan roundTrip)
     {
         var index = IndexOf(_entries, _count, id);
         if (index < 0)
             return;
 
         CopyIfShared();
-        _entries[index] = _entries[index].Measured(roundTrip);
+        _entries[index] = _entries[index].WithRoundTrip(roundTrip);
         _view = null;
     }
 
@@ -137,7 +139,7 @@ internal struct KBucket
     {
         CopyIfShared();
         var entry = _entries[index];
-        var seen = entry.Seen(contact, now);
+        var seen = entry.WithLastSeen(contact, now);
         if (entry.IsSuspect || !ReferenceEquals(entry.Contact, seen.Contact))
             _view = null;
 
@@ -186,7 +188,7 @@ internal struct KBucket
         var promoted = _replacements[best];
         RemoveAt(_replacements, ref _replacementCount, best);
         InsertBySeen(promoted);
-        Touched = now;
+        TouchedAt = now;
         return promoted.Contact;
     }
 
@@ -221,7 +223,7 @@ internal struct KBucket
     {
         for (var i = 0; i < count; i++)
         {
-            if (entries[i].IsOf(id))
+            if (entries[i].HasId(id))
                 return i;
         }
 

@@ -116,16 +116,16 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// Returns the number of contacts to request in a lookup for the <paramref name="width"/> closest peers. A refresh needs just a few: it
     /// takes any live contacts, and asks one peer after another.
     /// </summary>
-    internal int WantedFor(int width) => width < K ? Math.Min(K, 3 * width) : AnswerSize;
+    internal int ResponseSizeFor(int width) => width < K ? Math.Min(K, 3 * width) : AnswerSize;
 
     /// <summary>Returns the number of the table's contacts with which a lookup of the given width begins.</summary>
-    internal int InitialContactsFor(int width) => Math.Min(K, WantedFor(width));
+    internal int InitialContactsFor(int width) => Math.Min(K, ResponseSizeFor(width));
 
     /// <summary>The maximum number of unqueried contacts that a lookup remembers. The farthest are forgotten first.</summary>
     public int MaxCandidates => Math.Max(64, 8 * K);
 
     /// <summary>The equivalent of <see cref="MaxCandidates"/> for lookups of fewer than K contacts, such as refreshes.</summary>
-    internal int NarrowCandidates => Math.Max(64, 2 * K);
+    internal int MaxNarrowCandidates => Math.Max(64, 2 * K);
 
     /// <summary>The maximum number of contacts in a routing table.</summary>
     public int MaxContacts => PeerId.Bits * K;

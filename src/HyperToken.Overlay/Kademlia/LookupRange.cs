@@ -12,7 +12,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// <param name="RequiredPlans">The capabilities that a contact needs to get the request.</param>
 internal sealed record LookupRange(ulong Radius, Frame Request, PlanSet RequiredPlans)
 {
-    /// <inheritdoc cref="LookupPace.WaitsForAll"/>
+    /// <inheritdoc cref="LookupTiming.WaitsForAll"/>
     public bool WaitsForAll { get; init; } = true;
 
     /// <summary>Whether a contact gets the request together with the query.</summary>

@@ -21,7 +21,7 @@ public sealed record LookupResult(
     public static LookupResult Crashed(PeerId target) => new(target, [], 0, 0, 0, Exhausted: true);
 
     /// <summary>The number of queries that were retried after a time-out.</summary>
-    internal int Repeated { get; init; }
+    internal int RetriedQueries { get; init; }
 
     /// <summary>Whether a contact answered after its query had timed out.</summary>
     internal bool HasLateAnswers { get; init; }

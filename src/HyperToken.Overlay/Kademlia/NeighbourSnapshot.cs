@@ -45,12 +45,12 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
             while (depth < _byDepth.Length && SizeAt(depth) < K)
                 depth++;
 
-            return depth == _byDepth.Length && !IsPartial;
+            return depth == _byDepth.Length && !HasRejectedContacts;
         }
     }
 
     /// <summary>Whether live contacts were rejected by <see cref="NetworkLimits"/>. Then even the nearest buckets may lack peers.</summary>
-    internal bool IsPartial { get; private init; }
+    internal bool HasRejectedContacts { get; private init; }
 
     /// <summary>The bucket index below which the buckets contain the owner's nearest neighbours, all of which it knows.</summary>
     /// <remarks>Every acknowledgement reads it, so it is cached. Threads that compute it at the same time write the same value.</remarks>
@@ -60,7 +60,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     public int LowestBucket => PeerId.Bits - _byDepth.Length;
 
     /// <summary>The entries of all buckets, farthest bucket first.</summary>
-    internal IEnumerable<TableEntry> Entries => Enumerable.Range(0, _byDepth.Length).SelectMany(View);
+    internal IEnumerable<TableEntry> Entries => Enumerable.Range(0, _byDepth.Length).SelectMany(BucketAtDepth);
 
     /// <summary>Creates an empty table.</summary>
     public static NeighbourSnapshot Empty(PeerId self, int k) => new(self, k, [], count: 0, source: null);
@@ -93,18 +93,18 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     internal static NeighbourSnapshot From(PeerId self, int k, IBucketSource source)
     {
         var (count, healthy) = (0, 0u);
-        for (var depth = 0; depth < source.Depths; depth++)
+        for (var depth = 0; depth < source.DepthCount; depth++)
         {
             count += source.SizeAt(depth);
             healthy |= source.SizeAt(depth) >= k ? BitOf(depth) : 0;
         }
 
-        return new NeighbourSnapshot(self, k, new TableEntry[source.Depths][], count, source, healthy);
+        return new NeighbourSnapshot(self, k, new TableEntry[source.DepthCount][], count, source, healthy);
     }
 
     /// <summary>Returns the contacts of a bucket, least recently seen first.</summary>
     /// <param name="index">The bucket, 0 to 255.</param>
-    public ReadOnlySpan<TableEntry> Bucket(int index) => View(PeerId.Bits - 1 - index);
+    public ReadOnlySpan<TableEntry> Bucket(int index) => BucketAtDepth(PeerId.Bits - 1 - index);
 
     /// <summary>Returns the contact with this id, or null.</summary>
     public Contact? Find(in PeerId id) => EntryOf(id)?.Contact;
@@ -138,16 +138,16 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <param name="skipSuspects">Whether to leave out contacts whose last exchange failed.</param>
     /// <returns>The number of contacts found.</returns>
     public int Closest(in PeerId target, Span<Contact> result, bool skipSuspects = false) =>
-        new ClosestSelection(target, result, skipSuspects).From(Self, this);
+        new ClosestSelection(target, result, skipSuspects).FillFrom(Self, this);
 
-    int IBucketsByDepth.Depths => _byDepth.Length;
+    int IBucketsByDepth.DepthCount => _byDepth.Length;
 
-    ReadOnlySpan<TableEntry> IBucketsByDepth.AtDepth(int depth) => View(depth);
+    ReadOnlySpan<TableEntry> IBucketsByDepth.AtDepth(int depth) => BucketAtDepth(depth);
 
     /// <summary>
     /// Returns the bucket whose contacts share <paramref name="depth"/> leading bits with the owner. The array never changes.
     /// </summary>
-    internal TableEntry[] View(int depth) => depth < _byDepth.Length ? _byDepth[depth] ??= _source!.EntriesAt(depth) : [];
+    internal TableEntry[] BucketAtDepth(int depth) => depth < _byDepth.Length ? _byDepth[depth] ??= _source!.EntriesAt(depth) : [];
 
     /// <summary>Returns the number of contacts in the bucket at a depth.</summary>
     internal int SizeAt(int depth) => depth < _byDepth.Length ? _byDepth[depth]?.Length ?? _source!.SizeAt(depth) : 0;
@@ -156,7 +156,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <param name="buckets">The table's buckets by depth.</param>
     /// <param name="changed">A range of depths that contains all changed buckets.</param>
     /// <param name="count">The number of contacts in the table.</param>
-    /// <param name="isPartial">See <see cref="IsPartial"/>.</param>
+    /// <param name="isPartial">See <see cref="HasRejectedContacts"/>.</param>
     internal NeighbourSnapshot With(Span<KBucket> buckets, Range changed, int count, bool isPartial)
     {
         var views = new TableEntry[]?[Math.Max(_byDepth.Length, buckets.Length)];
@@ -168,12 +168,12 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
             if (!buckets[depth].HasChanged)
                 continue;
 
-            var entries = views[depth] = buckets[depth].View();
+            var entries = views[depth] = buckets[depth].Snapshot();
             var isHealthy = entries.Length >= K && !Array.Exists(entries, static entry => entry.IsSuspect);
             healthy = isHealthy ? healthy | BitOf(depth) : healthy & ~BitOf(depth);
         }
 
-        return new NeighbourSnapshot(Self, K, views, count, _source, healthy) { IsPartial = isPartial };
+        return new NeighbourSnapshot(Self, K, views, count, _source, healthy) { HasRejectedContacts = isPartial };
     }
 
     /// <summary>
@@ -187,7 +187,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     {
         foreach (ref readonly var entry in BucketOf(id))
         {
-            if (entry.IsOf(id))
+            if (entry.HasId(id))
                 return entry;
         }
 
@@ -195,7 +195,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     }
 
     /// <summary>Returns the bucket for an id.</summary>
-    internal ReadOnlySpan<TableEntry> BucketOf(scoped in PeerId id) => View(Self.DistanceTo(id).LeadingZeros);
+    internal ReadOnlySpan<TableEntry> BucketOf(scoped in PeerId id) => BucketAtDepth(Self.DistanceTo(id).LeadingZeros);
 
     /// <summary>Returns a depth's bit, or 0 for depths at which a bucket would only fill among billions of peers.</summary>
     private static uint BitOf(int depth) => depth < 32 ? 1u << depth : 0;
@@ -220,8 +220,8 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
 /// </summary>
 internal interface IBucketSource
 {
-    /// <inheritdoc cref="IBucketsByDepth.Depths"/>
-    int Depths { get; }
+    /// <inheritdoc cref="IBucketsByDepth.DepthCount"/>
+    int DepthCount { get; }
 
     int SizeAt(int depth);
 
@@ -233,9 +233,9 @@ internal interface IBucketSource
 internal interface IBucketsByDepth
 {
     /// <summary>The number of depths. All buckets from here on are empty.</summary>
-    int Depths { get; }
+    int DepthCount { get; }
 
-    /// <summary>Returns the contacts of the bucket at a depth below <see cref="Depths"/>.</summary>
+    /// <summary>Returns the contacts of the bucket at a depth below <see cref="DepthCount"/>.</summary>
     ReadOnlySpan<TableEntry> AtDepth(int depth);
 }
 

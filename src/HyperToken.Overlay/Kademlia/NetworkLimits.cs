@@ -28,11 +28,11 @@ internal sealed class NetworkLimits(KademliaSettings settings)
             || NetworkOf(contact) is not { } network || network == NetworkOf(OwnAddress))
             return false;
 
-        if (Count(network, bucket.Entries) + Count(network, bucket.Waiting, except: contact) >= settings.MaxPerNetworkInBucket)
+        if (Count(network, bucket.Entries) + Count(network, bucket.Replacements, except: contact) >= settings.MaxPerNetworkInBucket)
             return true;
 
         var inTable = 0;
-        for (var depth = 0; depth < buckets.Depths; depth++)
+        for (var depth = 0; depth < buckets.DepthCount; depth++)
             inTable += Count(network, buckets.AtDepth(depth));
 
         return inTable >= settings.MaxPerNetwork;

@@ -44,8 +44,8 @@ public sealed class NodeLookup
         _width = width;
         _alpha = alpha;
         _settings = settings;
-        _candidates = new CandidateList(target, capacity: seeds.Count + (2 * settings.WantedFor(width)));
-        _maxCandidates = width < settings.K ? settings.NarrowCandidates : settings.MaxCandidates;
+        _candidates = new CandidateList(target, capacity: seeds.Count + (2 * settings.ResponseSizeFor(width)));
+        _maxCandidates = width < settings.K ? settings.MaxNarrowCandidates : settings.MaxCandidates;
         foreach (var seed in seeds)
             AddCandidate(seed, depth: 0);
 
@@ -60,7 +60,7 @@ public sealed class NodeLookup
     /// The timing of a lookup that a caller waits for. Without it, the lookup has at most α queries in flight, retries none, and takes its
     /// time-outs from the settings.
     /// </summary>
-    internal LookupPace? Pace { get; init; }
+    internal LookupTiming? Timing { get; init; }
 
     /// <summary>The number of queries sent.</summary>
     public int Queries { get; private set; }
@@ -74,21 +74,21 @@ public sealed class NodeLookup
     /// </summary>
     public bool IsComplete => (IsAtQueryLimit && _inFlight == 0)
         || FirstPending(static _ => true) < 0
-        || (Pace is { WaitsForAll: false } && HasEnoughResponses());
+        || (Timing is { WaitsForAll: false } && HasEnoughResponses());
 
     /// <summary>The timed-out contacts that the lookup does not wait for, if it does not need all responses.</summary>
-    internal IEnumerable<Contact> Stragglers => Pace is { WaitsForAll: false } ? _candidates.ContactsIn(CandidateState.Late) : [];
+    internal IEnumerable<Contact> Stragglers => Timing is { WaitsForAll: false } ? _candidates.ContactsIn(CandidateState.Late) : [];
 
     /// <summary>The earliest time-out of a query, at which <see cref="Advance(Instant, ICollection{Contact})"/> has to be called.</summary>
     public Instant NextDeadline => EarliestDeadline();
 
     /// <summary>
     /// The number of contacts remembered. It is bounded by <see cref="KademliaSettings.MaxCandidates"/> contacts still to query, or by
-    /// <see cref="KademliaSettings.NarrowCandidates"/> in a lookup of fewer than k contacts, plus those already queried.
+    /// <see cref="KademliaSettings.MaxNarrowCandidates"/> in a lookup of fewer than k contacts, plus those already queried.
     /// </summary>
     internal int CandidateCount => _candidates.Count;
 
-    private int Spares => Pace?.Spares ?? 0;
+    private int Spares => Timing?.Spares ?? 0;
 
     private bool IsAtQueryLimit => Queries >= _settings.MaxQueries;
 
@@ -99,7 +99,7 @@ public sealed class NodeLookup
     public bool TryNext(Instant now, [NotNullWhen(true)] out Contact? contact)
     {
         contact = null;
-        if (IsAtQueryLimit || (Pace is null && _inFlight >= _alpha))
+        if (IsAtQueryLimit || (Timing is null && _inFlight >= _alpha))
             return false;
 
         var index = NextToQuery();
@@ -134,7 +134,7 @@ public sealed class NodeLookup
         if (candidate.State == CandidateState.Late)
             _lateResponseAt = now;
 
-        var accepted = (contacts as Contact[] ?? [.. contacts]).AsSpan(0, Math.Min(contacts.Count, _settings.WantedFor(_width)));
+        var accepted = (contacts as Contact[] ?? [.. contacts]).AsSpan(0, Math.Min(contacts.Count, _settings.ResponseSizeFor(_width)));
 
         // This comes first because it reads all contacts in a short loop, where their cache misses overlap.
         var nextOnPath = _paths.NextAfter(from, accepted);
@@ -170,7 +170,7 @@ public sealed class NodeLookup
     /// <summary>Applies every time-out that is due.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="givenUp">Receives the contacts that did not answer at all.</param>
-    /// <param name="repeated">Receives the contacts to send the query to once more. This happens only with a <see cref="Pace"/>.</param>
+    /// <param name="repeated">Receives the contacts to send the query to once more. This happens only with a <see cref="Timing"/>.</param>
     internal void Advance(Instant now, ICollection<Contact> givenUp, ICollection<Contact> repeated)
     {
         for (var i = 0; i < _candidates.Count; i++)
@@ -184,7 +184,7 @@ public sealed class NodeLookup
 
             if (IsRepeatDue(candidate))
             {
-                (candidate.IsRepeated, candidate.LateSince) = (true, now);
+                (candidate.WasRetried, candidate.LateSince) = (true, now);
                 _repeated++;
                 Queries++;
                 repeated.Add(candidate.Contact);
@@ -215,7 +215,7 @@ public sealed class NodeLookup
 
         return new LookupResult(Target, closest, Queries, rounds, Failures, IsAtQueryLimit && FirstPending(static _ => true) >= 0)
         {
-            Repeated = _repeated,
+            RetriedQueries = _repeated,
             HasLateAnswers = _lateResponseAt != Instant.Never,
         };
     }
@@ -226,7 +226,7 @@ public sealed class NodeLookup
     /// </summary>
     private int FirstPending(Func<CandidateState, bool> wanted, bool skipsLate = false, int spares = 0)
     {
-        // With LookupPace.Spares, a contact that has not answered is weighted by the probability that it is alive: width ÷ (width +
+        // With LookupTiming.Spares, a contact that has not answered is weighted by the probability that it is alive: width ÷ (width +
         // spares).
         var (live, fullWeight) = (0, _width + spares);
         for (var i = 0; i < _candidates.Count && live < _width * fullWeight; i++)
@@ -256,7 +256,7 @@ public sealed class NodeLookup
             answered += _candidates[i].State == CandidateState.Answered ? 1 : 0;
         }
 
-        return LookupPace.AreEnough(answered, _width);
+        return LookupTiming.HasQuorum(answered, _width);
     }
 
     /// <summary>
@@ -265,11 +265,14 @@ public sealed class NodeLookup
     private int NextToQuery()
     {
         // The first queries go to the closest contacts. Each of them starts another path that liars would have to capture.
-        if (Pace is not null && Queries >= _settings.Alpha && _inFlight < _alpha && _paths.FirstPending(IsUnqueried) is >= 0 and var onPath)
+        if (Timing is not null
+            && Queries >= _settings.Alpha
+            && _inFlight < _alpha
+            && _paths.FirstPending(IsUnqueried) is >= 0 and var onPath)
             return onPath;
 
         // While a contact is silent, query the next closest as well, as a replacement in case the silent contact fails.
-        return FirstPending(IsUnqueried, skipsLate: Pace is { ReplacesSilent: true }, Spares);
+        return FirstPending(IsUnqueried, skipsLate: Timing is { ReplacesSilent: true }, Spares);
 
         static bool IsUnqueried(CandidateState state) => state == CandidateState.Unqueried;
     }
@@ -279,8 +282,8 @@ public sealed class NodeLookup
     /// retries a few queries, and the rest only after a late response has arrived.
     /// </summary>
     private bool IsRepeatDue(in LookupCandidate candidate) =>
-        candidate is { State: CandidateState.Late, IsRepeated: false } && Pace is not null && !IsAtQueryLimit
-        && (Pace.RepeatsAll || _repeated < LookupPace.TrialRepeats || _lateResponseAt != Instant.Never);
+        candidate is { State: CandidateState.Late, WasRetried: false } && Timing is not null && !IsAtQueryLimit
+        && (Timing.RepeatsAll || _repeated < LookupTiming.TrialRepeats || _lateResponseAt != Instant.Never);
 
     private void SetState(int index, CandidateState state)
     {
@@ -310,14 +313,14 @@ public sealed class NodeLookup
     private Instant DeadlineOf(in LookupCandidate candidate)
     {
         var isLate = candidate.State == CandidateState.Late;
-        if (Pace is null)
+        if (Timing is null)
             return candidate.QueriedAt + (isLate ? _settings.QueryGiveUp : _settings.QueryTimeout);
 
         // Before the first response, the delay may be due to this peer's own connection.
-        var giveUp = _longestResponse is null ? _settings.QueryGiveUp : Pace.FailAfter;
+        var giveUp = _longestResponse is null ? _settings.QueryGiveUp : Timing.FailAfter;
         var deadline = isLate
-            ? candidate.LateSince + LookupPace.ExtendTimeout(giveUp - Pace.RetryAfter, _longestResponse ?? TimeSpan.Zero)
-            : candidate.QueriedAt + LookupPace.ExtendTimeout(Pace.RetryAfter, _longestResponse ?? TimeSpan.Zero);
+            ? candidate.LateSince + LookupTiming.ExtendTimeout(giveUp - Timing.RetryAfter, _longestResponse ?? TimeSpan.Zero)
+            : candidate.QueriedAt + LookupTiming.ExtendTimeout(Timing.RetryAfter, _longestResponse ?? TimeSpan.Zero);
 
         // The first response shortens the other time-outs, but must not move a deadline into the past.
         return _firstResponseAt is { } answeredAt && deadline < answeredAt ? answeredAt : deadline;
@@ -329,7 +332,7 @@ public sealed class NodeLookup
     /// within the pace's radius. Delaying these queries would save nothing.
     /// </summary>
     private int LimitFor(Contact contact) =>
-        Pace is not null && (HasConverged() || Target.DistanceTo(contact.Id).Prefix < Pace.Radius)
+        Timing is not null && (HasConverged() || Target.DistanceTo(contact.Id).Prefix < Timing.Radius)
             ? Math.Max(_alpha, _settings.K + Spares)
             : _alpha;
 

@@ -42,7 +42,7 @@ public sealed class RoutingTable : IBucketsByDepth
     {
         _snapshot = snapshot;
         _restoredAt = now;
-        _isPartial = snapshot.IsPartial;
+        _isPartial = snapshot.HasRejectedContacts;
         Count = snapshot.Count;
         LowestBucket = snapshot.LowestBucket;
     }
@@ -79,7 +79,7 @@ public sealed class RoutingTable : IBucketsByDepth
     public bool HasRoomFor(in PeerId id) => SizeAt(DepthOf(id)) < _settings.K;
 
     /// <summary>Whether the contact is in a bucket whose replacement cache is not empty.</summary>
-    internal bool HasReplacementFor(in PeerId id) => IsLoaded(DepthOf(id)) && _buckets[DepthOf(id)].WaitingCount > 0 && Contains(id);
+    internal bool HasReplacementFor(in PeerId id) => IsLoaded(DepthOf(id)) && _buckets[DepthOf(id)].ReplacementCount > 0 && Contains(id);
 
     /// <summary>Records that a contact has just proven to be alive.</summary>
     public SeenOutcome Seen(Contact contact, Instant now)
@@ -97,7 +97,7 @@ public sealed class RoutingTable : IBucketsByDepth
             return SeenOutcome.Crowded;
         }
 
-        var outcome = bucket.Seen(contact, _settings, now);
+        var outcome = bucket.RecordSeen(contact, _settings, now);
         if (outcome == SeenOutcome.Added)
             Count++;
 
@@ -115,7 +115,7 @@ public sealed class RoutingTable : IBucketsByDepth
         if (SizeAt(depth) == 0)
             return default;
 
-        var outcome = Load(depth).Failed(Self, id, refused, _settings.MaxFailures, now);
+        var outcome = Load(depth).RecordFailure(Self, id, refused, _settings.MaxFailures, now);
         NoteChange(depth);
         if (outcome.Evicted is not null)
         {
@@ -134,7 +134,7 @@ public sealed class RoutingTable : IBucketsByDepth
     public bool Suspect(in PeerId id)
     {
         var depth = DepthOf(id);
-        if (SizeAt(depth) == 0 || !Load(depth).Suspect(id))
+        if (SizeAt(depth) == 0 || !Load(depth).MarkSuspect(id))
             return false;
 
         NoteChange(depth);
@@ -148,7 +148,7 @@ public sealed class RoutingTable : IBucketsByDepth
         if (SizeAt(depth) == 0)
             return;
 
-        Load(depth).Measured(id, roundTrip);
+        Load(depth).RecordRoundTrip(id, roundTrip);
         NoteChange(depth);
     }
 
@@ -167,16 +167,16 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <param name="butNot">A contact to leave out, usually the requester.</param>
     /// <returns>The number of contacts found.</returns>
     public int Closest(in PeerId target, Span<Contact> result, bool skipSuspects = false, Contact? butNot = null) =>
-        new ClosestSelection(target, result, skipSuspects, butNot).From(Self, this);
+        new ClosestSelection(target, result, skipSuspects, butNot).FillFrom(Self, this);
 
-    int IBucketsByDepth.Depths => PeerId.Bits - LowestBucket;
+    int IBucketsByDepth.DepthCount => PeerId.Bits - LowestBucket;
 
     ReadOnlySpan<TableEntry> IBucketsByDepth.AtDepth(int depth) => EntriesAt(depth);
 
     /// <summary>Records that a lookup has refreshed a bucket.</summary>
     /// <param name="bucket">The bucket, 0 to 255.</param>
     /// <param name="now">The current time.</param>
-    public void Touch(int bucket, Instant now) => Load(PeerId.Bits - 1 - bucket).Touched = now;
+    public void Touch(int bucket, Instant now) => Load(PeerId.Bits - 1 - bucket).TouchedAt = now;
 
     /// <summary>
     /// Returns the non-empty bucket that has gone untouched the longest, or -1 if all were touched since
@@ -188,7 +188,7 @@ public sealed class RoutingTable : IBucketsByDepth
         for (var index = PeerId.Bits - 1; index >= LowestBucket; index--)
         {
             var depth = PeerId.Bits - 1 - index;
-            var touched = IsLoaded(depth) ? _buckets[depth].Touched : _restoredAt;
+            var touched = IsLoaded(depth) ? _buckets[depth].TouchedAt : _restoredAt;
             if (touched >= before || SizeAt(depth) == 0)
                 continue;
 
@@ -225,7 +225,7 @@ public sealed class RoutingTable : IBucketsByDepth
         }
 
         if (!IsLoaded(depth))
-            _buckets[depth] = new KBucket(_snapshot.View(depth), _restoredAt);
+            _buckets[depth] = new KBucket(_snapshot.BucketAtDepth(depth), _restoredAt);
 
         return ref _buckets[depth];
     }
@@ -234,7 +234,7 @@ public sealed class RoutingTable : IBucketsByDepth
 
     private int SizeAt(int depth) => IsLoaded(depth) ? _buckets[depth].Count : _snapshot.SizeAt(depth);
 
-    private ReadOnlySpan<TableEntry> EntriesAt(int depth) => IsLoaded(depth) ? _buckets[depth].Entries : _snapshot.View(depth);
+    private ReadOnlySpan<TableEntry> EntriesAt(int depth) => IsLoaded(depth) ? _buckets[depth].Entries : _snapshot.BucketAtDepth(depth);
 
     private int DepthOf(in PeerId id) => Self.DistanceTo(id).LeadingZeros;
 }

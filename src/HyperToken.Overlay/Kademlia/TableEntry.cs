@@ -50,21 +50,21 @@ public readonly struct TableEntry
     public static TableEntry Known(Contact contact, Instant lastSeen, TimeSpan roundTrip)
     {
         ArgumentNullException.ThrowIfNull(contact);
-        return Fresh(contact, lastSeen).Measured(roundTrip);
+        return Fresh(contact, lastSeen).WithRoundTrip(roundTrip);
     }
 
     /// <summary>Whether this is the entry of the contact with this id.</summary>
-    internal bool IsOf(in PeerId id) => _idByte == (byte)id.Prefix && Contact.Id == id;
+    internal bool HasId(in PeerId id) => _idByte == (byte)id.Prefix && Contact.Id == id;
 
     internal static TableEntry Fresh(Contact contact, Instant now) => new(contact, Ticks(now), 0, 0);
 
-    internal TableEntry Seen(Contact contact, Instant now) =>
+    internal TableEntry WithLastSeen(Contact contact, Instant now) =>
         new(contact.Sequence > Contact.Sequence ? contact : Contact, Math.Max(_lastSeen, Ticks(now)), _roundTrip, 0);
 
-    internal TableEntry Failed() => new(Contact, _lastSeen, _roundTrip, (byte)Math.Min(byte.MaxValue, Failures + 1));
+    internal TableEntry WithFailure() => new(Contact, _lastSeen, _roundTrip, (byte)Math.Min(byte.MaxValue, Failures + 1));
 
     /// <summary>Smooths the round trip with weight 1/8 (RFC 6298).</summary>
-    internal TableEntry Measured(TimeSpan roundTrip)
+    internal TableEntry WithRoundTrip(TimeSpan roundTrip)
     {
         var micros = roundTrip.Ticks / TimeSpan.TicksPerMicrosecond;
         var smoothed = _roundTrip == 0 ? micros : ((7 * _roundTrip * RoundTripUnitMicros) + micros) / 8;

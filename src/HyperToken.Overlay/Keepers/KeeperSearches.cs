@@ -36,7 +36,7 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
     /// <summary>Stops waiting for a keeper that cannot be reached.</summary>
     public void OnSendFailed(Contact keeper, ulong request, Turn turn)
     {
-        if (SearchOf(request) is { } search && search.Awaited.Remove(keeper.Id))
+        if (SearchOf(request) is { } search && search.PendingKeepers.Remove(keeper.Id))
             Continue(search, turn);
     }
 
@@ -49,7 +49,7 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
         foreach (var search in Running.Where(search => search.Deadline <= turn.Now).ToArray())
         {
             search.IsLookingUp = false;
-            search.Awaited.Clear();
+            search.PendingKeepers.Clear();
             Continue(search, turn);
         }
     }
@@ -60,10 +60,10 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
     protected void LookUp(TSearch search, int width, Turn turn)
     {
         // Add the search before the lookup starts: a host may run all of it synchronously.
-        _byRequest.Remove(search.Request);
-        search.Request = lookups.NextNumber;
+        _byRequest.Remove(search.LookupNumber);
+        search.LookupNumber = lookups.NextNumber;
         search.IsLookingUp = true;
-        _byRequest.Add(search.Request, search);
+        _byRequest.Add(search.LookupNumber, search);
         lookups.Start(purpose, search.Key, width, turn.Neighbours, turn.Output, search.Range);
     }
 
@@ -73,7 +73,7 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
     protected void Continue(TSearch search, Turn turn)
     {
         search.Continue(turn);
-        if (!search.IsWaiting && _byRequest.Remove(search.Request))
+        if (!search.IsWaiting && _byRequest.Remove(search.LookupNumber))
             OnEnded(search, turn);
     }
 
@@ -90,7 +90,7 @@ internal abstract class KeeperSearch(PeerId key, Instant deadline)
     public PeerId Key { get; } = key;
 
     /// <summary>The number of the search's latest lookup. Requests and responses carry it.</summary>
-    public uint Request { get; set; }
+    public uint LookupNumber { get; set; }
 
     /// <summary>The time at which the search stops waiting.</summary>
     public Instant Deadline { get; protected set; } = deadline;
@@ -98,9 +98,9 @@ internal abstract class KeeperSearch(PeerId key, Instant deadline)
     public bool IsLookingUp { get; set; }
 
     /// <summary>The keepers that were asked and have not answered.</summary>
-    public HashSet<PeerId> Awaited { get; } = [];
+    public HashSet<PeerId> PendingKeepers { get; } = [];
 
-    public bool IsWaiting => IsLookingUp || Awaited.Count > 0;
+    public bool IsWaiting => IsLookingUp || PendingKeepers.Count > 0;
 
     /// <summary>The range of ids whose peers get the request during the lookup, or null if all get it afterwards.</summary>
     public virtual LookupRange? Range => null;

@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Keepers;
 /// <typeparam name="TValue">The value of a key.</typeparam>
 /// <typeparam name="TTime">The type of the expiry: the peer's own time for records, the date for claims.</typeparam>
 internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long maxBytes)
-    where TValue : struct, IKept<TTime>
+    where TValue : struct, IKeptValue<TTime>
     where TTime : struct, IComparable<TTime>
 {
     // No two keys have the same distance, so neither order has ties.
@@ -97,7 +97,7 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
 }
 
 /// <summary>A value in a <see cref="KeeperStore{TValue, TTime}"/>.</summary>
-internal interface IKept<out TTime>
+internal interface IKeptValue<out TTime>
 {
     PeerId Key { get; }
 

@@ -38,7 +38,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly LogReaders _readers;
     private readonly SubscriptionTable _subscriptions;
     private readonly LogPartners _partners;
-    private readonly DiskCopies _copies;
+    private readonly DiskWaitTracker _copies;
     private readonly StreamEnds _ends;
     private readonly HandOverSender _handOver;
     private readonly HandOverReceiver _handOverReceiver;
@@ -67,7 +67,7 @@ internal sealed class LogComponent : INodeComponent
             _signatures = new SignatureChecks(new ContactVerifier(new PeerCounters()), context.PeerSettings.Signatures, new PeerCounters());
 
         _ends = new StreamEnds(context, _catalog, _partners);
-        _copies = new DiskCopies(context, _catalog, _file, _partners, _requests);
+        _copies = new DiskWaitTracker(context, _catalog, _file, _partners, _requests);
         _heads = new HeadExchange(context, _catalog, _ends, _partners, _requests, hasFile: store is not null);
         _sender = new PageSender(context, _catalog, _local, _partners, _requests, MayPassOn);
         _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
@@ -86,21 +86,21 @@ internal sealed class LogComponent : INodeComponent
         _backfillReader = _readers.Open(
             new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now), onGap: static _ => { });
         foreach (var track in _backfillReader.Tracks)
-            track.MarkRead(track.Stream.Filled);
+            track.MarkRead(track.Stream.FileCompleteUpTo);
     }
 
     public Instant NextDeadline { get; private set; }
 
     /// <summary>Whether this log has to query other logs, and does not only respond to them.</summary>
     private bool NeedsPartners =>
-        _file is not null || _subscriptions.All.Count > 0 || _cursors.All.Count > 0 || _copies.NextDeadline != Instant.Never;
+        _file is not null || _subscriptions.All.Count > 0 || _cursors.InMemory.Count > 0 || _copies.NextDeadline != Instant.Never;
 
     /// <inheritdoc cref="LocalLog.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
 
     public void Handle(NodeSignal signal, Instant now)
     {
-        (_context.Now, NextDeadline) = (now + _context.Offset, Instant.Zero);
+        (_context.Now, NextDeadline) = (now + _context.ClockOffset, Instant.Zero);
         _bytesRead += (signal as LogInput)?.Bytes ?? 0;
         switch (signal)
         {
@@ -114,19 +114,19 @@ internal sealed class LogComponent : INodeComponent
                 OnFrame(arrived.From, arrived.Frame);
                 break;
             case NeighbourLinked linked:
-                _partners.OnLinkOpened(linked.Contact, linked.Member, linked.Abilities);
+                _partners.OnLinkOpened(linked.Contact, linked.ClusterAddress, linked.Abilities);
                 break;
             case NeighbourUnlinked unlinked:
                 _partners.OnLinkClosed(unlinked.Id);
                 break;
-            case MembersChanged members:
+            case ClusterMembersChanged members:
                 _partners.OnMembers(members.Others);
                 break;
             case MemberHasNoPeer vacant:
                 _partners.OnMemberHasNoPeer(vacant.Node);
                 break;
             case DirectoryFound found:
-                _partners.OnLookedUp(found.Closest);
+                _partners.OnDirectoryFound(found.Closest);
                 break;
             case PeerCrashed crashed:
                 _copies.FailAll(crashed.Cause);
@@ -147,7 +147,7 @@ internal sealed class LogComponent : INodeComponent
 
     public void Advance(Instant now)
     {
-        _context.Now = now + _context.Offset;
+        _context.Now = now + _context.ClockOffset;
         AnswerQueries();
         if (_context.Now >= _tickedAt + TickInterval || (_partners.IsStale && NeedsPartners))
             Tick();
@@ -172,7 +172,7 @@ internal sealed class LogComponent : INodeComponent
             Instant.EarliestOf(_subscriptions.All, static each => each.NextDeadline),
             _file?.NextDeadline ?? Instant.Never,
             _copies.NextDeadline,
-            _sender.NextDeadline) + -_context.Offset;
+            _sender.NextDeadline) + -_context.ClockOffset;
     }
 
     /// <summary>Commits the pending changes to the file, and ends every subscription.</summary>
@@ -183,7 +183,7 @@ internal sealed class LogComponent : INodeComponent
                 "This node stops before another one has taken over its messages and cursors. Offline subscriptions may miss messages.");
 
         foreach (var subscription in _subscriptions.All)
-            subscription.SaveLast();
+            subscription.SaveBeforeClose();
 
         _file?.Commit();
         _file?.Advance();
@@ -205,13 +205,13 @@ internal sealed class LogComponent : INodeComponent
     {
         foreach (var (id, last) in update.Evicted)
         {
-            _catalog.Get(id).Evicted = last;
-            _catalog.Extend(_catalog.Get(id), last, last.At + _context.Settings.RememberFor);
+            _catalog.Get(id).LastEvicted = last;
+            _catalog.Extend(_catalog.Get(id), last, last.At + _context.Settings.RememberStreamsFor);
         }
 
         foreach (var (entry, form) in update.Envelopes)
         {
-            (entry.IsUnchecked, entry.IsOwnUnsigned) = (form == MessageForm.Unchecked, form == MessageForm.OwnUnsigned);
+            (entry.IsUnverified, entry.IsOwnUnsigned) = (form == MessageForm.Unchecked, form == MessageForm.OwnUnsigned);
             entry.IsVouchedFor = form is MessageForm.Unsigned or MessageForm.OwnUnsigned;
 
             // With a file, every entry is written, so its signature cannot be deferred until another peer asks for the entry.
@@ -234,7 +234,7 @@ internal sealed class LogComponent : INodeComponent
                 _pendingQueries[(from, frame.Message.SaysCase)] = frame.Message;
                 break;
             case { Read: not null }:
-                _sender.OnRead(from, frame.Message);
+                _sender.OnReadRequest(from, frame.Message);
                 break;
             case { FindCursor: not null } or { KeepCursor: not null }:
                 _keepers.OnRequest(from, frame.Message);
@@ -255,7 +255,7 @@ internal sealed class LogComponent : INodeComponent
     {
         // The peer accepts unsigned messages in the name of publishers that it does not know, such as those from before its restart. The
         // log may remember that the stream is signed, and then rejects them as forged.
-        if (_context.ChecksSignatures && _catalog.Find(entry.Stream)?.IsSigned == true && !entry.IsSigned)
+        if (_context.ChecksSignatures && _catalog.Find(entry.Stream)?.IsSigned == true && !entry.IsSignedOrVouchedFor)
         {
             _context.Counters.Refused++;
             return;
@@ -287,11 +287,11 @@ internal sealed class LogComponent : INodeComponent
     private bool MayPassOn(LogEntry entry)
     {
         if (entry.IsOwnUnsigned)
-            (entry.SignedLate, entry.IsOwnUnsigned) = (_context.Signer!.SignLate(entry.Envelopes().Single()).Bytes, false);
+            (entry.LateSignedBytes, entry.IsOwnUnsigned) = (_context.Signer!.SignLate(entry.Envelopes().Single()).Bytes, false);
 
-        entry.IsUnchecked = entry.IsUnchecked && !entry.Envelopes().All(envelope => _signatures!.IsGenuine(envelope, envelope.OpenAll()));
-        _context.Counters.Refused += entry.IsUnchecked ? 1 : 0;
-        return !entry.IsUnchecked;
+        entry.IsUnverified = entry.IsUnverified && !entry.Envelopes().All(envelope => _signatures!.IsGenuine(envelope, envelope.OpenAll()));
+        _context.Counters.Refused += entry.IsUnverified ? 1 : 0;
+        return !entry.IsUnverified;
     }
 
     private void AnswerQueries()
@@ -301,7 +301,7 @@ internal sealed class LogComponent : INodeComponent
             if (query.ListHeads is not null)
                 _heads.OnListHeads(from, query);
             else
-                _copies.OnCheck(from, query);
+                _copies.OnCheckRequest(from, query);
         }
 
         _pendingQueries.Clear();
@@ -337,7 +337,7 @@ internal sealed class LogComponent : INodeComponent
             if (entry.First <= track.Stream.LastDropped)
                 _file.Append(track.Stream, entry);
 
-            track.MarkRead(track.Stream.Filled = entry.Last);
+            track.MarkRead(track.Stream.FileCompleteUpTo = entry.Last);
             _file.Save(track.Stream);
         }
 

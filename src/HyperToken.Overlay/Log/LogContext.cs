@@ -10,21 +10,21 @@ namespace HyperToken.Overlay.Log;
 
 /// <summary>The settings and services that all parts of one log share.</summary>
 /// <param name="Self">The peer.</param>
-/// <param name="Member">Its address in a cluster, or empty.</param>
+/// <param name="ClusterAddress">Its address in a cluster, or empty.</param>
 /// <param name="Settings">The settings of the log.</param>
 /// <param name="PeerSettings">The settings of the peer.</param>
 /// <param name="Output">The host.</param>
 /// <remarks>The log's times are stored in files, so they count from 1970 and not from the start of the peer.</remarks>
-internal sealed record LogContext(Contact Self, string Member, LogSettings Settings, PeerSettings PeerSettings, INodeOutput Output)
+internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettings Settings, PeerSettings PeerSettings, INodeOutput Output)
     : ComponentContext(Output)
 {
     private long _deliveries;
 
     /// <summary>Whether the node belongs to a cluster. If so, the log trusts only other members.</summary>
-    public bool IsMember => Member.Length > 0;
+    public bool IsClusterMember => ClusterAddress.Length > 0;
 
     /// <summary>How far the log's clock is ahead of the peer's. It is fixed, so that the log's time never jumps.</summary>
-    public required TimeSpan Offset { get; init; }
+    public required TimeSpan ClockOffset { get; init; }
 
     /// <summary>The time at which the peer started.</summary>
     public required Instant StartedAt { get; init; }
@@ -32,7 +32,7 @@ internal sealed record LogContext(Contact Self, string Member, LogSettings Setti
     /// <summary>
     /// Whether the network is closed to unknown peers. Only then does the log keep group cursors for peers outside a cluster.
     /// </summary>
-    public bool IsPrivate { get; init; }
+    public bool IsPrivateNetwork { get; init; }
 
     /// <summary>Signs the messages that the peer has published unsigned in a <see cref="Broadcast.Signatures.ClosedCluster"/>.</summary>
     public MessageSigner? Signer { get; init; }
@@ -42,9 +42,9 @@ internal sealed record LogContext(Contact Self, string Member, LogSettings Setti
     public bool ChecksSignatures => Self.IsSigned && PeerSettings.Signatures != SignaturePolicy.Off;
 
     /// <summary>The maximum size of a response to a read request.</summary>
-    public int PageBytes => Math.Min(256 << 10, PeerSettings.Broadcast.MaxFramePayloadBytes);
+    public int MaxPageBytes => Math.Min(256 << 10, PeerSettings.Broadcast.MaxFramePayloadBytes);
 
-    public long NextDelivery() => ++_deliveries;
+    public long NextDeliveryNumber() => ++_deliveries;
 
     public ulong AgeOf(Instant time) => (ulong)Math.Max(0, Now.Micros - time.Micros);
 
@@ -63,5 +63,5 @@ internal static class StreamBytes
     }
 
     /// <summary>Parses a stream's id. <see cref="LogFrame"/> has checked the length.</summary>
-    public static StreamId ToStream(this ByteString bytes) => StreamId.Read(bytes.Span);
+    public static StreamId ToStreamId(this ByteString bytes) => StreamId.Read(bytes.Span);
 }

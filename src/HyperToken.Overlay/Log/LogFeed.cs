@@ -25,7 +25,7 @@ internal sealed class LogFeed
             _fresh.Add(memory.Window[i]);
 
         // Restore the messages' bytes now: an archived message loses them if it is evicted before the next update.
-        _fresh.ForEach(static held => held.Restore());
+        _fresh.ForEach(static held => held.RestoreFromArchive());
         _evicted = [.. FindEvicted(now)];
         memory.NewForLog = _fresh;
     }
@@ -68,7 +68,8 @@ internal sealed class LogFeed
     {
         var kept = _fresh.GroupBy(held => held.Stream).ToDictionary(stream => stream.Key, stream => stream.Min(held => held.Sequence));
         var large = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromWire(held.Envelope.Bytes).OpenAll()[0])
-            .Select(chunk => (StreamId.Of(chunk.Origin, Chunk.OtherStream(chunk.Incarnation)), chunk.Chunk!.Message)).ToHashSet();
+            .Select(chunk => (StreamId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation)), chunk.Chunk!.MessageSequence))
+            .ToHashSet();
         var evictedBefore = Instant.Max(_memory.CompleteSince, now + -_memory.Keeps) + _offset;
         var streams = _memory.StreamTable;
         for (var place = Math.Max(0, streams.Count - (StreamCatalog.MaxStreams / 2)); place < streams.Count; place++)
@@ -78,7 +79,7 @@ internal sealed class LogFeed
             while (large.Contains((id, last)))
                 last--;
 
-            if (!streams[place].CarriesChunks && _memory.Has(id, last))
+            if (!streams[place].CarriesChunks && _memory.HasReceived(id, last))
                 yield return (id, new TimestampedSequence(last, evictedBefore));
         }
     }

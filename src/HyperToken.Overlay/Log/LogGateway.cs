@@ -21,7 +21,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     private const int Overhead = 512;
 
     /// <summary>The maximum number of this peer's messages whose callers wait for a commit.</summary>
-    public const int MaxPublishers = 4096;
+    public const int MaxDiskWaits = 4096;
 
     private readonly int _maxBytes = DefaultMaxBytes;
     private List<DiskWait> _waits = [];
@@ -30,7 +30,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     private Instant _packLeftAt;
     private bool _isNew = true;
 
-    public MemoryShare Memory { init => _maxBytes = value.Of(DefaultMaxBytes); }
+    public MemoryShare Memory { init => _maxBytes = value.Scale(DefaultMaxBytes); }
 
     /// <summary>
     /// The number of other peers' entries and frames that were dropped because the mailbox was full. Replay fetches the entries later.
@@ -38,7 +38,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     public long Dropped { get; private set; }
 
     /// <summary>Whether the peer may publish another message. It turns false before anything has to be dropped.</summary>
-    public bool MayPublish => _publishers < MaxPublishers && _bytes < _maxBytes / 2;
+    public bool MayPublish => _publishers < MaxDiskWaits && _bytes < _maxBytes / 2;
 
     private bool IsFull => _bytes > _maxBytes;
 
@@ -79,8 +79,8 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
         if (update is { Envelopes: [], Evicted: [] } && _waits.Count == 0)
             return;
 
-        if (peerMemory?.Unsent is { } pack && pack.LastSentAt != _packLeftAt)
-            (pack.CommitGroup, _packLeftAt) = (_publishers, pack.LastSentAt);
+        if (peerMemory?.SendBuffer is { } pack && pack.LastSentAt != _packLeftAt)
+            (pack.GroupCommitSize, _packLeftAt) = (_publishers, pack.LastSentAt);
 
         Send(new BroadcastsKept(update, _waits, update.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length) + Overhead));
         _waits = [];

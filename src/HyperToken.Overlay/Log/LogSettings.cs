@@ -26,5 +26,5 @@ internal sealed record LogSettings
     public int ReplayBytesPerSecond { get; init; } = 16 << 20;
 
     /// <summary>How long a stream is remembered: longer than its messages are kept, so that their loss can be reported.</summary>
-    public TimeSpan RememberFor => KeepFor + TimeSpan.FromDays(1);
+    public TimeSpan RememberStreamsFor => KeepFor + TimeSpan.FromDays(1);
 }

@@ -24,8 +24,8 @@ internal sealed record PeerCrashed(Exception Cause) : NodeSignal;
 /// <param name="Stream">The message's stream.</param>
 /// <param name="Number">Its sequence number.</param>
 /// <param name="Copies">How many files must have it, the publisher's own included.</param>
-/// <param name="Limit">The time after which the wait fails, or null.</param>
-internal sealed record DiskWait(StreamId Stream, ulong Number, int Copies, TimeSpan? Limit);
+/// <param name="Timeout">The time after which the wait fails, or null.</param>
+internal sealed record DiskWait(StreamId Stream, ulong Number, int Copies, TimeSpan? Timeout);
 
 /// <summary>Sent once for each wait. The failure is null on success.</summary>
 internal sealed record DiskWaitEnded(DiskWait Wait, Exception? Failure) : NodeSignal;

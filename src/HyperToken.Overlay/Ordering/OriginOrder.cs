@@ -46,10 +46,10 @@ internal sealed class OriginOrder<TItem>
     /// The time until which the receiver counts as new. A new receiver may be sent messages from before its start. Messages older than the
     /// first one passed on for their origin are dropped.
     /// </summary>
-    public Instant NewUntil { get; init; } = Instant.Zero;
+    public Instant ReceiverIsNewUntil { get; init; } = Instant.Zero;
 
-    /// <summary>The number of messages dropped because of <see cref="NewUntil"/>.</summary>
-    public long TooEarly { get; private set; }
+    /// <summary>The number of messages dropped because of <see cref="ReceiverIsNewUntil"/>.</summary>
+    public long DroppedAsTooEarly { get; private set; }
 
     /// <summary>The time at which the next gap is skipped.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
@@ -78,7 +78,7 @@ internal sealed class OriginOrder<TItem>
             if (!stream.BeginsLate || (stream.HasBegun && (incarnation, sequence).CompareTo(stream.First) >= 0))
                 next(item);
             else
-                TooEarly++;
+                DroppedAsTooEarly++;
 
             return;
         }
@@ -155,7 +155,12 @@ internal sealed class OriginOrder<TItem>
             _streams.Remove(silent);
         }
 
-        stream = new Stream { Incarnation = incarnation, Next = WaitsForEarlier ? Stream.NotBegun : sequence, BeginsLate = now < NewUntil };
+        stream = new Stream
+        {
+            Incarnation = incarnation,
+            Next = WaitsForEarlier ? Stream.NotBegun : sequence,
+            BeginsLate = now < ReceiverIsNewUntil,
+        };
         _streams.Add(origin, stream);
         return stream;
     }

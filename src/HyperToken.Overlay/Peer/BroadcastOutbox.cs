@@ -15,10 +15,11 @@ internal sealed class BroadcastOutbox(
     private static readonly TimeSpan IsolatedLinger = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The number of contacts that the last pack or single broadcast was sent to.</summary>
-    public int LastSentTo { get; private set; }
+    public int LastRecipientCount { get; private set; }
 
     /// <summary>Whether this peer signs its messages although it has no neighbour to send them to.</summary>
-    public bool IsIsolated => LastSentTo == 0 && router.Publisher.Signer is not null && neighbours is { Linked.Count: 0, Table.Count: 0 };
+    public bool IsIsolated =>
+        LastRecipientCount == 0 && router.Publisher.Signer is not null && neighbours is { Linked.Count: 0, Table.Count: 0 };
 
     /// <summary>The time from which the host should send the next pack. The send buffer must not be empty.</summary>
     public Instant PackDueAt => router.Publisher.PackDueAt(IsIsolated && !settings.HasLogFile ? IsolatedLinger : settings.Broadcast.Linger);
@@ -29,7 +30,7 @@ internal sealed class BroadcastOutbox(
     /// <summary>Publishes all messages in the send buffer, regardless of flow control.</summary>
     public void SendAllPacks(Turn turn)
     {
-        while (router.Publisher.Unsent > 0)
+        while (router.Publisher.UnsentCount > 0)
             SendPack(turn);
     }
 
@@ -41,12 +42,12 @@ internal sealed class BroadcastOutbox(
         // Earlier messages go first, or receivers would have to hold this one back.
         SendAllPacks(turn);
         OnPublished(router.Publisher.Publish(body, plan, reachLimit, turn), turn);
-        return (body.Id, LastSentTo);
+        return (body.Id, LastRecipientCount);
     }
 
     private void OnPublished(int sentTo, Turn turn)
     {
-        LastSentTo = sentTo;
+        LastRecipientCount = sentTo;
         repair.OnNewMessage(turn);
         router.Archive();
     }

@@ -85,7 +85,7 @@ public sealed class PeerComponent
     public PeerNeighbours Neighbours => _neighbours;
 
     /// <summary>The number of routed messages in flight through this peer.</summary>
-    public int RoutesUnderWay => _features.Routes.Count;
+    public int RoutesUnderWay => _features.DirectRouter.Count;
 
     /// <summary>
     /// The number of broadcast subtrees that no delegate of this peer has acknowledged yet. "Region" means a subtree here, not a geographic
@@ -97,16 +97,16 @@ public sealed class PeerComponent
     public int FetchesUnderWay => _features.Repair.PendingCount;
 
     /// <summary>The number of broadcasts kept for repair.</summary>
-    public int MessagesKept => _features.Repair.Kept;
+    public int MessagesKept => _features.Repair.KeptMessageCount;
 
     /// <summary>The number of locate records, which name a leaf's supernodes, kept for other peers.</summary>
-    public int RecordsKept => _features.Records.Kept;
+    public int RecordsKept => _features.Records.RecordCount;
 
     /// <summary>The number of running searches for leaves.</summary>
     public int LocatesUnderWay => _features.Records.Searches;
 
     /// <summary>The number of keys for which this peer keeps claims.</summary>
-    public int ClaimKeysKept => _features.ClaimsIfStarted?.Kept ?? 0;
+    public int ClaimKeysKept => _features.ClaimsIfStarted?.KeptKeyCount ?? 0;
 
     /// <summary>The claims that this peer keeps.</summary>
     public IReadOnlyList<Claim> KeptClaims => _features.ClaimsIfStarted?.KeptClaims ?? [];
@@ -128,19 +128,19 @@ public sealed class PeerComponent
     public Instant NextDeadline => _dispatcher.NextDeadline;
 
     /// <summary>Whether all broadcasts of this peer, and those that it has accepted from its leaves, are acknowledged.</summary>
-    internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _features.Broadcasts.TakenOver == 0;
+    internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _features.Broadcasts.PendingFromLeaves == 0;
 
     /// <summary>Numbers the messages that <see cref="Buffer"/> takes.</summary>
-    internal OwnMessages Messages => _features.Messages;
+    internal MessageFactory MessageFactory => _features.MessageFactory;
 
-    /// <inheritdoc cref="BroadcastPublisher.Unsent"/>
-    internal int Unsent => _memory.Unsent?.Count ?? 0;
+    /// <inheritdoc cref="BroadcastPublisher.UnsentCount"/>
+    internal int Unsent => _memory.SendBuffer?.Count ?? 0;
 
     /// <inheritdoc cref="BroadcastPublisher.PackDueAt"/>
     internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _features.Outbox.PackDueAt;
 
-    /// <inheritdoc cref="BroadcastOutbox.LastSentTo"/>
-    internal int LastSentTo => _features.Outbox.LastSentTo;
+    /// <inheritdoc cref="BroadcastOutbox.LastRecipientCount"/>
+    internal int LastRecipientCount => _features.Outbox.LastRecipientCount;
 
     /// <inheritdoc cref="BroadcastRouter.IsSending"/>
     public bool IsSending(in MessageId id) => _features.Broadcasts.IsSending(id);
@@ -214,7 +214,7 @@ public sealed class PeerComponent
     public (MessageId Id, int SentTo) Broadcast(
         string type, ReadOnlyMemory<byte> payload, Instant now, IPeerOutput output, string? clientId = null)
     {
-        var body = Messages.Compose(type, payload, target: null, now, clientId);
+        var body = MessageFactory.Compose(type, payload, target: null, now, clientId);
         return _features.Outbox.Publish(body, _features.BeginTurn(now, output));
     }
 
@@ -232,7 +232,7 @@ public sealed class PeerComponent
     public (MessageId Id, int SentTo) BroadcastAcknowledged(
         string type, ReadOnlyMemory<byte> payload, TimeSpan limit, Instant now, IPeerOutput output)
     {
-        var body = Messages.Compose(type, payload, target: null, now);
+        var body = MessageFactory.Compose(type, payload, target: null, now);
         return _features.Outbox.Publish(body, BroadcastPlan.Tree, limit, _features.BeginTurn(now, output));
     }
 
@@ -242,12 +242,12 @@ public sealed class PeerComponent
     public MessageId Send(
         in PeerId target, string type, ReadOnlyMemory<byte> payload, Instant now, IPeerOutput output, string? clientId = null)
     {
-        var body = Messages.Compose(type, payload, target, now, clientId);
+        var body = MessageFactory.Compose(type, payload, target, now, clientId);
         var turn = _features.BeginTurn(now, output);
 
         // Earlier broadcasts should arrive first, although their routes may differ.
         _features.Outbox.SendAllPacks(turn);
-        _features.Sender.Send(body, turn);
+        _features.DirectSender.Send(body, turn);
         return body.Id;
     }
 
@@ -317,8 +317,8 @@ public sealed class PeerComponent
     /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
     internal EnvelopeBody BroadcastPacked(string type, ReadOnlyMemory<byte> payload, string? clientId, Instant now, IPeerOutput output)
     {
-        var message = Messages.Compose(type, payload, target: null, now, clientId);
-        if (Messages.MayBuffer(type, payload))
+        var message = MessageFactory.Compose(type, payload, target: null, now, clientId);
+        if (MessageFactory.MayBuffer(type, payload))
             Buffer(message);
         else
             _features.Outbox.Publish(message, _features.BeginTurn(now, output));

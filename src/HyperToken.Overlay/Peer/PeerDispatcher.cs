@@ -101,7 +101,7 @@ internal sealed class PeerDispatcher(
             case PongFrame pong:
                 turn.Signal(new PingAnswered(from, pong.Request));
                 break;
-            case FindNodeFrame { Request: FindNodeFrame.RecordRequest } find when _verifier?.Find(find.Target) is { } record:
+            case FindNodeFrame { Request: FindNodeFrame.ContactRecordRequestId } find when _verifier?.Find(find.Target) is { } record:
                 turn.Send(from, new FindNodeReplyFrame(find.Request, [record]));
                 break;
             case FindNodeFrame find:
@@ -157,7 +157,7 @@ internal sealed class PeerDispatcher(
     /// </summary>
     private void FetchRecord(in PeerId id, Contact neighbour, IPeerOutput output)
     {
-        output.Send(neighbour, new FindNodeFrame(FindNodeFrame.RecordRequest, id, Count: 1));
+        output.Send(neighbour, new FindNodeFrame(FindNodeFrame.ContactRecordRequestId, id, Count: 1));
         lookups.Start(LookupPurpose.Maintenance, id, settings.Kademlia.RefreshWidth, neighbours, output);
     }
 
@@ -191,12 +191,12 @@ internal sealed class PeerDispatcher(
                 break;
             case LinkOpened opened:
                 BeforeLinkOpens(turn.Now, turn.Output);
-                neighbours.Opened(opened.Contact);
+                neighbours.OnLinkOpened(opened.Contact);
                 _verifier?.AddAuthenticated(opened.Contact);
                 _strategy.Mesh?.StopWaitingFor(opened.Contact.Id);
                 break;
             case LinkClosed closed:
-                neighbours.Closed(closed.Contact.Id);
+                neighbours.OnLinkClosed(closed.Contact.Id);
                 _strategy.Mesh?.StopWaitingFor(closed.Contact.Id);
                 break;
             case SendFailed failed:

@@ -49,17 +49,17 @@ internal sealed class PeerFeatures
         var counters = lookups.Counters;
         Broadcasts = new BroadcastRouter(
             settings.Broadcast, memory, random, counters, scratch, settings.Supernode, _signer, settings.DelaysAcks, OnConflict);
-        Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.Partial, random, counters, scratch);
+        Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.PartialMessages, random, counters, scratch);
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
             Verifier = authentication.Verifier,
             Plans = self.Plans,
         };
-        Routes = new DirectRouter(self.Id, settings, seen, counters) { Signer = _signer, Signatures = authentication.Signatures };
-        _features = [Broadcasts, Repair, Routes, Records];
+        DirectRouter = new DirectRouter(self.Id, settings, seen, counters) { Signer = _signer, Signatures = authentication.Signatures };
+        _features = [Broadcasts, Repair, DirectRouter, Records];
 
-        Strategy = new ActiveStrategy(settings, counters, lookups, Records, Routes);
-        Messages = new OwnMessages(self.Id, incarnation, settings.Broadcast);
+        Strategy = new ActiveStrategy(settings, counters, lookups, Records, DirectRouter);
+        MessageFactory = new MessageFactory(self.Id, incarnation, settings.Broadcast);
         Outbox = new BroadcastOutbox(settings, Broadcasts, Repair, Strategy, neighbours);
     }
 
@@ -67,17 +67,17 @@ internal sealed class PeerFeatures
 
     public RepairExchange Repair { get; }
 
-    public DirectRouter Routes { get; }
+    public DirectRouter DirectRouter { get; }
 
     public RecordExchange Records { get; }
 
     public ActiveStrategy Strategy { get; }
 
-    public OwnMessages Messages { get; }
+    public MessageFactory MessageFactory { get; }
 
     public BroadcastOutbox Outbox { get; }
 
-    public ChunkSender Sender => _sender ??= Start(new ChunkSender(_settings.Broadcast, Routes, Records));
+    public ChunkSender DirectSender => _sender ??= Start(new ChunkSender(_settings.Broadcast, DirectRouter, Records));
 
     public ClaimExchange Claims => _claims ??= Start(
         new ClaimExchange(_neighbours.Table.Self, _settings.Claims, _lookups, _lookups.Counters, BroadcastConflict)
@@ -120,7 +120,7 @@ internal sealed class PeerFeatures
     {
         BroadcastFrame or AckFrame or OfferFrame or HaveFrame or WantFrame or ServeFrame or DoneFrame => Broadcasts,
         DigestFrame or FetchFrame => Repair,
-        RouteFrame or RouteResultFrame => Routes,
+        RouteFrame or RouteResultFrame => DirectRouter,
         StoreFrame or StoreReplyFrame or FindRecordFrame or FindRecordReplyFrame => Records,
         KeepClaimFrame or FindClaimsFrame or KeptClaimsFrame or ClaimDigestFrame => Claims,
         _ => null,
@@ -163,7 +163,7 @@ internal sealed class PeerFeatures
     private void OnLeafLocated(LocateResult located, Turn turn)
     {
         turn.Signal(new LeafLocated(located));
-        Routes.OnLeafLocated(located, turn);
+        DirectRouter.OnLeafLocated(located, turn);
         _sender?.OnLeafLocated(located, turn);
     }
 
@@ -177,7 +177,7 @@ internal sealed class PeerFeatures
             return;
         }
 
-        var body = Messages.Compose(ClaimConflict.MessageType, payload, target: null, turn.Now);
+        var body = MessageFactory.Compose(ClaimConflict.MessageType, payload, target: null, turn.Now);
         Outbox.Publish(body, BeginTurn(turn.Now, turn.Output));
     }
 

@@ -39,9 +39,9 @@ public sealed class PeerNeighbours
     /// </summary>
     internal void ReadLinksFrom(ILinkedContacts links) => _linked = links;
 
-    internal void Opened(Contact contact) => (_linked as ContactSet)?.Set(contact);
+    internal void OnLinkOpened(Contact contact) => (_linked as ContactSet)?.Set(contact);
 
-    internal void Closed(in PeerId id) => (_linked as ContactSet)?.Remove(id);
+    internal void OnLinkClosed(in PeerId id) => (_linked as ContactSet)?.Remove(id);
 }
 
 /// <summary>
@@ -52,13 +52,13 @@ public sealed class PeerNeighbours
 public sealed class PeerScratch
 {
     /// <summary>The contacts that a broadcast is forwarded to.</summary>
-    internal List<Contact> Chosen { get; } = [];
+    internal List<Contact> Recipients { get; } = [];
 
     /// <summary>The subtrees of the broadcast that is being forwarded.</summary>
     internal Broadcast.Tree.SubtreeSplit Subtrees { get; } = new();
 
     /// <summary>Builds digests.</summary>
-    internal Broadcast.Repair.DigestBuilder Digests { get; } = new();
+    internal Broadcast.Repair.DigestBuilder DigestBuilder { get; } = new();
 
     /// <summary>Compares a received digest with this peer's messages.</summary>
     internal Broadcast.Repair.DigestComparer DigestComparer { get; } = new();

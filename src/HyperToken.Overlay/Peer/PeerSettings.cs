@@ -78,7 +78,7 @@ public sealed record PeerSettings
     internal RegionId Region { get; init; }
 
     /// <summary>Scales down the large memory limits that have no setting of their own.</summary>
-    internal MemoryShare Memory { get; init; }
+    internal MemoryShare MemoryShare { get; init; }
 
     /// <summary>Whether publishers wait until their pack is written to the log file. Packs must not be delayed then.</summary>
     internal bool HasLogFile { get; init; }

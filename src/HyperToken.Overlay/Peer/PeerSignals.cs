@@ -54,7 +54,7 @@ public sealed record ContactAdded(Contact Contact) : PeerSignal;
 public sealed record ContactEvicted(Contact Contact) : PeerSignal;
 
 /// <summary>A live contact was refused, because the routing table has enough contacts of the same IP network.</summary>
-internal sealed record ContactCrowded(Contact Contact) : PeerSignal;
+internal sealed record ContactOverNetworkLimit(Contact Contact) : PeerSignal;
 
 /// <summary>A contact's score (<see cref="Broadcast.NeighbourScores"/>) has fallen below the threshold, so it should be replaced.</summary>
 internal sealed record ContactDistrusted(Contact Contact) : PeerSignal;
@@ -166,7 +166,7 @@ public sealed record LookupRequested(
     internal LookupRange? Range { get; init; }
 
     /// <summary>The time-outs of a latency-sensitive lookup, or null for maintenance.</summary>
-    internal LookupPace? Pace { get; init; }
+    internal LookupTiming? Timing { get; init; }
 }
 
 /// <summary>A lookup has ended.</summary>
@@ -349,7 +349,7 @@ public sealed record PartReceived(Broadcast.MessageId Id, PeerId Origin, string 
     : PeerSignal
 {
     internal static PartReceived Of(Broadcast.EnvelopeBody chunk) =>
-        new(chunk.WholeId, chunk.Origin, chunk.Type, chunk.Chunk!.Length, chunk.Chunk.Offset, chunk.Payload);
+        new(chunk.WholeId, chunk.Origin, chunk.Type, chunk.Chunk!.MessageLength, chunk.Chunk.Offset, chunk.Payload);
 }
 
 /// <summary>

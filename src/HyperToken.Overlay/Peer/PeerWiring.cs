@@ -20,7 +20,7 @@ public static class PeerWiring
         // The routing table feeds the peer, and through it broadcasts, answers and further lookups.
         SnapshotPublished => PeerPart.Peer | PeerPart.Role,
         TableSettled or TableRestarted or ProbesFinished or BucketStale => PeerPart.Peer,
-        ContactReturned or ContactCrowded => PeerPart.Peer,
+        ContactReturned or ContactOverNetworkLimit => PeerPart.Peer,
         ContactAdded or ContactEvicted => PeerPart.Peer | PeerPart.Application,
 
         LookupRequested or QueryAnswered => PeerPart.Lookups,

@@ -14,7 +14,7 @@ internal sealed class ContactVerifier
     private const int HalfCapacity = 4096;
 
     private readonly PeerCounters _counters;
-    private readonly CheckBudget _budget = new();
+    private readonly PeerRateLimiter _budget = new();
     private Dictionary<PeerId, Contact> _recent = [];
     private Dictionary<PeerId, Contact> _earlier = [];
 
@@ -134,7 +134,7 @@ internal sealed class ContactVerifier
 /// costs nothing. By default each peer may cause <see cref="Burst"/> checks at once, which is more than a joining peer needs, and
 /// <see cref="PerSecond"/> afterwards.
 /// </summary>
-internal sealed class CheckBudget(int burst = CheckBudget.Burst, int perSecond = CheckBudget.PerSecond)
+internal sealed class PeerRateLimiter(int burst = PeerRateLimiter.Burst, int perSecond = PeerRateLimiter.PerSecond)
 {
     public const int Burst = 1024;
     public const int PerSecond = 50;

@@ -31,7 +31,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     /// Returns the cached or stored supernodes of a leaf. The list is empty if a recent search found nothing, and null if a search is
     /// needed.
     /// </summary>
-    public IReadOnlyList<Contact>? Known(in PeerId leaf, Instant now)
+    public IReadOnlyList<Contact>? KnownSupernodesOf(in PeerId leaf, Instant now)
     {
         var located = _located.Find(leaf, now);
         return StoredRecord(leaf, now) is { } stored && !(stored.Record.Sequence < located?.Sequence)
@@ -63,7 +63,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     /// <returns>False if the response is invalid, which is the sender's fault.</returns>
     public bool OnFindReply(Contact from, FindRecordReplyFrame reply, Turn turn)
     {
-        if (SearchOf(reply.Request) is not { } search || !search.Awaited.Remove(from.Id))
+        if (SearchOf(reply.Request) is not { } search || !search.PendingKeepers.Remove(from.Id))
         {
             _counters.UnmatchedReplies++;
             return true;

@@ -79,9 +79,9 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
             keepers.Add(next);
 
         _queries += keepers.Count;
-        Awaited.UnionWith(keepers.Select(keeper => keeper.Id));
+        PendingKeepers.UnionWith(keepers.Select(keeper => keeper.Id));
         foreach (var keeper in keepers)
-            turn.Send(keeper, new FindRecordFrame(Request, RecordKind.Locate, Key));
+            turn.Send(keeper, new FindRecordFrame(LookupNumber, RecordKind.Locate, Key));
     }
 }
 

@@ -55,7 +55,7 @@ internal sealed class RecordExchange : IPeerFeature
     public int Searches => _locator?.Count ?? 0;
 
     /// <summary>The number of records stored for others.</summary>
-    public int Kept => _store.Count;
+    public int RecordCount => _store.Count;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(

@@ -128,7 +128,7 @@ internal sealed class RecordStore
         _ => StoreOutcome.BadSignature,
     };
 
-    private readonly record struct KeptRecord(SignedRecord Record, Instant Expiry) : IKept<Instant>
+    private readonly record struct KeptRecord(SignedRecord Record, Instant Expiry) : IKeptValue<Instant>
     {
         public PeerId Key => Record.Key;
 

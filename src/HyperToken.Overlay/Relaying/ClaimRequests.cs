@@ -27,7 +27,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     /// <returns>False if the message is not a claim request, or the client does not support claims.</returns>
     public bool TryHandle(RelayClient client, ClientMessage message, RelayTurn turn)
     {
-        if (!client.HasClaims || message.Type is not ("relay:claim" or "relay:find" or "relay:contradictions"))
+        if (!client.SupportsClaims || message.Type is not ("relay:claim" or "relay:find" or "relay:contradictions"))
             return false;
 
         if (ClaimMessage.ReadRequestNumber(message) is { } number)
@@ -63,13 +63,13 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     public void ReportConflict(Claim first, Claim second)
     {
         ServerMessage? notice = null;
-        foreach (var client in clients.All.Where(client => client.Claims?.WantsContradictions == true))
+        foreach (var client in clients.All.Where(client => client.ClaimAccount?.WantsContradictions == true))
             client.Send(notice ??= ClaimMessage.Contradiction(first, second), Urgency.Certain);
     }
 
     private void Handle(Request request, ClientMessage message, RelayTurn turn)
     {
-        var account = request.Client.Claims ??= new ClaimAccount();
+        var account = request.Client.ClaimAccount ??= new ClientClaimState();
         if (request.Type == "relay:contradictions")
         {
             account.WantsContradictions = true;
@@ -98,7 +98,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     private void Start(Request request, PeerId key, Claim? claim, IRelayOutput output)
     {
         _running.Add(++_lastNumber, request);
-        request.Client.Claims!.Running++;
+        request.Client.ClaimAccount!.Running++;
         if (!output.TryAskKeepers(_lastNumber, key, claim))
             OnFailure(_lastNumber, "This relay knows no claims.");
     }
@@ -114,7 +114,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         if (!_running.Remove(number, out var request))
             return null;
 
-        request.Client.Claims!.Running--;
+        request.Client.ClaimAccount!.Running--;
         return request;
     }
 
@@ -128,7 +128,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
 }
 
 /// <summary>One client's subscription and rate limit. The limit keeps one client from starving the others.</summary>
-internal sealed class ClaimAccount
+internal sealed class ClientClaimState
 {
     /// <summary>The maximum number of requests that one client can have in flight.</summary>
     public const int MaxRunning = 8;

@@ -53,7 +53,7 @@ internal sealed class ClientList
     }
 
     /// <summary>Sends a listed client the notices about all other clients.</summary>
-    public void Introduce(RelayClient client)
+    public void SendRosterTo(RelayClient client)
     {
         for (var batch = 0; batch < _batches.Count; batch++)
         {

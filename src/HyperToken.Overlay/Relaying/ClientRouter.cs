@@ -13,7 +13,7 @@ internal sealed class ClientRouter(
     RoomRequests requests,
     MemberRequests members,
     ClaimRequests claims,
-    ModuleRequests module,
+    JsModuleRequests module,
     LetterReceiver letters,
     OverlaySender overlay,
     RelayCounters counters)
@@ -36,7 +36,7 @@ internal sealed class ClientRouter(
 
     /// <summary>Decides pending room requests, and then handles the messages that were queued behind them.</summary>
     public void DecideRoomRequests(RelayTurn turn) =>
-        requests.Decide(turn.Now, (client, message) => HandleOrQueue(client, message, turn));
+        requests.ResolvePending(turn.Now, (client, message) => HandleOrQueue(client, message, turn));
 
     /// <summary>
     /// Records the format that a client uses. A client that has sent a binary message also receives binary messages, if the
@@ -51,9 +51,9 @@ internal sealed class ClientRouter(
     /// <summary>Handles a message, or queues it while the client waits for a room.</summary>
     private void HandleOrQueue(RelayClient client, ClientMessage message, RelayTurn turn)
     {
-        if (client.PendingRoom is not { } wait)
+        if (client.PendingRoomRequest is not { } wait)
             Handle(client, message, turn);
-        else if (!wait.TryAdd(message))
+        else if (!wait.TryQueueMessage(message))
             counters.MeanwhileDropped++;
     }
 

@@ -62,7 +62,7 @@ internal sealed class OverlayReceiver(
     {
         if (message.PeerLetter is { } letter)
             letterReceiver.Receive(letter, from.Origin);
-        else if (message.Letters is { } letters && relays.SenderOf(from, turn.Now) is { } relay)
+        else if (message.Letters is { } letters && relays.GetOrAddSender(from, turn.Now) is { } relay)
             letterReceiver.Receive(letters, relay, turn.Now);
     }
 
@@ -70,7 +70,7 @@ internal sealed class OverlayReceiver(
     {
         if (RelayComponent.IsBetweenRelays(message))
         {
-            if (TryParse(message, out var parsed) && relays.SenderOf(message, turn.Now) is { } relay)
+            if (TryParse(message, out var parsed) && relays.GetOrAddSender(message, turn.Now) is { } relay)
                 OnRelayMessage(parsed, relay, turn);
         }
         else if (message.Type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
@@ -80,7 +80,7 @@ internal sealed class OverlayReceiver(
         else if (message.ClientId is { } client)
         {
             // SenderOf also records that the relay is alive.
-            var relay = relays.SenderOf(message, turn.Now);
+            var relay = relays.GetOrAddSender(message, turn.Now);
             if (Read(client, message.Payload, message.Origin, relay) is { } clientMessage)
                 counters.Direct += rooms.Lobby.Send(clientMessage.From(client), Urgency.Broadcast, direct: clientMessage.DirectPeerIds);
         }
@@ -96,7 +96,7 @@ internal sealed class OverlayReceiver(
         {
             case RelayMessage.SaysOneofCase.Presence:
                 relays.Receive(message.Presence, relay, turn.Now);
-                if (message.Presence.Version > relay.Version)
+                if (message.Presence.Version > relay.RosterVersion)
                     letterSender.RequestRoster(relay, turn);
 
                 router.DecideRoomRequests(turn);
@@ -142,7 +142,7 @@ internal sealed class OverlayReceiver(
     private ClientMessage? Read(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay, bool isMember = false)
     {
         var hasModule = isMember || relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
-        var message = RemoteMessage.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, hasModule);
+        var message = RemoteMessageReader.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, hasModule);
         counters.Refused += message is null ? 1 : 0;
         return message;
     }

@@ -16,9 +16,9 @@ public sealed class RelayClient
         Id = id;
         Port = port;
         ModuleVersion = port.ModuleVersion;
-        HasClaims = HasModule || port.HasClaims;
+        SupportsClaims = UsesJsModule || port.HasClaims;
         Traits = (port as IClientTraits)?.Traits ?? new ClientTraits();
-        Permit = Traits.Lobby;
+        Permit = Traits.LobbyPermit;
     }
 
     /// <summary>The client's id, by which others address it.</summary>
@@ -34,10 +34,10 @@ public sealed class RelayClient
     internal int ModuleVersion { get; }
 
     /// <summary>Whether the client uses <c>hypertoken.js</c>.</summary>
-    internal bool HasModule => ModuleVersion > 0;
+    internal bool UsesJsModule => ModuleVersion > 0;
 
     /// <summary>Whether the client can make and find claims. For all others, the types of these requests have no meaning.</summary>
-    internal bool HasClaims { get; }
+    internal bool SupportsClaims { get; }
 
     internal ClientTraits Traits { get; set; }
 
@@ -51,10 +51,10 @@ public sealed class RelayClient
     /// Whether the client receives its <see cref="RoomNews"/>. False after a lost connection, until the client has sent its stream
     /// positions.
     /// </summary>
-    internal bool IsListening { get; set; }
+    internal bool ReceivesNews { get; set; }
 
     /// <summary>The role in a <see cref="ForwardingTree"/> that the relay has accepted for this connection.</summary>
-    internal ForwardingOffer Forwarding { get; set; }
+    internal ForwardingRole Forwarding { get; set; }
 
     /// <summary>The client's permissions in its current room or the lobby (outside rooms), or null if there is no authorization.</summary>
     internal RoomPermit? Permit { get; set; }
@@ -66,7 +66,7 @@ public sealed class RelayClient
     internal Audience? Audience { get; set; }
 
     /// <summary>The client's subscription and rate limit for claims, or null before its first request.</summary>
-    internal ClaimAccount? Claims { get; set; }
+    internal ClientClaimState? ClaimAccount { get; set; }
 
     /// <summary>How the client reaches its peers, or null before its first report.</summary>
     internal ClientPaths? Paths { get; set; }
@@ -75,7 +75,7 @@ public sealed class RelayClient
     internal IClientPort Port { get; set; }
 
     /// <summary>The secret with which the client resumes its session, or null.</summary>
-    internal string? Session { get; set; }
+    internal string? SessionSecret { get; set; }
 
     /// <summary>Buffers messages while the client is disconnected. Null while it is connected.</summary>
     internal BufferingPort? OfflineBuffer => Port as BufferingPort;
@@ -90,7 +90,7 @@ public sealed class RelayClient
     internal int ListIndex { get; set; }
 
     /// <summary>The client's pending request to enter a room, or null.</summary>
-    internal PendingRoomRequest? PendingRoom { get; set; }
+    internal PendingRoomRequest? PendingRoomRequest { get; set; }
 
     internal void Send(ServerMessage message, Urgency urgency) => Port.Send(message.In(Format), Format, urgency);
 
@@ -110,21 +110,21 @@ internal sealed record ClientTraits
     /// <summary>
     /// Whether the client is code in the relay's own process. Such a client needs no authorization, and is never a room's host.
     /// </summary>
-    public bool IsServer { get; init; }
+    public bool IsInProcess { get; init; }
 
     /// <summary>The role in forwarding that the client offers.</summary>
-    public ForwardingOffer Forwarding { get; init; }
+    public ForwardingRole Forwarding { get; init; }
 
     /// <summary>The authenticated user, or empty.</summary>
     public string User { get; init; } = "";
 
     /// <summary>The client's permissions outside rooms, or null if there is no authorization.</summary>
-    public RoomPermit? Lobby { get; init; }
+    public RoomPermit? LobbyPermit { get; init; }
 
     /// <summary>Whether the application authorizes the client's actions.</summary>
-    public bool RequiresAuthorization => Lobby is not null;
+    public bool RequiresAuthorization => LobbyPermit is not null;
 
-    public bool StartsInLobby => !SkipsLobby && Lobby?.MayEnter != false;
+    public bool StartsInLobby => !SkipsLobby && LobbyPermit?.MayEnter != false;
 }
 
 /// <summary>Lets an <see cref="IClientPort"/> supply the internal traits of its client.</summary>

@@ -28,7 +28,7 @@ public sealed class RelayComponent
     private readonly RoomSync _sync;
     private readonly RoomRequests _roomRequests;
     private readonly SessionList _sessions;
-    private readonly ModuleRequests _module;
+    private readonly JsModuleRequests _module;
     private readonly ClaimRequests _claims;
     private readonly Greeter _greeter;
     private readonly ClientRouter _router;
@@ -48,8 +48,8 @@ public sealed class RelayComponent
         _self = self;
         _secrets = secrets;
         _sessions = new SessionList(settings.ResumeLimit, Counters);
-        _module = new ModuleRequests(settings, Counters);
-        var stream = new OwnStream(secrets);
+        _module = new JsModuleRequests(settings, Counters);
+        var stream = new RelaySequencer(secrets);
         var syncs = new SyncQueue();
         _presence = new PresencePublisher(settings, _clients, stream);
         _rooms = new RoomList(settings, Counters);
@@ -155,7 +155,7 @@ public sealed class RelayComponent
                 _rooms.Lobby.Add(client);
         }
 
-        _greeter.Introduce(newcomers);
+        _greeter.SendClientList(newcomers);
         return newcomers;
     }
 

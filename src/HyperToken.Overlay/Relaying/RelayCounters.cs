@@ -86,6 +86,6 @@ public sealed class RelayCounters
     /// <summary>Returns a copy for reports.</summary>
     public RelayCounters Copy() => (RelayCounters)MemberwiseClone();
 
-    internal void Count(PageLinkFailure cause) =>
+    internal void CountLinkFailure(PageLinkFailure cause) =>
         PageLinksFailed = PageLinksFailed.SetItem(cause, PageLinksFailed.GetValueOrDefault(cause) + 1);
 }

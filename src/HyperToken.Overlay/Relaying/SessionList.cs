@@ -25,14 +25,14 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     public void Add(RelayClient client, string session)
     {
         if (!client.Traits.RequiresAuthorization && _sessions.TryAdd(session, client))
-            client.Session = session;
+            client.SessionSecret = session;
     }
 
     /// <summary>Ends the session of a client that has left, if it has one.</summary>
     public void Remove(RelayClient client)
     {
         _suspended.Remove(client);
-        if (client.Session is { } session)
+        if (client.SessionSecret is { } session)
             _sessions.Remove(session);
     }
 
@@ -40,12 +40,12 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     /// <returns>False if the client has no session, resumption is disabled, or too many sessions are suspended.</returns>
     public bool TrySuspend(RelayClient client, Instant now)
     {
-        if (client.Session is null || resumeLimit == TimeSpan.Zero || _suspended.Count >= MaxSuspended)
+        if (client.SessionSecret is null || resumeLimit == TimeSpan.Zero || _suspended.Count >= MaxSuspended)
             return false;
 
         // The departure set here applies only if the client does not resume.
         client.Port = new BufferingPort(now + resumeLimit, counters);
-        (client.IsListening, client.Departure) = (false, Departure.SessionExpired);
+        (client.ReceivesNews, client.Departure) = (false, Departure.SessionExpired);
         return _suspended.Add(client);
     }
 
@@ -67,7 +67,7 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
         _suspended.Remove(client);
         previous = client.Port;
         (client.Port, client.Format) = (port, MessageFormat.Json);
-        (client.IsListening, client.Departure) = (false, Departure.ConnectionLost);
+        (client.ReceivesNews, client.Departure) = (false, Departure.ConnectionLost);
         client.Traits = (port as IClientTraits)?.Traits ?? client.Traits;
         return true;
     }

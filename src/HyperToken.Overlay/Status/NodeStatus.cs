@@ -89,7 +89,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     internal int UnattendedCount { get; init; }
 
     /// <summary>How many of its links over a network have each kind of encryption.</summary>
-    internal IReadOnlyList<KeyValuePair<string, int>> Encryption { get; init; } = [];
+    internal IReadOnlyList<KeyValuePair<string, int>> LinksByEncryption { get; init; } = [];
 
     /// <summary>The numbers of its subscribers by topic, the highest first.</summary>
     internal IReadOnlyList<KeyValuePair<string, int>> Topics { get; init; } = [];
@@ -101,10 +101,10 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
     /// <summary>The fingerprints of its network secrets, the one in use first.</summary>
-    internal IReadOnlyList<string> Secrets { get; init; } = [];
+    internal IReadOnlyList<string> SecretFingerprints { get; init; } = [];
 
     /// <summary>The payload that notifies earlier requesters of a graceful shutdown.</summary>
-    internal static byte[] Goodbye => new StatusPayload { IsLeaving = true }.ToByteArray();
+    internal static byte[] GoodbyePayload => new StatusPayload { IsLeaving = true }.ToByteArray();
 
     /// <summary>Serializes this status as the response to the request with the given number.</summary>
     public byte[] ToPayload(ulong question)
@@ -133,13 +133,13 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             SubscriptionCount = (uint)SubscriptionCount,
             Unattended = { Unattended.Take(MaxSubscriptions).Select(Write) },
             UnattendedCount = (uint)UnattendedCount,
-            Encryption = { Encryption.ToDictionary(kind => kind.Key, kind => (uint)kind.Value) },
+            Encryption = { LinksByEncryption.ToDictionary(kind => kind.Key, kind => (uint)kind.Value) },
             Topics = { Topics.Take(MaxTopics)
                 .DistinctBy(topic => Truncate(topic.Key))
                 .ToDictionary(topic => Truncate(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
             Troubles = { TruncateTroubles(Troubles) },
-            Secrets = { Secrets },
+            Secrets = { SecretFingerprints },
         };
         wire.Linked.AddRange(Linked.Take(MaxLinked));
         return new StatusPayload { Told = wire }.ToByteArray();
@@ -151,7 +151,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     public static NodeStatus? TryRead(EnvelopeBody message, out ulong question)
     {
         question = 0;
-        if (Open(message)?.Told is not { Linked.Count: <= MaxLinked } wire
+        if (TryReadPayload(message)?.Told is not { Linked.Count: <= MaxLinked } wire
             || Math.Max(wire.Name.Length, Math.Max(wire.Version.Length, wire.Role.Length)) > MaxNameLength)
             return null;
 
@@ -177,7 +177,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             SubscriptionCount = Int(wire.SubscriptionCount),
             Unattended = [.. wire.Unattended.Take(MaxSubscriptions).Select(Read)],
             UnattendedCount = Int(wire.UnattendedCount),
-            Encryption = [.. wire.Encryption.Where(kind => kind.Key.Length <= MaxNameLength)
+            LinksByEncryption = [.. wire.Encryption.Where(kind => kind.Key.Length <= MaxNameLength)
                 .Take(MaxEncryptions)
                 .Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
             Topics = [.. wire.Topics.Where(topic => topic.Key.Length <= MaxNameLength)
@@ -185,13 +185,13 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(wire.TopicCount),
             Troubles = [.. TruncateTroubles(wire.Troubles)],
-            Secrets = [.. wire.Secrets.Take(MaxSecrets).Select(Truncate)],
+            SecretFingerprints = [.. wire.Secrets.Take(MaxSecrets).Select(Truncate)],
         };
     }
 
-    internal static bool IsGoodbye(EnvelopeBody message) => Open(message)?.IsLeaving == true;
+    internal static bool IsGoodbye(EnvelopeBody message) => TryReadPayload(message)?.IsLeaving == true;
 
-    internal static StatusPayload? Open(EnvelopeBody message)
+    internal static StatusPayload? TryReadPayload(EnvelopeBody message)
     {
         ArgumentNullException.ThrowIfNull(message);
         return message is { Type: StatusQuestion.MessageType, ClientId: null }

@@ -44,7 +44,7 @@ public sealed record StatusQuestion(ulong Number, double Share)
 
     /// <summary>Parses a broadcast. Returns null if it is not a status request.</summary>
     public static StatusQuestion? TryRead(EnvelopeBody broadcast) =>
-        NodeStatus.Open(broadcast)?.Asked is { } asked
+        NodeStatus.TryReadPayload(broadcast)?.Asked is { } asked
             ? new StatusQuestion(asked.Number, Math.Min(1, asked.Share / (double)PartsPerMillion))
             : null;
 }

@@ -19,7 +19,7 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     public Contact Contact => Load.Contact;
 
     /// <summary>The supernode's primary leaves (which get its payloads) and standby leaves (which get only ids) together.</summary>
-    public int Leaves => Load.PrimaryLeaves + Load.StandbyLeaves;
+    public int LeafCount => Load.PrimaryLeaves + Load.StandbyLeaves;
 
     public int NetworkSize { get; private set; }
 
@@ -27,7 +27,7 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 
     public bool IsAttached { get; private set; }
 
-    public int Unanswered { get; private set; }
+    public int UnansweredRequests { get; private set; }
 
     public Instant DueAt { get; private set; } = Instant.Never;
 
@@ -46,10 +46,10 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     /// Samples the round trip. A lower sample applies at once. A higher one is smoothed, because it may include opening a link or a busy
     /// machine.
     /// </summary>
-    public void Measure(Instant now)
+    public void SampleRoundTrip(Instant now)
     {
         _responses++;
-        if (Unanswered == 1 && now - RequestedAt is { } time)
+        if (UnansweredRequests == 1 && now - RequestedAt is { } time)
             _roundTrip = _roundTrip is { } known && known < time ? known + ((time - known) / 8) : time;
     }
 
@@ -57,13 +57,13 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     {
         WantsPrimary = isPrimary;
         RequestedAt ??= now;
-        Unanswered++;
+        UnansweredRequests++;
         DueAt = dueAt;
     }
 
     public void OnResponse(SupernodeLoad answer, int networkSize, Instant dueAt)
     {
-        (Load, NetworkSize, IsAttached, Unanswered, DueAt, RequestedAt) = (answer, networkSize, true, 0, dueAt, null);
+        (Load, NetworkSize, IsAttached, UnansweredRequests, DueAt, RequestedAt) = (answer, networkSize, true, 0, dueAt, null);
     }
 
     private double DistanceRelativeTo(Attachment other) => (_roundTrip + RoundTripOffset) / (other._roundTrip + RoundTripOffset) ?? 1;

@@ -43,7 +43,7 @@ internal sealed class ChosenSupernodes
     public Instant NextDeadline => _all.Aggregate(Instant.Never, static (earliest, attachment) => Instant.Min(earliest, attachment.DueAt));
 
     /// <summary>The leaf's own score, and whether it could become a supernode.</summary>
-    public (float Score, bool IsEligible) Self { get; set; }
+    public (float Score, bool IsEligible) OwnRating { get; set; }
 
     /// <summary>Whether a supernode has accepted the leaf as a primary leaf.</summary>
     public bool HasPrimary => _primary is not null;
@@ -77,7 +77,7 @@ internal sealed class ChosenSupernodes
     public bool Contains(in PeerId id) => Find(id) is not null;
 
     /// <summary>Registers with further supernodes until the leaf has enough.</summary>
-    public void Fill(SupernodeDirectory directory, Turn turn)
+    public void RegisterUntilEnough(SupernodeDirectory directory, Turn turn)
     {
         while (_all.Count < _settings.SupernodesPerLeaf && Draw(directory, turn) is { } known)
             AddAndRegister(known, isPrimary: !HasPrimary && !_all.Exists(attachment => attachment.WantsPrimary), directory, turn);
@@ -96,7 +96,7 @@ internal sealed class ChosenSupernodes
     /// Returns the time that the latest response took. Null if several requests were open, or if a link had to be opened.
     /// </summary>
     public TimeSpan? RoundTripTo(in PeerId id, Instant now) =>
-        Find(id) is { IsAttached: true, Unanswered: 1, RequestedAt: { } askedAt } ? now - askedAt : null;
+        Find(id) is { IsAttached: true, UnansweredRequests: 1, RequestedAt: { } askedAt } ? now - askedAt : null;
 
     /// <summary>Processes a supernode's response.</summary>
     /// <returns>Whether the attachments have changed.</returns>
@@ -110,7 +110,7 @@ internal sealed class ChosenSupernodes
                 return false;
 
             Remove(attachment);
-            Fill(directory, turn);
+            RegisterUntilEnough(directory, turn);
             return attachment.IsAttached;
         }
 
@@ -121,7 +121,7 @@ internal sealed class ChosenSupernodes
         }
 
         var isNew = !attachment.IsAttached;
-        attachment.Measure(turn.Now);
+        attachment.SampleRoundTrip(turn.Now);
         attachment.OnResponse(
             new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), response.NetworkSize, turn.Now + NextHeartbeat());
         var before = _primary;
@@ -138,7 +138,7 @@ internal sealed class ChosenSupernodes
     /// </summary>
     public void OnSuspected(in PeerId id, Turn turn)
     {
-        if (Find(id) is not { IsAttached: true, Unanswered: 0 } attachment)
+        if (Find(id) is not { IsAttached: true, UnansweredRequests: 0 } attachment)
             return;
 
         attachment.OnRequestSent(attachment.WantsPrimary, turn.Now, turn.Now);
@@ -153,7 +153,7 @@ internal sealed class ChosenSupernodes
             return false;
 
         Remove(attachment);
-        Fill(directory, turn);
+        RegisterUntilEnough(directory, turn);
         return attachment.IsAttached;
     }
 
@@ -212,7 +212,7 @@ internal sealed class ChosenSupernodes
 
     /// <summary>Picks another supernode that may have capacity, at random.</summary>
     private SupernodeDirectory.Entry? Draw(SupernodeDirectory directory, Turn turn, Predicate<Contact>? isWanted = null) =>
-        directory.Draw(
+        directory.PickLessLoadedOfTwo(
             _random, known => Find(known.Contact.Id) is null && HasCapacity(known, turn.Now) && isWanted?.Invoke(known.Contact) != false);
 
     private void Exchange(SupernodeDirectory directory, Turn turn)
@@ -220,7 +220,7 @@ internal sealed class ChosenSupernodes
         if (Count == 1 || Count < _settings.SupernodesPerLeaf || Draw(directory, turn) is not { } other)
             return;
 
-        var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.Leaves);
+        var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.LeafCount);
         if (other.PrimaryLeaves + other.StandbyLeaves < fullest)
             AddAndRegister(other, isPrimary: false, directory, turn);
     }
@@ -234,7 +234,7 @@ internal sealed class ChosenSupernodes
         {
             if (attachment.DueAt > turn.Now)
                 continue;
-            if (attachment.Unanswered < MaxUnanswered)
+            if (attachment.UnansweredRequests < MaxUnanswered)
             {
                 SendRegister(attachment, attachment.WantsPrimary, turn);
                 continue;
@@ -266,7 +266,7 @@ internal sealed class ChosenSupernodes
     private bool HasCapacity(SupernodeDirectory.Entry known, Instant now) =>
         known.PrimaryLeaves < _settings.MaxLeaves || now - known.UpdatedAt >= FullExpiryHeartbeats * _settings.HeartbeatInterval;
 
-    private RegisterFrame CreateRegisterFrame(bool isPrimary) => new(isPrimary, Self.Score, Self.IsEligible);
+    private RegisterFrame CreateRegisterFrame(bool isPrimary) => new(isPrimary, OwnRating.Score, OwnRating.IsEligible);
 
     /// <summary>Adds jitter to the heartbeat interval, so that the leaves of a supernode do not stay synchronised.</summary>
     private TimeSpan NextHeartbeat() => _settings.HeartbeatInterval + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
@@ -337,7 +337,7 @@ internal sealed class ChosenSupernodes
         {
             var surplus = _all
                 .Where(attachment => attachment.IsAttached && attachment != _primary)
-                .MaxBy(attachment => (!IsOnlyForeign(attachment, turn), attachment.Leaves))!;
+                .MaxBy(attachment => (!IsOnlyForeign(attachment, turn), attachment.LeafCount))!;
             Remove(surplus);
             turn.Send(surplus.Contact, DetachFrame.Instance);
             any = true;

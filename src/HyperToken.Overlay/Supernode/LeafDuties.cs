@@ -22,12 +22,13 @@ internal sealed class LeafDuties(
     public ChosenSupernodes Supernodes { get; } = new(settings, random);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(Supernodes.NextDeadline, _expectedLeavesDeadline, _candidacy?.Until ?? Instant.Never);
+    public Instant NextDeadline =>
+        Instant.EarliestOf(Supernodes.NextDeadline, _expectedLeavesDeadline, _candidacy?.Deadline ?? Instant.Never);
 
     /// <summary>Ends the supernodes' vote on this peer's promotion, if its deadline has passed.</summary>
     public void Advance(Turn turn)
     {
-        if (_candidacy is { } candidacy && candidacy.Until <= turn.Now)
+        if (_candidacy is { } candidacy && candidacy.Deadline <= turn.Now)
             Decide(candidacy, turn.Output);
     }
 
@@ -39,7 +40,7 @@ internal sealed class LeafDuties(
         if (Supernodes.Count == 0)
             directory.ForgetStale();
 
-        Supernodes.Fill(directory, turn);
+        Supernodes.RegisterUntilEnough(directory, turn);
         Supernodes.Balance(directory, turn);
 
         _election.SetWithoutSupernode(
@@ -85,7 +86,7 @@ internal sealed class LeafDuties(
 
         var attachedBefore = Supernodes.Count;
         own.HasChanged |= Supernodes.OnRegistered(from, response, directory, turn);
-        Supernodes.Fill(directory, turn);
+        Supernodes.RegisterUntilEnough(directory, turn);
         // Exchange digests with a new supernode, as after a reconnection: this leaf may have missed messages.
         if (Supernodes.Count > attachedBefore && _isJoinReported)
             turn.Signal(new ContactReturned(from));
@@ -114,13 +115,13 @@ internal sealed class LeafDuties(
         // Probably a supernode that joined through this peer and is looking for the others.
         turn.Send(from, new RegisteredFrame(RegisterOutcome.NotSupernode, 0, 0, Supernodes.NetworkSize, [.. Supernodes.Loads], null));
         if (own.Phase != RolePhase.Entering)
-            Supernodes.Fill(directory, turn);
+            Supernodes.RegisterUntilEnough(directory, turn);
     }
 
     /// <summary>
     /// Answers a leaf although this peer is not a supernode: names supernodes it knows, or else the best peer to become one.
     /// </summary>
-    public void Refer(Contact from, RegisterFrame register, int networkSize, Turn turn)
+    public void SendReferrals(Contact from, RegisterFrame register, int networkSize, Turn turn)
     {
         SupernodeLoad[] known =
         [
@@ -161,7 +162,7 @@ internal sealed class LeafDuties(
     public void OnConfirm(Contact from, ConfirmFrame confirm, IPeerOutput output)
     {
         _candidacy?.RecordVote(from.Id, confirm.IsConfirmed);
-        if (_candidacy is { IsAnswered: true } candidacy)
+        if (_candidacy is { HasAllVotes: true } candidacy)
             Decide(candidacy, output);
     }
 
@@ -216,7 +217,7 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>Records that the peer is a leaf again, but still in the mesh.</summary>
-    public void BeginLeaving(Instant now) => _leavingSince = now;
+    public void BeginLeavingMesh(Instant now) => _leavingSince = now;
 
     /// <summary>
     /// Gives up the routing table some time after stepping down. Until then, supernodes that do not know of the change may
@@ -245,7 +246,7 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>Records that the peer joins as a supernode, not as a leaf. <see cref="Joining.Membership"/> reports that join.</summary>
-    public void JoinedAsServer() => _isJoinReported = true;
+    public void OnJoinedAsSupernode() => _isJoinReported = true;
 
     private void RegisterWith(IReadOnlyList<Contact> contacts, Turn turn)
     {
@@ -257,7 +258,7 @@ internal sealed class LeafDuties(
     /// Returns the best peer to become a supernode. A rival's entry is refreshed with each heartbeat. It stays valid for three intervals,
     /// because heartbeats may get lost.
     /// </summary>
-    private Rival BestRival(Instant now) => _election.Best(own.Rival, now + (-3 * settings.HeartbeatInterval));
+    private Rival BestRival(Instant now) => _election.Best(own.AsCandidate, now + (-3 * settings.HeartbeatInterval));
 
     /// <summary>
     /// Records a supernode that another peer has named. If this peer is a supernode too, it pings an unknown one that fits into the routing

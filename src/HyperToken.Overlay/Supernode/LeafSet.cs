@@ -16,10 +16,10 @@ internal sealed class LeafSet
     public LeafSet(SupernodeSettings settings) => _settings = settings;
 
     /// <summary>The number of leaves that get payloads.</summary>
-    public int Primary { get; private set; }
+    public int PrimaryCount { get; private set; }
 
     /// <summary>The number of leaves that get only message ids.</summary>
-    public int Standby => _leaves.Count - Primary;
+    public int StandbyCount => _leaves.Count - PrimaryCount;
 
     /// <summary>All attached leaves.</summary>
     public IEnumerable<Leaf> All => _leaves.Values;
@@ -29,27 +29,27 @@ internal sealed class LeafSet
     public (RegisterOutcome Outcome, bool IsNew) Register(Contact contact, RegisterFrame register, Instant now)
     {
         _leaves.TryGetValue(contact.Id, out var known);
-        var isPrimary = register.IsPrimary && (known is { IsPrimary: true } || Primary < _settings.MaxLeaves);
+        var isPrimary = register.IsPrimary && (known is { IsPrimary: true } || PrimaryCount < _settings.MaxLeaves);
 
         // If there is no capacity for another primary leaf, the leaf must look elsewhere, unless it is a standby leaf here already.
         var isNewStandby = !isPrimary && known is not { IsPrimary: false };
-        if (isNewStandby && (register.IsPrimary || Standby >= _settings.MaxStandbyLeaves))
+        if (isNewStandby && (register.IsPrimary || StandbyCount >= _settings.MaxStandbyLeaves))
             return (RegisterOutcome.Full, Remove(contact.Id));
 
-        Primary += (isPrimary ? 1 : 0) - (known is { IsPrimary: true } ? 1 : 0);
+        PrimaryCount += (isPrimary ? 1 : 0) - (known is { IsPrimary: true } ? 1 : 0);
         _leaves[contact.Id] = new Leaf(contact, isPrimary, register.Score, register.IsEligible, now);
         return (isPrimary ? RegisterOutcome.Primary : RegisterOutcome.Standby, known?.IsPrimary != isPrimary);
     }
 
     /// <summary>Restores the leaves of an earlier snapshot. Their scores arrive with their next heartbeats.</summary>
-    public void Adopt(RoleSnapshot last, Instant now)
+    public void Restore(RoleSnapshot last, Instant now)
     {
         foreach (var leaf in last.PrimaryLeaves)
             _leaves[leaf.Id] = new Leaf(leaf, IsPrimary: true, Score: 0, IsEligible: false, now);
         foreach (var leaf in last.StandbyLeaves)
             _leaves[leaf.Id] = new Leaf(leaf, IsPrimary: false, Score: 0, IsEligible: false, now);
 
-        Primary = last.PrimaryLeaves.Count;
+        PrimaryCount = last.PrimaryLeaves.Count;
     }
 
     public bool Contains(in PeerId id) => _leaves.ContainsKey(id);
@@ -61,7 +61,7 @@ internal sealed class LeafSet
         if (!_leaves.Remove(id, out var leaf))
             return false;
 
-        Primary -= leaf.IsPrimary ? 1 : 0;
+        PrimaryCount -= leaf.IsPrimary ? 1 : 0;
         return true;
     }
 
@@ -81,7 +81,7 @@ internal sealed class LeafSet
     public void Clear()
     {
         _leaves.Clear();
-        Primary = 0;
+        PrimaryCount = 0;
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ internal sealed class LeafSet
     /// <param name="isUrgent">Whether to ignore the minimum requirements.</param>
     /// <param name="region">This supernode's region.</param>
     /// <param name="random">The peer's source of randomness.</param>
-    public Leaf? Best(bool isUrgent, RegionId region, RandomSource random)
+    public Leaf? BestToPromote(bool isUrgent, RegionId region, RandomSource random)
     {
         // With regions, standby leaves are candidates too; otherwise a region with many supernodes would keep gaining more. A primary leaf
         // from another region has priority, because its region has no supernode with capacity.

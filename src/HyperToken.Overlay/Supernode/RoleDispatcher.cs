@@ -29,7 +29,7 @@ internal readonly struct RoleDispatcher(
 
         // The contact's role may have changed since the link was opened.
         if (turn.Neighbours.HasLink(from.Id) && turn.Neighbours.Find(from.Id)?.Mode != from.Mode)
-            turn.Neighbours.Opened(from);
+            turn.Neighbours.OnLinkOpened(from);
 
         switch (frame)
         {
@@ -37,7 +37,7 @@ internal readonly struct RoleDispatcher(
                 supernode.Register(from, register, hasRoles, turn);
                 break;
             case RegisterFrame register:
-                leaf.Refer(from, register, EstimatedSize, turn);
+                leaf.SendReferrals(from, register, EstimatedSize, turn);
                 break;
             case RegisteredFrame registered:
                 reliability.Succeeded(turn.Now);
@@ -45,7 +45,7 @@ internal readonly struct RoleDispatcher(
                 if (own.Phase == RolePhase.SteppingDown && leaf.Supernodes.HasPrimary)
                 {
                     supernode.StepDown(turn.Output);
-                    leaf.BeginLeaving(turn.Now);
+                    leaf.BeginLeavingMesh(turn.Now);
                 }
 
                 break;

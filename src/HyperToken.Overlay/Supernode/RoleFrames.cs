@@ -17,7 +17,7 @@ internal static class RoleFrames
             && announce.Supernodes >= 0,
         RegisteredFrame registered => AreCounts(registered.PrimaryLeaves, registered.StandbyLeaves)
             && registered.NetworkSize >= 0
-            && registered.Others.Count <= SupernodeFrameCodec.MaxOthers
+            && registered.Others.Count <= SupernodeFrameCodec.MaxReferrals
             && registered.Others.All(other => AreCounts(other.PrimaryLeaves, other.StandbyLeaves))
             && (registered.Rival is null || SupernodeFrameCodec.IsScore(registered.Rival.Score)),
         _ => true,

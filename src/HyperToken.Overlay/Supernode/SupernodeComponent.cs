@@ -90,10 +90,10 @@ public sealed class SupernodeComponent
                 _neighbours.Table = published.Neighbours;
                 break;
             case LinkOpened opened:
-                _neighbours.Opened(opened.Contact);
+                _neighbours.OnLinkOpened(opened.Contact);
                 break;
             case LinkClosed closed:
-                _neighbours.Closed(closed.Contact.Id);
+                _neighbours.OnLinkClosed(closed.Contact.Id);
                 if (closed.Lost)
                     _dispatcher.OnContactLost(closed.Contact, turn);
                 break;
@@ -206,7 +206,7 @@ public sealed class SupernodeComponent
     private void ResumeAsSupernode(RoleSnapshot last, RoutingStrategy strategy, IReadOnlyList<Contact> seeds, Turn turn)
     {
         if (last.Role == PeerRole.Supernode)
-            _own.StaySupernode();
+            _own.RestoreSupernodePhase();
 
         _supernode.Restore(last, turn.Now);
         Start(new RoleStarted(seeds, strategy, IsServer: true), turn);
@@ -219,7 +219,7 @@ public sealed class SupernodeComponent
         if (last.Role != PeerRole.Leaf)
             turn.Signal(new RoleChanged(PeerRole.Leaf));
 
-        _leaf.BeginLeaving(turn.Now);
+        _leaf.BeginLeavingMesh(turn.Now);
         Contact[] known =
             [.. last.Supernodes.Concat(others).Concat(seeds).Where(contact => contact.Id != Self.Id).DistinctBy(contact => contact.Id)];
         Start(new RoleStarted(known, strategy, IsServer: false), turn);
@@ -242,7 +242,7 @@ public sealed class SupernodeComponent
             _automatic = new AutomaticStrategy(_auto, RoutingStrategy.Naive);
         if (started.IsServer)
         {
-            _leaf.JoinedAsServer();
+            _leaf.OnJoinedAsSupernode();
             if (Role != PeerRole.Supernode)
                 _own.Enter(RolePhase.Supernode, turn.Output);
             _own.SetMode(ContactMode.Server, turn.Output);
@@ -272,7 +272,7 @@ public sealed class SupernodeComponent
     private void UpdateScore(Instant now)
     {
         _meter.Update(_own, _neighbours.Linked.Count, now);
-        _leaf.Supernodes.Self = (Score, _own.IsEligible);
+        _leaf.Supernodes.OwnRating = (Score, _own.IsEligible);
     }
 
     private void Evaluate(Turn turn)

@@ -96,7 +96,7 @@ internal sealed class SupernodeDirectory
         }
     }
 
-    /// <summary>Marks a peer as unreliable. For a while, <see cref="Draw"/> prefers any other supernode.</summary>
+    /// <summary>Marks a peer as unreliable. For a while, <see cref="PickLessLoadedOfTwo"/> prefers any other supernode.</summary>
     public void Distrust(in PeerId id, Instant now)
     {
         if (_distrusted.Count == MaxDistrusted && !_distrusted.ContainsKey(id))
@@ -111,7 +111,7 @@ internal sealed class SupernodeDirectory
     /// </summary>
     /// <param name="random">The peer's source of randomness.</param>
     /// <param name="isAllowed">Selects the supernodes to draw from.</param>
-    public Entry? Draw(RandomSource random, Func<Entry, bool> isAllowed)
+    public Entry? PickLessLoadedOfTwo(RandomSource random, Func<Entry, bool> isAllowed)
     {
         Entry[] allowed = [.. _known.Values.Where(isAllowed)];
         if (_distrusted.Count > 0 && allowed.Where(IsTrusted).ToArray() is { Length: > 0 } trusted)
@@ -120,12 +120,15 @@ internal sealed class SupernodeDirectory
         return allowed.Length == 0 ? null : LessLoaded(allowed[random.Next(allowed.Length)], allowed[random.Next(allowed.Length)]);
     }
 
-    /// <summary>Chooses a few supernodes to refer a leaf to, the least loaded first. Each is picked as in <see cref="Draw"/>.</summary>
+    /// <summary>
+    /// Chooses a few supernodes to refer a leaf to, the least loaded first. Each is picked as in <see cref="PickLessLoadedOfTwo"/>.
+    /// </summary>
     public IReadOnlyList<SupernodeLoad> ChooseReferrals(PeerId requester, Instant since, RandomSource random)
     {
         var named = new List<Entry>(MaxReferrals);
         while (named.Count < MaxReferrals
-            && Draw(random, known => known.UpdatedAt >= since && known.Contact.Id != requester && !named.Contains(known)) is { } next)
+            && PickLessLoadedOfTwo(random, known => known.UpdatedAt >= since && known.Contact.Id != requester && !named.Contains(known))
+                is { } next)
             named.Add(next);
 
         return [.. named.OrderBy(known => known.PrimaryLeaves).Select(known =>

@@ -46,7 +46,7 @@ internal sealed class SupernodeDuties(
         directory.Fresh.Count(known => known.Score >= settings.MinScore) + (own.IsEligible ? 1 : 0) >= settings.SupernodesPerLeaf;
 
     /// <summary>Estimates the size of the network.</summary>
-    public SupernodeCensus Census() => SupernodeCensus.Of(neighbours.Table, Leaves.Primary, directory.Fresh);
+    public SupernodeCensus Census() => SupernodeCensus.Of(neighbours.Table, Leaves.PrimaryCount, directory.Fresh);
 
     /// <summary>
     /// Counts or estimates the peers of the network. Without leaves, a complete routing table contains them all. In a full mesh,
@@ -71,8 +71,8 @@ internal sealed class SupernodeDuties(
         own.Self,
         own.Role,
         own.Score,
-        Leaves.Primary,
-        Leaves.Standby,
+        Leaves.PrimaryCount,
+        Leaves.StandbyCount,
         own.Role == PeerRole.Supernode ? NetworkSize.Estimate(neighbours.Table) : 0);
 
     /// <summary>Makes this peer a supernode, after the routing table was filled.</summary>
@@ -80,7 +80,7 @@ internal sealed class SupernodeDuties(
     {
         _enteredAt = turn.Now;
         _neighboursDue = turn.Now + settings.HeartbeatInterval;
-        _stepDown.Begin();
+        _stepDown.Reset();
         own.Enter(RolePhase.Supernode, turn.Output);
     }
 
@@ -88,7 +88,7 @@ internal sealed class SupernodeDuties(
     public void Restore(RoleSnapshot last, Instant now)
     {
         _enteredAt = now;
-        Leaves.Adopt(last, now);
+        Leaves.Restore(last, now);
     }
 
     /// <summary>Accepts a leaf, or refers it to other supernodes.</summary>
@@ -100,7 +100,7 @@ internal sealed class SupernodeDuties(
         if (outcome == RegisterOutcome.Full && others.Count > 0)
             directory.CountReferral(others[0].Contact.Id);
 
-        turn.Send(from, new RegisteredFrame(outcome, Leaves.Primary, Leaves.Standby, (int)Census().Peers, others, null));
+        turn.Send(from, new RegisteredFrame(outcome, Leaves.PrimaryCount, Leaves.StandbyCount, (int)Census().Peers, others, null));
     }
 
     /// <summary>Expires unresponsive leaves, and announces this supernode to other supernodes.</summary>
@@ -183,7 +183,7 @@ internal sealed class SupernodeDuties(
 
     private void Invite(bool isUrgent, IPeerOutput output)
     {
-        if (Leaves.Best(isUrgent, neighbours.Region, random) is { } best)
+        if (Leaves.BestToPromote(isUrgent, neighbours.Region, random) is { } best)
             output.Send(best.Contact, new InviteFrame(isUrgent));
     }
 

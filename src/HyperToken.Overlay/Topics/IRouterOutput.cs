@@ -32,5 +32,5 @@ internal interface IRouterOutput
     void Withdraw(OpenTask task);
 
     /// <inheritdoc cref="ITopicOutput.KeyOf"/>
-    object? KeyOf(EnvelopeBody broadcast, HostRef member);
+    object? KeyOf(EnvelopeBody broadcast, HostHandle member);
 }

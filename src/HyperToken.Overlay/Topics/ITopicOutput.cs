@@ -10,10 +10,10 @@ namespace HyperToken.Overlay.Topics;
 internal interface ITopicOutput
 {
     /// <summary>Hands over an object from another node.</summary>
-    void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers);
+    void Deliver(TopicMessage message, ReadOnlySpan<HostHandle> receivers);
 
     /// <summary>Hands over an object of this node, which needs no deserialization.</summary>
-    void DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers);
+    void DeliverOwn(HostHandle message, ReadOnlySpan<HostHandle> receivers);
 
     /// <summary>Hands an object to the worker of a group's member. The response is a <see cref="SettleTask"/>.</summary>
     void Deliver(TopicMessage message, OpenTask task);
@@ -24,16 +24,16 @@ internal interface ITopicOutput
     /// <summary>
     /// Returns the key by which a member orders an object, or <see cref="QueuedJob.UnknownKey"/> if the member cannot read the object.
     /// </summary>
-    object? KeyOf(TopicMessage message, HostRef member);
+    object? KeyOf(TopicMessage message, HostHandle member);
 
     /// <summary>
     /// Reports a gap to a member. The response is a <see cref="GapDelivered"/>, once the application has received the gap.
     /// </summary>
-    void ReportGap(SubscriptionKey group, LogGap gap, HostRef member);
+    void ReportGap(SubscriptionKey group, LogGap gap, HostHandle member);
 
     /// <summary>A member is leaving its group, and should take no new messages.</summary>
-    void StopMember(HostRef member);
+    void StopMember(HostHandle member);
 
     /// <summary>A member has left its group, and receives no more messages.</summary>
-    void CloseMember(HostRef member);
+    void CloseMember(HostHandle member);
 }

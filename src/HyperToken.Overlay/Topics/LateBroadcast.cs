@@ -28,7 +28,7 @@ internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
         return delay == 0 && dropped == 0 ? null : new LateBroadcast(TimeSpan.FromMilliseconds((long)delay), dropped);
     }
 
-    public static bool HasNoObject(EnvelopeBody message) =>
+    public static bool IsDroppedNotice(EnvelopeBody message) =>
         message is { Type: TopicMessage.MessageType, ClientId: null } && Of(message.Payload) is { Dropped: > 0 };
 
     /// <summary>Adds the description to a payload. Protobuf merges the fields of messages that follow each other.</summary>

@@ -9,12 +9,12 @@ namespace HyperToken.Overlay.Topics;
 /// The id and the time that a publisher has given an object. They travel in the payload, so they are the same on every route.
 /// </summary>
 /// <param name="Id">The id, or 0 if there is none.</param>
-/// <param name="At">Since 1970, by the publisher's clock.</param>
-internal readonly record struct ObjectStamp(ulong Id, Instant At)
+/// <param name="PublishedAt">Since 1970, by the publisher's clock.</param>
+internal readonly record struct ObjectStamp(ulong Id, Instant PublishedAt)
 {
     private static readonly long MaxMicros = (DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    public DateTimeOffset Time => new Instant(Math.Clamp(At.Micros, 0, MaxMicros)).ToDate(DateTimeOffset.UnixEpoch);
+    public DateTimeOffset Time => new Instant(Math.Clamp(PublishedAt.Micros, 0, MaxMicros)).ToDate(DateTimeOffset.UnixEpoch);
 
     /// <summary>
     /// Reads a broadcast's stamp without copying it. Earlier versions write none, so the broadcast's id and arrival time are the fallback.
@@ -37,10 +37,10 @@ internal readonly record struct ObjectStamp(ulong Id, Instant At)
         return new ObjectStamp(id, new Instant((long)micros));
     }
 
-    public static string Format(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
+    public static string FormatId(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
-    public static bool TryParse(string text, out ulong id) =>
+    public static bool TryParseId(string text, out ulong id) =>
         ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out id);
 
-    public override string ToString() => Format(Id);
+    public override string ToString() => FormatId(Id);
 }

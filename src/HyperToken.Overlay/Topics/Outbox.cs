@@ -32,7 +32,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     private long _bytes;
     private long _logsVersion;
 
-    public Instant NextDeadline => _retained.TryPeek(out var oldest) ? oldest.At + context.Repair.Window : Instant.Never;
+    public Instant NextDeadline => _retained.TryPeek(out var oldest) ? oldest.At + context.RepairSettings.Window : Instant.Never;
 
     /// <summary>Returns the number of other nodes that the message was sent to, and whether the host has to broadcast it too.</summary>
     public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway)
@@ -41,7 +41,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         var item = new SessionItem { Message = UnsafeByteOperations.UnsafeWrap(payload) }.ToByteArray();
         var (nodes, needsBroadcast) = registry.ReceiversOf(topic);
         foreach (var node in nodes)
-            sessions.Offer(node, item);
+            sessions.SendOrDrop(node, item);
 
         needsBroadcast |= isBroadcastAnyway;
         context.Counters.Broadcast += needsBroadcast ? 1 : 0;
@@ -100,7 +100,9 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
 
     private void Expire()
     {
-        while (_retained.Count > context.Repair.MaxMessages || _bytes > context.Repair.MaxBytes || NextDeadline <= context.Now)
+        while (_retained.Count > context.RepairSettings.MaxMessages
+            || _bytes > context.RepairSettings.MaxBytes
+            || NextDeadline <= context.Now)
         {
             var oldest = _retained.Dequeue();
             _bytes -= oldest.Item.Length;
@@ -114,7 +116,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         if (!_dropped.TryGetValue(retained.Topic, out var known))
             _countedTopics.Enqueue(retained.Topic);
         if (_countedTopics.Count > MaxCountedTopics && _dropped.Remove(_countedTopics.Dequeue(), out var forgotten) && forgotten.Count > 0)
-            context.Drop(1, nameof(MaxCountedTopics), TooManyTopics);
+            context.ReportDropped(1, nameof(MaxCountedTopics), TooManyTopics);
 
         _dropped[retained.Topic] = (known.Count + 1, retained.At);
     }
@@ -125,7 +127,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
             return;
 
         retained.SentTo = [.. retained.SentTo, to];
-        sessions.Offer(to, retained.Item);
+        sessions.SendOrDrop(to, retained.Item);
     }
 
     private void Broadcast(RetainedMessage retained)

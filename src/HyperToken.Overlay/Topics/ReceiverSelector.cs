@@ -16,7 +16,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
     /// <summary>Returns the number of nodes that get the message, this one included.</summary>
     public int Send(RoutedObject routed, DeliverHere deliverHere) =>
         RegistrationsOf(routed.Route, routed.Name)
-            .Where(to => routed.Part?.Served.Contains(to) != true)
+            .Where(to => routed.Scope?.Served.Contains(to) != true)
             .Sum(to => SendTo(to, routed, deliverHere));
 
     /// <summary>Whether a receiver on another node misses an object that stays on this one.</summary>
@@ -35,14 +35,14 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
         if (registry.FindAll(
             to.Kind,
             to.Name,
-            to.Label).MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastTurn)) is not { } chosen)
+            to.Label).MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastChosenRound)) is not { } chosen)
             return false;
 
-        chosen.LastTurn = ++_turn;
+        chosen.LastChosenRound = ++_turn;
         if (chosen.Node == context.Self)
             deliverHere(to, isForAll: false);
         else
-            sessions.Offer(chosen.Node, ItemOf(to, payload, isForAll: false));
+            sessions.SendOrDrop(chosen.Node, ItemOf(to, payload, isForAll: false));
 
         return true;
     }
@@ -55,7 +55,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
 
     private int SendTo(Registration to, RoutedObject routed, DeliverHere deliverHere)
     {
-        var (isForHere, isForOthers) = (routed.Part?.IsThisNode != false, routed.Part?.IsThisNode != true);
+        var (isForHere, isForOthers) = (routed.Scope?.IsThisNode != false, routed.Scope?.IsThisNode != true);
         switch (routed.Route)
         {
             case TopicRoute.OtherNodesActors:
@@ -64,7 +64,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
             case TopicRoute.AllActors or TopicRoute.AllOfEachQueue:
                 return (isForOthers ? SendToOthers(to, routed.Payload) : 0) + (isForHere && deliverHere(to, isForAll: true) ? 1 : 0);
             case var _ when !isForOthers:
-                return deliverHere(to, isForAll: false) && routed.Part!.Served.Add(to) ? 1 : 0;
+                return deliverHere(to, isForAll: false) && routed.Scope!.Served.Add(to) ? 1 : 0;
             default:
                 var prefersOwn = routed.Route is TopicRoute.OwnActorOrOne or TopicRoute.OwnActorOrAll;
                 return SendToOne(to, routed.Payload, prefersOwn, deliverHere) ? 1 : 0;
@@ -82,7 +82,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
             ItemOf(to, payload, isForAll: true),
             registry.FindAll(to.Kind, to.Name, to.Label).Where(each => each.Node != context.Self).ToArray());
         foreach (var other in others)
-            sessions.Offer(other.Node, item);
+            sessions.SendOrDrop(other.Node, item);
 
         return others.Length;
     }

@@ -9,16 +9,16 @@ namespace HyperToken.Overlay.Topics;
 /// <param name="Object">The object for this node's subscribers, or none if they have it already.</param>
 /// <param name="IsBroadcastAnyway">Whether the caller needs a broadcast even if no log listens.</param>
 internal readonly record struct RoutedObject(
-    TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostRef Object, bool IsBroadcastAnyway)
+    TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostHandle Object, bool IsBroadcastAnyway)
 {
     /// <summary>Restricts the object to its local or its remote receivers. Null means all receivers.</summary>
-    public RoutePart? Part { get; init; }
+    public RouteScope? Scope { get; init; }
 }
 
 /// <summary>
 /// Selects either the local or the remote receivers. An object that cannot be sent yet is routed twice: first locally, then remotely.
 /// </summary>
-internal sealed record RoutePart(bool IsThisNode)
+internal sealed record RouteScope(bool IsThisNode)
 {
     /// <summary>
     /// The registrations for which one receiver already has the object, so that no second receiver gets it. Both parts share this set.

@@ -48,8 +48,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     public Instant NextDeadline => Instant.Min(_advanceAt, _receiver.NextDeadline);
 
-    /// <inheritdoc cref="TopicRouter.KnowsListeners"/>
-    public bool KnowsListeners => _router.KnowsListeners;
+    /// <inheritdoc cref="TopicRouter.CanRoute"/>
+    public bool CanRoute => _router.CanRoute;
 
     /// <summary>Whether the sessions and the peer can take another object.</summary>
     public bool HasCapacity => _router.HasCapacity && _broadcasts.Sent - _broadcasts.Taken < MaxOpenBroadcasts;
@@ -73,7 +73,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
                 OnBroadcasts(received);
                 return;
             case OwnObjectBroadcast own:
-                _output.DeliverOwn(own.Object, _subscribers.Of(own.Topic, isAtOnce: null));
+                _output.DeliverOwn(own.Object, _subscribers.Of(own.Topic, isUnordered: null));
                 return;
             case PacketArrived arrived:
                 _router.OnPacket(arrived.From, arrived.Packet);
@@ -81,7 +81,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
             case BroadcastsTaken taken:
                 _broadcasts.Taken = taken.Count;
                 break;
-            case BroadcastsRecalled recalled:
+            case RetainedBroadcastsListed recalled:
                 ReplayAndSubscribe(recalled);
                 break;
             case SubscriberSignal fromLog:
@@ -98,7 +98,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     }
 
     /// <summary>
-    /// Sends an object only to the nodes that listen. Unless it is only for this node, call it while <see cref="KnowsListeners"/>
+    /// Sends an object only to the nodes that listen. Unless it is only for this node, call it while <see cref="CanRoute"/>
     /// and <see cref="HasCapacity"/> hold.
     /// </summary>
     /// <returns>
@@ -108,15 +108,15 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     public (int Nodes, BroadcastObject? Broadcast) Route(RoutedObject routed, Instant now)
     {
         (_context.Now, _advanceAt) = (now, Instant.Zero);
-        if (routed.Part?.LocalOnlyReason is { } reason && _router.IsWantedElsewhere(routed.Route, routed.Name))
-            _context.Drop(1, nameof(RoutePart.LocalOnlyReason), reason);
+        if (routed.Scope?.LocalOnlyReason is { } reason && _router.IsWantedElsewhere(routed.Route, routed.Name))
+            _context.ReportDropped(1, nameof(RouteScope.LocalOnlyReason), reason);
 
         return routed switch
         {
-            { Part: { IsThisNode: false, LocalOnlyReason: not null } } => (0, null),
+            { Scope: { IsThisNode: false, LocalOnlyReason: not null } } => (0, null),
             { Route: not (TopicRoute.Topic or TopicRoute.TopicIfSubscribed) } => (Send(routed), null),
-            { Part.IsThisNode: true } => (PublishHere(routed) ? 1 : 0, null),
-            { Route: TopicRoute.TopicIfSubscribed, Part: null } when !_router.HasSubscribers(routed.Name) => (0, null),
+            { Scope.IsThisNode: true } => (PublishHere(routed) ? 1 : 0, null),
+            { Route: TopicRoute.TopicIfSubscribed, Scope: null } when !_router.HasSubscribers(routed.Name) => (0, null),
             _ => Publish(routed),
         };
     }
@@ -138,7 +138,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => _context.Signal(BroadcastOf(payload));
 
-    void IRouterOutput.Deliver(TopicMessage message) => Deliver(message, _subscribers.Of(message.Topic, isAtOnce: null));
+    void IRouterOutput.Deliver(TopicMessage message) => Deliver(message, _subscribers.Of(message.Topic, isUnordered: null));
 
     void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) =>
         Deliver(message, _subscribers.OfRegistration(to, isForAll));
@@ -151,10 +151,10 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     void IRouterOutput.Withdraw(OpenTask task) => _output.Withdraw(task);
 
-    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostRef member) =>
+    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostHandle member) =>
         TopicMessage.TryRead(broadcast) is { } message ? _output.KeyOf(message, member) : null;
 
-    private void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers)
+    private void Deliver(TopicMessage message, ReadOnlySpan<HostHandle> receivers)
     {
         if (!receivers.IsEmpty)
             _output.Deliver(message, receivers);
@@ -163,16 +163,16 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private (int Nodes, BroadcastObject? Broadcast) Publish(RoutedObject routed)
     {
         var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
-        var isDeliveredLocally = routed.Object != HostRef.None && routed.Part is null && PublishHere(routed);
+        var isDeliveredLocally = routed.Object != HostHandle.None && routed.Scope is null && PublishHere(routed);
         return (others + (isDeliveredLocally || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
     }
 
-    private bool PublishHere(RoutedObject routed) => DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
+    private bool PublishHere(RoutedObject routed) => DeliverOwn(routed, _subscribers.Of(routed.Name, isUnordered: null));
 
     private int Send(RoutedObject routed) =>
         _router.Send(routed, (to, isForAll) => DeliverOwn(routed, _subscribers.OfRegistration(to, isForAll)));
 
-    private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<HostRef> receivers)
+    private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<HostHandle> receivers)
     {
         _output.DeliverOwn(routed.Object, receivers);
         return !receivers.IsEmpty;
@@ -216,33 +216,33 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
             case SetCapacity capacity:
                 _router.Members.OnCapacityChanged(capacity.Member, capacity.Capacity);
                 break;
-            case AddSubscriber { WithRecent: true } add:
-                CancelReplay(add.To, add.Subscriber);
+            case AddSubscriber { ReplaysRecent: true } add:
+                CancelReplay(add.Registration, add.Subscriber);
                 _awaitingReplay.Add(add);
-                _context.Signal(new RecallBroadcasts());
+                _context.Signal(new GetRetainedBroadcasts());
                 break;
             case AddSubscriber add:
                 Add(add);
                 break;
             case RemoveSubscriber remove:
-                CancelReplay(remove.From, remove.Subscriber);
+                CancelReplay(remove.Registration, remove.Subscriber);
                 Remove(remove);
                 break;
-            case RemoveStopped stopped:
+            case RemoveStoppedSubscriber stopped:
                 _subscribers.RemoveStopped(stopped.Subscriber);
                 foreach (var pending in _awaitingReplay.FindAll(each => each.Subscriber == stopped.Subscriber))
-                    CancelReplay(pending.To, pending.Subscriber);
+                    CancelReplay(pending.Registration, pending.Subscriber);
 
                 break;
             case StartRouter:
                 _router.Start();
                 break;
-            case ListListeners { IsOfThisNode: true }:
+            case ListListeners { IsLocalOnly: true }:
                 _context.Answer(request.Caller, ListenerInfo.Summarize(_router.Registry.Of(_context.Self)));
                 break;
             case ListListeners listing:
                 _router.Start();
-                _requests.OnListing(listing);
+                _requests.OnListListeners(listing);
                 break;
             case LeaveGroups leave:
                 foreach (var (member, subscriber) in _subscribers.Members.ToArray())
@@ -261,15 +261,15 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         if (request.StartsRouter)
             _router.Start();
 
-        if (_subscribers.Add(request.To, request.Subscriber, request.IsAtOnce) is { Kind: RegistrationKind.Member } member)
+        if (_subscribers.Add(request.Registration, request.Subscriber, request.IsUnordered) is { Kind: RegistrationKind.Member } member)
             _router.Groups.Find(member.Name, member.Label)!.OnOwnMember(member, request);
 
-        _requests.OnAdded(request);
+        _requests.OnSubscriberAdded(request);
     }
 
     private void Remove(RemoveSubscriber request)
     {
-        if (_subscribers.Remove(request.From, request.Subscriber) is not { Kind: RegistrationKind.Member } member)
+        if (_subscribers.Remove(request.Registration, request.Subscriber) is not { Kind: RegistrationKind.Member } member)
         {
             _context.Answer(request.Caller);
             return;
@@ -279,7 +279,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _requests.OnMemberRemoved(request, member);
     }
 
-    private void ReplayAndSubscribe(BroadcastsRecalled recalled)
+    private void ReplayAndSubscribe(RetainedBroadcastsListed recalled)
     {
         var recent = _awaitingReplay.Count == 0 ? [] : recalled.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
         foreach (var request in _awaitingReplay)
@@ -291,9 +291,9 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _awaitingReplay.Clear();
     }
 
-    private void CancelReplay(Registration to, HostRef subscriber)
+    private void CancelReplay(Registration to, HostHandle subscriber)
     {
-        foreach (var request in _awaitingReplay.FindAll(each => each.To == to && each.Subscriber == subscriber))
+        foreach (var request in _awaitingReplay.FindAll(each => each.Registration == to && each.Subscriber == subscriber))
         {
             _awaitingReplay.Remove(request);
             _context.Answer(request.Caller);

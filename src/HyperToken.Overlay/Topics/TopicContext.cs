@@ -21,9 +21,9 @@ internal sealed record TopicContext(Contact Contact, TopicNode Self, PeerSetting
     public TopicCounters Counters { get; } = new();
 
     /// <summary>The retention limits of broadcasts. They also apply to selective topics, which go only to nodes with subscribers.</summary>
-    public RepairSettings Repair => PeerSettings.Broadcast.Repair;
+    public RepairSettings RepairSettings => PeerSettings.Broadcast.Repair;
 
-    public void Drop(int count, string subject, string message)
+    public void ReportDropped(int count, string subject, string message)
     {
         Counters.Dropped += count;
         Warn(subject, message);

@@ -34,20 +34,20 @@ public sealed class TopicInbox
     {
         _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, () => GapsGivenUp++, SettleTime)
         {
-            NewUntil = newUntil,
+            ReceiverIsNewUntil = newUntil,
         };
 
         // A closure would be allocated for every message.
         _release = Release;
     }
 
-    internal MemoryShare Memory { init => _maxHeldBytes = value.Of(DefaultMaxHeldBytes); }
+    internal MemoryShare Memory { init => _maxHeldBytes = value.Scale(DefaultMaxHeldBytes); }
 
     /// <summary>The time from which the inbox receives every broadcast, and so all messages of a publisher that starts later.</summary>
     internal Instant StartedAt { get; init; } = Instant.Never;
 
     /// <summary>How many messages were dropped because a new node had already received later ones.</summary>
-    public long TooEarly => _order.TooEarly;
+    public long TooEarly => _order.DroppedAsTooEarly;
 
     /// <summary>How often a missing message was skipped. If it arrives later, it is delivered out of order.</summary>
     public long GapsGivenUp { get; private set; }
@@ -77,10 +77,10 @@ public sealed class TopicInbox
         if (broadcast.CreatedMicros < now.Micros - StartedAt.Micros)
             _order.ExpectFromStart(broadcast.Origin, broadcast.Incarnation, now, _release);
 
-        var tooEarly = _order.TooEarly;
+        var tooEarly = _order.DroppedAsTooEarly;
         _heldBytes += message?.Content.Length ?? 0;
         _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, message, now, _release);
-        _heldBytes -= _order.TooEarly > tooEarly ? message?.Content.Length ?? 0 : 0;
+        _heldBytes -= _order.DroppedAsTooEarly > tooEarly ? message?.Content.Length ?? 0 : 0;
         while (_heldBytes > _maxHeldBytes && _order.Held > 0)
             _order.SkipOldestGap(_release);
     }

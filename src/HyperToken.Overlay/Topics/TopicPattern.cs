@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal static class TopicPattern
 {
-    public const string Form = "words between dots, where * stands for one word and a final > for all the rest";
+    public const string SyntaxDescription = "words between dots, where * stands for one word and a final > for all the rest";
 
     public static bool IsValid(string pattern) =>
         pattern.Split('.') is var words && !words.Contains("") && !words.SkipLast(1).Contains(">");

@@ -23,8 +23,8 @@ internal static class TopicPayloadCodec
         var (serializer, isSelective) = ((ulong)message.SerializerId, message.IsSelective ? 1UL : 0);
         var length = LengthOf(message.Topic) + LengthOf(message.Manifest) + LengthOf(message.Sender) + LengthOf(message.TraceParent)
             + ProtobufWriter.LengthOfField(serializer) + ProtobufWriter.LengthOfField(isSelective)
-            + ProtobufWriter.LengthOfField(message.Stamp.Id) + ProtobufWriter.LengthOfField((ulong)message.Stamp.At.Micros)
-            + (message.Content.IsEmpty ? 0 : ProtobufWriter.LengthOfContent(message.Content.Length));
+            + ProtobufWriter.LengthOfField(message.Stamp.Id) + ProtobufWriter.LengthOfField((ulong)message.Stamp.PublishedAt.Micros)
+            + (message.Content.IsEmpty ? 0 : ProtobufWriter.LengthOfDelimitedField(message.Content.Length));
         var bytes = GC.AllocateUninitializedArray<byte>(length);
         var writer = new ProtobufWriter(bytes);
         Write(ref writer, TopicPayload.TopicFieldNumber, message.Topic);
@@ -37,7 +37,7 @@ internal static class TopicPayloadCodec
         writer.WriteField(TopicPayload.IsSelectiveFieldNumber, isSelective);
         Write(ref writer, TopicPayload.TraceParentFieldNumber, message.TraceParent);
         writer.WriteField(TopicPayload.IdFieldNumber, message.Stamp.Id);
-        writer.WriteField(TopicPayload.PublishedAtFieldNumber, (ulong)message.Stamp.At.Micros);
+        writer.WriteField(TopicPayload.PublishedAtFieldNumber, (ulong)message.Stamp.PublishedAt.Micros);
         return bytes;
     }
 
@@ -49,13 +49,13 @@ internal static class TopicPayloadCodec
         var reader = new FieldReader(payload);
         while (reader.MoveNext())
         {
-            switch (reader.Field, reader.Type)
+            switch (reader.FieldNumber, reader.Type)
             {
                 case (TopicPayload.TopicFieldNumber, WireType.LengthDelimited):
                     topic = reader.Content;
                     break;
                 case (TopicPayload.SerializerFieldNumber, WireType.Varint):
-                    serializer = reader.Number;
+                    serializer = reader.ValueOrLength;
                     break;
                 case (TopicPayload.ManifestFieldNumber, WireType.LengthDelimited):
                     manifest = reader.Content;
@@ -67,16 +67,16 @@ internal static class TopicPayloadCodec
                     sender = reader.Content;
                     break;
                 case (TopicPayload.IsSelectiveFieldNumber, WireType.Varint):
-                    isSelective = reader.Number;
+                    isSelective = reader.ValueOrLength;
                     break;
                 case (TopicPayload.TraceParentFieldNumber, WireType.LengthDelimited):
                     traceParent = reader.Content;
                     break;
                 case (TopicPayload.IdFieldNumber, WireType.Varint):
-                    id = reader.Number;
+                    id = reader.ValueOrLength;
                     break;
                 case (TopicPayload.PublishedAtFieldNumber, WireType.Varint):
-                    publishedAt = reader.Number;
+                    publishedAt = reader.ValueOrLength;
                     break;
             }
         }

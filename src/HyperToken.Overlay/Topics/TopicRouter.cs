@@ -58,7 +58,7 @@ internal sealed class TopicRouter : ISessionHandler
     public bool IsReady { get; private set; }
 
     /// <summary>Whether objects may be routed: the router is ready, or has waited long enough for its cluster.</summary>
-    public bool KnowsListeners => IsReady || _context.Now >= _startedAt + JoinTimeout;
+    public bool CanRoute => IsReady || _context.Now >= _startedAt + JoinTimeout;
 
     /// <inheritdoc cref="SessionTable.EndedCount"/>
     public long SessionsEnded => _sessions.EndedCount;
@@ -73,7 +73,7 @@ internal sealed class TopicRouter : ISessionHandler
     public IEnumerable<TopicNode> Nodes => _sessions.Nodes.Where(node => node.IsOpen);
 
     /// <summary>Whether all responsive nodes have everything that was sent to them.</summary>
-    public bool IsAllAcknowledged => _sessions.Nodes.All(node => node.IsSilent || (node.IsOpen && node.Session!.IsIdle));
+    public bool IsAllAcknowledged => _sessions.Nodes.All(node => node.IsSilent || (node.IsOpen && node.Session!.IsAllAcknowledged));
 
     public Instant NextDeadline => !IsStarted || _hasLeft ? Instant.Never
         : _exchange.HasChanges || _sessions.HasUnflushed ? Instant.Zero
@@ -90,24 +90,24 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>Records a neighbour that supports sessions.</summary>
     public void OnNeighbour(PeerId id, bool isNewLink)
     {
-        ForgetOlderPeer(id);
+        ForgetLegacyPeer(id);
         if (IsStarted && !_hasLeft && isNewLink)
             _sessions.OnLinkOpened(id);
         else if (IsStarted && !_hasLeft)
-            _sessions.Greet(id);
+            _sessions.EnsureSession(id);
     }
 
     /// <summary>
     /// Records a neighbour that runs a version without sessions. While there is one, all nodes broadcast their selective topics too.
     /// </summary>
-    public void OnOlderNeighbour(PeerId id)
+    public void OnLegacyNeighbour(PeerId id)
     {
         if (_olderPeers.Add(id))
             RegisterOlderPeers();
     }
 
     /// <summary>Forgets an older peer that has left or was updated.</summary>
-    public void ForgetOlderPeer(PeerId id)
+    public void ForgetLegacyPeer(PeerId id)
     {
         if (_olderPeers.Remove(id))
             RegisterOlderPeers();
@@ -124,7 +124,7 @@ internal sealed class TopicRouter : ISessionHandler
     }
 
     /// <summary>Sets the other members of the cluster, reachable or not. Call it only while this node is a member itself.</summary>
-    public void OnMembers(IReadOnlyCollection<string> members) => _sessions.OnMembers(members);
+    public void OnClusterMembers(IReadOnlyCollection<string> members) => _sessions.OnClusterMembers(members);
 
     public void OnPacket(PeerId from, SessionPacket packet)
     {
@@ -143,7 +143,8 @@ internal sealed class TopicRouter : ISessionHandler
             Groups.Join(registration.Name, registration.Label);
 
         // Publishers match only whole topics against logs, so a log with a pattern asks for all topics, as a file does.
-        if (registration.Kind is RegistrationKind.Named or RegistrationKind.Member && LoggedTopic.PatternOf(registration.Name) is not null
+        if (registration.Kind is RegistrationKind.Named or RegistrationKind.Member
+            && TopicOrPattern.PatternOf(registration.Name) is not null
             && (count > 0 ? _loggedPatterns.Add(registration) : _loggedPatterns.Remove(registration)))
             _exchange.Register(
                 new Registration(RegistrationKind.File, Registry.AllTopics, Label: "patterns"), Math.Min(1, _loggedPatterns.Count));
@@ -153,7 +154,7 @@ internal sealed class TopicRouter : ISessionHandler
     /// Begins a sync (see <see cref="RegistryExchange"/>), and returns its number. Without sessions there is nothing to wait for, and the
     /// number is 0.
     /// </summary>
-    public ulong Sync() => IsStarted && !_hasLeft ? _exchange.Sync() : 0;
+    public ulong BeginSync() => IsStarted && !_hasLeft ? _exchange.BeginSync() : 0;
 
     /// <summary>Whether all responsive nodes know this node's registrations up to a sync, and this node knows theirs.</summary>
     public bool IsSynced(ulong sync) => _hasLeft || _exchange.IsSynced(sync);
@@ -178,7 +179,7 @@ internal sealed class TopicRouter : ISessionHandler
     public void RequestAcknowledgements()
     {
         _sessions.Flush();
-        foreach (var node in Nodes.Where(each => !each.Session!.IsIdle))
+        foreach (var node in Nodes.Where(each => !each.Session!.IsAllAcknowledged))
             node.Session!.Probe();
     }
 
@@ -204,8 +205,8 @@ internal sealed class TopicRouter : ISessionHandler
         // Every session begins with a sync, whose number is at least 1. Its response follows the other node's registrations.
         if (!IsReady)
             IsReady = _joinedAt != Instant.Never && _exchange.IsSynced(1)
-                && (!_expectsOthers || Nodes.Any() || _context.IsDueElseWake(_joinedAt + FirstSessionTimeout));
-        if (!KnowsListeners)
+                && (!_expectsOthers || Nodes.Any() || _context.IsDueElseSchedule(_joinedAt + FirstSessionTimeout));
+        if (!CanRoute)
             _context.WakeAt(_startedAt + JoinTimeout);
 
         do
@@ -213,7 +214,7 @@ internal sealed class TopicRouter : ISessionHandler
             if (IsReady)
                 Groups.Advance();
         }
-        while (_sessions.ReadOwnItems());
+        while (_sessions.DeliverLoopbackItems());
 
         _exchange.Flush();
         _sessions.Flush();
@@ -243,7 +244,7 @@ internal sealed class TopicRouter : ISessionHandler
                 "If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
 
         Registry.Remove(node);
-        Members.OnGone(node);
+        Members.OnDispatcherGone(node);
         var items = undelivered.Select(item => SessionItem.Parser.ParseFrom(item)).ToArray();
         foreach (var sent in items.Select(item => item.Sent).Where(each => each is { IsForAll: false }))
             SendElsewhere(node, sent);
@@ -253,7 +254,8 @@ internal sealed class TopicRouter : ISessionHandler
         // Only a silent node has lost messages. A node that left gracefully did not want them.
         if (node.IsSilent
             && items.Count(item => item is { SaysCase: SessionItem.SaysOneofCase.Message } or { Sent.IsForAll: true }) is > 0 and var lost)
-            _context.Drop(lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
+            _context.ReportDropped(
+                lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
     }
 
     private void RegisterOlderPeers() =>
@@ -278,7 +280,7 @@ internal sealed class TopicRouter : ISessionHandler
                 _exchange.OnSync(from, item.Sync);
                 break;
             case { Synced: > 0 }:
-                from.Synced = item.Synced;
+                from.LastAnsweredSync = item.Synced;
                 break;
             case { Sent: { } sent } when Registry.Find(_context.Self, Registration.Of(sent.To)) is not null:
                 Deliver(from, sent);
@@ -312,7 +314,7 @@ internal sealed class TopicRouter : ISessionHandler
         // The next node must know that this one has no such actor any more, or it might send the message back.
         _exchange.Flush();
         if (!_receivers.SendToOne(Registration.Of(sent.To), sent.Message.Memory, prefersOwn: true, (_, _) => Deliver(from, sent)))
-            _context.Drop(
+            _context.ReportDropped(
                 1,
                 nameof(SendElsewhere),
                 $"A message for '{sent.To?.Name}' is lost: its receiver has stopped or unsubscribed meanwhile, and there is no other.");
@@ -337,7 +339,7 @@ internal sealed class TopicRouter : ISessionHandler
     }
 
     private void DropMalformed(TopicNode from) =>
-        _context.Drop(
+        _context.ReportDropped(
             1,
             nameof(DropMalformed),
             $"Node {from.Name} has sent a message that is malformed, or longer than hypertoken.broadcast.max-payload.");

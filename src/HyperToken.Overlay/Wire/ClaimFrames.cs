@@ -59,7 +59,7 @@ internal static class ClaimFrameCodec
 
     public static byte[] Encode(FindClaimsFrame find)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.FindClaims, FindClaimsBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.FindClaims, FindClaimsBytes);
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(RequestAt), find.Request);
         find.Key.Write(bytes.AsSpan(KeyAt));
         return bytes;
@@ -67,7 +67,7 @@ internal static class ClaimFrameCodec
 
     public static byte[] Encode(ClaimDigestFrame digest)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.ClaimDigest, LengthOf(digest));
+        var bytes = FrameLayout.CreateFrame(FrameKind.ClaimDigest, LengthOf(digest));
         var at = bytes.AsSpan(FrameLayout.PrefixBytes);
         foreach (var (key, tag) in digest.Keys)
         {
@@ -131,7 +131,7 @@ internal static class ClaimFrameCodec
     public static Messages.Claim ToMessage(Claim claim) => new()
     {
         Key = UnsafeByteOperations.UnsafeWrap(claim.Key.ToByteArray()),
-        Until = (ulong)claim.UntilSeconds,
+        Until = (ulong)claim.UntilUnixSeconds,
         Value = UnsafeByteOperations.UnsafeWrap(claim.Value),
         PublicKey = UnsafeByteOperations.UnsafeWrap(claim.PublicKey),
         Signature = UnsafeByteOperations.UnsafeWrap(claim.Signature),

@@ -12,14 +12,14 @@ internal static class ContactCodec
 {
     /// <summary>The length of a contact's record, as <see cref="Write"/> writes it.</summary>
     public static int LengthOf(Contact contact) =>
-        ProtobufWriter.LengthOfContent(PeerId.Size)
-        + (contact.IsDialable ? ProtobufWriter.LengthOfContent(Encoding.UTF8.GetByteCount(contact.Address)) : 0)
+        ProtobufWriter.LengthOfDelimitedField(PeerId.Size)
+        + (contact.IsDialable ? ProtobufWriter.LengthOfDelimitedField(Encoding.UTF8.GetByteCount(contact.Address)) : 0)
         + ProtobufWriter.LengthOfField((ulong)contact.Mode)
         + ProtobufWriter.LengthOfField((ulong)contact.Plans)
         + ProtobufWriter.LengthOfField(contact.Sequence)
         + ProtobufWriter.LengthOfField(contact.Region.Hash)
         + (contact.Proof is { } proof
-            ? ProtobufWriter.LengthOfContent(proof.PublicKey.Length) + ProtobufWriter.LengthOfContent(proof.Signature.Length)
+            ? ProtobufWriter.LengthOfDelimitedField(proof.PublicKey.Length) + ProtobufWriter.LengthOfDelimitedField(proof.Signature.Length)
             : 0);
 
     /// <summary>Writes a contact's record.</summary>
@@ -120,9 +120,9 @@ internal static class ContactFrameCodec
     {
         var length = ProtobufWriter.LengthOfField(reply.Request);
         for (var i = 0; i < reply.Contacts.Count; i++)
-            length += ProtobufWriter.LengthOfContent(ContactCodec.LengthOf(reply.Contacts[i]));
+            length += ProtobufWriter.LengthOfDelimitedField(ContactCodec.LengthOf(reply.Contacts[i]));
 
-        var bytes = FrameLayout.Prefixed(FrameKind.FindNodeReply, FrameLayout.PrefixBytes + length);
+        var bytes = FrameLayout.CreateFrame(FrameKind.FindNodeReply, FrameLayout.PrefixBytes + length);
         var writer = new ProtobufWriter(bytes.AsSpan(FrameLayout.PrefixBytes));
         writer.WriteField(FindNodeReply.RequestFieldNumber, reply.Request);
         for (var i = 0; i < reply.Contacts.Count; i++)

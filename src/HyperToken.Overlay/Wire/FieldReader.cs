@@ -12,12 +12,12 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
     private readonly ReadOnlySpan<byte> _bytes = bytes;
     private int _start;
 
-    public int Field { get; private set; }
+    public int FieldNumber { get; private set; }
 
     public WireFormat.WireType Type { get; private set; }
 
     /// <summary>The field's value if it is a varint, or the length of its content.</summary>
-    public ulong Number { get; private set; }
+    public ulong ValueOrLength { get; private set; }
 
     /// <summary>The position after the field.</summary>
     public int End { get; private set; }
@@ -57,7 +57,7 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
         if (length > (ulong)(_bytes.Length - at))
             return false;
 
-        (Field, Type, Number, _start, End) = ((int)(tag >> 3), type, number, at, at + (int)length);
+        (FieldNumber, Type, ValueOrLength, _start, End) = ((int)(tag >> 3), type, number, at, at + (int)length);
         return true;
     }
 

@@ -153,7 +153,7 @@ public static class FrameCodec
             FetchFrame fetch => RepairFrameCodec.LengthOf(fetch),
             RegisterFrame => SupernodeFrameCodec.RegisterBytes,
             CandidateFrame => SupernodeFrameCodec.CandidateBytes,
-            InviteFrame or ConfirmFrame => SupernodeFrameCodec.FlagBytes,
+            InviteFrame or ConfirmFrame => SupernodeFrameCodec.InviteOrConfirmBytes,
             DetachFrame => PrefixBytes,
             StoreReplyFrame => RecordFrameCodec.StoreReplyBytes,
             FindRecordFrame => RecordFrameCodec.FindRecordBytes,
@@ -224,7 +224,7 @@ public static class FrameCodec
                 return DecodeMessage(encoded, Announce.Parser, SupernodeFrameCodec.FromMessage, out frame);
             case FrameKind.Invite:
             case FrameKind.Confirm:
-                return SupernodeFrameCodec.DecodeFlag((FrameKind)head[1], encoded, out frame);
+                return SupernodeFrameCodec.DecodeInviteOrConfirm((FrameKind)head[1], encoded, out frame);
             case FrameKind.Candidate:
                 return SupernodeFrameCodec.DecodeCandidate(encoded, out frame);
             case FrameKind.Store:
@@ -271,7 +271,7 @@ public static class FrameCodec
 
     private static byte[] EncodeRouteHeader(RouteFrame route)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.Route, RouteHeaderBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.Route, RouteHeaderBytes);
         bytes[2] = route.TimeToLive;
         route.Id.Write(bytes.AsSpan(4));
         route.Target.Write(bytes.AsSpan(4 + MessageId.Size));
@@ -294,7 +294,7 @@ public static class FrameCodec
 
     private static byte[] EncodeRouteResult(RouteResultFrame result)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.RouteResult, RouteResultBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.RouteResult, RouteResultBytes);
         bytes[2] = (byte)result.Outcome;
         result.Id.Write(bytes.AsSpan(4));
         return bytes;
@@ -317,7 +317,7 @@ public static class FrameCodec
 
     private static byte[] EncodeRequest(FrameKind kind, ulong request)
     {
-        var bytes = FrameLayout.Prefixed(kind, PingBytes);
+        var bytes = FrameLayout.CreateFrame(kind, PingBytes);
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(PrefixBytes), request);
         return bytes;
     }
@@ -336,7 +336,7 @@ public static class FrameCodec
 
     private static byte[] EncodeMessage(FrameKind kind, IMessage message)
     {
-        var bytes = FrameLayout.Prefixed(kind, PrefixBytes + message.CalculateSize());
+        var bytes = FrameLayout.CreateFrame(kind, PrefixBytes + message.CalculateSize());
         message.WriteTo(bytes.AsSpan(PrefixBytes));
         return bytes;
     }

@@ -16,10 +16,10 @@ internal static class FrameLayout
     public const int HeightBytes = 2;
 
     /// <summary>The length of a peer count.</summary>
-    public const int ReachedBytes = 4;
+    public const int PeerCountBytes = 4;
 
     /// <summary>Creates a frame of this length with its version and kind filled in.</summary>
-    public static byte[] Prefixed(FrameKind kind, int length)
+    public static byte[] CreateFrame(FrameKind kind, int length)
     {
         var bytes = new byte[length];
         bytes[0] = FrameCodec.Version;

@@ -101,7 +101,7 @@ public sealed record FindNodeFrame(ulong Request, PeerId Target, int Count) : Fr
     /// <summary>
     /// A reserved request number outside any lookup. It requests the newest record of the target itself, which may be a leaf.
     /// </summary>
-    internal const ulong RecordRequest = 0;
+    internal const ulong ContactRecordRequestId = 0;
 
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.FindNode;

@@ -26,7 +26,7 @@ internal static class HopHeaderCodec
 
     public static byte[] Encode(in HopHeader header)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.Broadcast, LengthOf(header));
+        var bytes = FrameLayout.CreateFrame(FrameKind.Broadcast, LengthOf(header));
         bytes[2] = (byte)header.Plan;
         bytes[3] = header.TimeToLive;
         bytes[4] = header.Hops;

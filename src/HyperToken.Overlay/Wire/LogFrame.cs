@@ -18,13 +18,13 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     public const int MaxHandOverItems = MaxItems / 2;
 
     /// <summary>The maximum number of peers with a log file that one frame lists.</summary>
-    public const int MaxFiles = 8;
+    public const int MaxPeersWithFile = 8;
 
     /// <summary>The maximum number of gaps in one cursor.</summary>
     public const int MaxGaps = 64;
 
     /// <summary>The maximum number of merged lineages that a cursor lists; see <see cref="Overlay.Log.CursorLineage"/>.</summary>
-    public const int MaxAbsorbed = 16;
+    public const int MaxMergedLineages = 16;
 
     /// <summary>The maximum length of the name of a node, a topic or a subscription.</summary>
     public const int MaxNameLength = 256;
@@ -38,7 +38,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
 
     public static bool IsValid(Cursor cursor) =>
         IsValid(cursor.Name)
-        && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue, Absorbed.Count: <= MaxAbsorbed }
+        && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue, Absorbed.Count: <= MaxMergedLineages }
         && cursor.Streams.DistinctBy(each => each.Stream).Count() == cursor.Streams.Count
         && cursor.Streams.All(
             each => IsValidPosition(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
@@ -50,7 +50,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     private static bool IsValid(LogMessage message) => message switch
     {
         { ListHeads: { } list } => list.Node.Length <= MaxNameLength,
-        { Heads: { } list } => list is { Heads.Count: <= MaxItems, Files.Count: <= MaxFiles, Running.Length: 0 or StreamId.Size }
+        { Heads: { } list } => list is { Heads.Count: <= MaxItems, Files.Count: <= MaxPeersWithFile, Running.Length: 0 or StreamId.Size }
             && list.Heads.All(IsValid),
         { HandOver: { } offer } => offer is { Heads.Count: <= MaxHandOverItems, Ranges.Count: <= MaxHandOverItems }
             && offer.Heads.All(IsValid) && offer.Ranges.All(range => IsValidPosition(range.Stream, range.First | range.Last)),

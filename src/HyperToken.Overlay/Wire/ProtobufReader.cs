@@ -24,7 +24,7 @@ internal static class ProtobufReader
     /// encoding is one that only the generated parser handles, that parser reads the field too, and <paramref name="content"/> is null.
     /// Returns null if the message is malformed.
     /// </summary>
-    public static TMessage? TryParseAround<TMessage>(
+    public static TMessage? TryParseAndSliceField<TMessage>(
         MessageParser<TMessage> parser, ReadOnlyMemory<byte> bytes, int field, out ReadOnlyMemory<byte>? content)
         where TMessage : class, IMessage<TMessage>
     {
@@ -33,7 +33,7 @@ internal static class ProtobufReader
         content = null;
         for (var at = 0; reader.MoveNext(); at = reader.End)
         {
-            if (reader.Field == field && reader.Type == WireFormat.WireType.LengthDelimited)
+            if (reader.FieldNumber == field && reader.Type == WireFormat.WireType.LengthDelimited)
                 (start, end, content, count) = (at, reader.End, reader.ContentIn(bytes), count + 1);
         }
 
@@ -59,7 +59,7 @@ internal static class ProtobufReader
     {
         var reader = new FieldReader(bytes.Span);
         var isRead = reader.MoveNext();
-        (field, number, content) = ((ulong)reader.Field, reader.Number, reader.ContentIn(bytes));
+        (field, number, content) = ((ulong)reader.FieldNumber, reader.ValueOrLength, reader.ContentIn(bytes));
         bytes = bytes[reader.End..];
         return isRead;
     }

@@ -23,13 +23,13 @@ internal ref struct ProtobufWriter(Span<byte> bytes)
     public static int LengthOfField(ulong number) => number == 0 ? 0 : 1 + LengthOf(number);
 
     /// <summary>The length of a length-delimited field with a field number below 16.</summary>
-    public static int LengthOfContent(int contentLength) => 1 + LengthOf((ulong)contentLength) + contentLength;
+    public static int LengthOfDelimitedField(int contentLength) => 1 + LengthOf((ulong)contentLength) + contentLength;
 
     /// <summary>The length of a field as <see cref="WriteFixed"/> writes it.</summary>
     public static int LengthOfFixed(ulong number) => number == 0 ? 0 : 1 + sizeof(ulong);
 
     /// <summary>The length of a field as <see cref="WriteText"/> writes it.</summary>
-    public static int LengthOfText(string text) => LengthOfContent(Encoding.UTF8.GetByteCount(text));
+    public static int LengthOfText(string text) => LengthOfDelimitedField(Encoding.UTF8.GetByteCount(text));
 
     /// <summary>Writes a field of type fixed64. 0 is left out.</summary>
     public void WriteFixed(int field, ulong number)

@@ -69,7 +69,7 @@ internal static class RecordFrameCodec
 
     public static byte[] Encode(StoreReplyFrame reply)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.StoreReply, StoreReplyBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.StoreReply, StoreReplyBytes);
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(RequestAt), reply.Request);
         bytes[OutcomeAt] = (byte)reply.Outcome;
         return bytes;
@@ -77,7 +77,7 @@ internal static class RecordFrameCodec
 
     public static byte[] Encode(FindRecordFrame find)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.FindRecord, FindRecordBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.FindRecord, FindRecordBytes);
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(RequestAt), find.Request);
         bytes[RecordKindAt] = (byte)find.RecordKind;
         find.Key.Write(bytes.AsSpan(KeyAt));

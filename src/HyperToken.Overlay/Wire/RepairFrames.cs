@@ -73,7 +73,7 @@ internal static class RepairFrameCodec
 
     public static byte[] Encode(DigestFrame digest)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.Digest, LengthOf(digest));
+        var bytes = FrameLayout.CreateFrame(FrameKind.Digest, LengthOf(digest));
         var writer = new ProtobufWriter(bytes.AsSpan(FrameLayout.PrefixBytes));
         Write(ref writer, Digest.StreamsFieldNumber, digest.Streams);
         writer.WriteField(Digest.WantsReplyFieldNumber, digest.WantsReply ? 1u : 0);
@@ -84,7 +84,7 @@ internal static class RepairFrameCodec
 
     public static byte[] Encode(FetchFrame fetch)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.Fetch, LengthOf(fetch));
+        var bytes = FrameLayout.CreateFrame(FrameKind.Fetch, LengthOf(fetch));
         var writer = new ProtobufWriter(bytes.AsSpan(FrameLayout.PrefixBytes));
         Write(ref writer, Fetch.StreamsFieldNumber, fetch.Streams);
         return bytes;
@@ -106,15 +106,15 @@ internal static class RepairFrameCodec
     {
         var length = 0;
         for (var i = 0; i < streams.Count; i++)
-            length += ProtobufWriter.LengthOfContent(LengthOf(streams[i], PackedLength(streams[i].Ranges)));
+            length += ProtobufWriter.LengthOfDelimitedField(LengthOf(streams[i], PackedLength(streams[i].Ranges)));
 
         return length;
     }
 
     private static int LengthOf(in StreamRanges stream, int packedLength) =>
-        ProtobufWriter.LengthOfContent(StreamId.Size)
+        ProtobufWriter.LengthOfDelimitedField(StreamId.Size)
         + ProtobufWriter.LengthOfField(stream.AgeMillis)
-        + ProtobufWriter.LengthOfContent(packedLength)
+        + ProtobufWriter.LengthOfDelimitedField(packedLength)
         + ProtobufWriter.LengthOfField(stream.NewestAgeMillis);
 
     private static int PackedLength(IReadOnlyList<SequenceRange> ranges)

@@ -137,7 +137,7 @@ public sealed record ConfirmFrame(bool IsConfirmed) : Frame
 internal static class SupernodeFrameCodec
 {
     /// <summary>The maximum number of supernodes in one response. A frame with more is malformed.</summary>
-    public const int MaxOthers = 16;
+    public const int MaxReferrals = 16;
 
     /// <summary>The maximum number of leaves that a supernode may report.</summary>
     public const int MaxLeaves = 65_535;
@@ -149,11 +149,11 @@ internal static class SupernodeFrameCodec
 
     public const int RegisterBytes = RegisterScoreAt + sizeof(float);
     public const int CandidateBytes = CandidateScoreAt + sizeof(float) + 2;
-    public const int FlagBytes = FrameLayout.PrefixBytes + 2;
+    public const int InviteOrConfirmBytes = FrameLayout.PrefixBytes + 2;
 
     public static byte[] Encode(RegisterFrame register)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.Register, RegisterBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.Register, RegisterBytes);
         bytes[FrameLayout.PrefixBytes] = (byte)((register.IsPrimary ? PrimaryFlag : 0) | (register.IsEligible ? EligibleFlag : 0));
         BinaryPrimitives.WriteSingleBigEndian(bytes.AsSpan(RegisterScoreAt), register.Score);
         return bytes;
@@ -161,7 +161,7 @@ internal static class SupernodeFrameCodec
 
     public static byte[] Encode(CandidateFrame candidate)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.Candidate, CandidateBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.Candidate, CandidateBytes);
         BinaryPrimitives.WriteSingleBigEndian(bytes.AsSpan(CandidateScoreAt), candidate.Score);
         return bytes;
     }
@@ -237,10 +237,10 @@ internal static class SupernodeFrameCodec
     }
 
     /// <summary>Decodes frames of the kinds Invite and Confirm.</summary>
-    public static FrameError DecodeFlag(FrameKind kind, in EncodedFrame encoded, out Frame? frame)
+    public static FrameError DecodeInviteOrConfirm(FrameKind kind, in EncodedFrame encoded, out Frame? frame)
     {
         frame = null;
-        var error = FrameLayout.CheckLength(encoded, FlagBytes);
+        var error = FrameLayout.CheckLength(encoded, InviteOrConfirmBytes);
         if (error != FrameError.None)
             return error;
 
@@ -262,7 +262,7 @@ internal static class SupernodeFrameCodec
 
     public static RegisteredFrame? FromMessage(Registered message)
     {
-        if (message.Others.Count > MaxOthers
+        if (message.Others.Count > MaxReferrals
             || message.Outcome is < (uint)RegisterOutcome.Primary or > (uint)RegisterOutcome.NotSupernode
             || message.NetworkSize > int.MaxValue
             || message.PrimaryLeaves > MaxLeaves
@@ -317,7 +317,7 @@ internal static class SupernodeFrameCodec
 
     private static byte[] EncodeFlag(FrameKind kind, bool isSet)
     {
-        var bytes = FrameLayout.Prefixed(kind, FlagBytes);
+        var bytes = FrameLayout.CreateFrame(kind, InviteOrConfirmBytes);
         bytes[FrameLayout.PrefixBytes] = isSet ? (byte)1 : (byte)0;
         return bytes;
     }

@@ -100,7 +100,7 @@ internal static class TreeFrameCodec
     /// <summary>Stands for an unknown number of peers reached.</summary>
     private const uint ReachedUnknown = uint.MaxValue;
 
-    public const int DoneBytes = ReachedAt + FrameLayout.ReachedBytes;
+    public const int DoneBytes = ReachedAt + FrameLayout.PeerCountBytes;
     public const int AckBytes = DoneBytes + LoadBytes;
     public const int OfferBytes = IdAt + MessageId.Size;
     public const int WantBytes = WantIdAt + MessageId.Size;
@@ -121,14 +121,14 @@ internal static class TreeFrameCodec
 
     public static byte[] Encode(WantFrame want)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.Want, WantBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.Want, WantBytes);
         want.Id.Write(bytes.AsSpan(WantIdAt));
         return bytes;
     }
 
     public static byte[] Encode(ServeFrame serve)
     {
-        var bytes = FrameLayout.Prefixed(FrameKind.Serve, ServeBytes);
+        var bytes = FrameLayout.CreateFrame(FrameKind.Serve, ServeBytes);
         serve.Id.Write(bytes.AsSpan(WantIdAt));
         serve.Point.Write(bytes.AsSpan(PointAt));
         FrameLayout.WriteHeight(bytes.AsSpan(LengthAt), serve.Length);
@@ -199,7 +199,7 @@ internal static class TreeFrameCodec
 
     private static byte[] EncodeHeight(FrameKind kind, int length, ushort height, in MessageId id)
     {
-        var bytes = FrameLayout.Prefixed(kind, length);
+        var bytes = FrameLayout.CreateFrame(kind, length);
         FrameLayout.WriteHeight(bytes.AsSpan(HeightAt), height);
         id.Write(bytes.AsSpan(IdAt));
         return bytes;

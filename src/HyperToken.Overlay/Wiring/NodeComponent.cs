@@ -25,13 +25,13 @@ internal abstract record NodeSignal;
 /// <summary>A request. Its caller, if there is one, receives an <see cref="Answer"/>.</summary>
 internal abstract record NodeRequest : NodeSignal
 {
-    public HostRef Caller { get; init; }
+    public HostHandle Caller { get; init; }
 }
 
 /// <summary>An opaque handle to an object of the host, such as an actor or a caller. Components only compare it and hand it back.</summary>
-internal readonly record struct HostRef(object? Target)
+internal readonly record struct HostHandle(object? Target)
 {
-    public static HostRef None => default;
+    public static HostHandle None => default;
 }
 
 /// <summary>The time and the output that all classes of one component share.</summary>
@@ -42,7 +42,7 @@ internal abstract record ComponentContext(INodeOutput Output)
     public Instant Now { get; set; }
 
     /// <summary>Whether a time has been reached. If not, this schedules a wake-up for that time, so nothing has to poll.</summary>
-    public bool IsDueElseWake(Instant time)
+    public bool IsDueElseSchedule(Instant time)
     {
         if (Now < time)
             WakeAt(time);
@@ -64,9 +64,9 @@ internal abstract record ComponentContext(INodeOutput Output)
     public void Warn(string subject, string message) => Signal(new Warning(subject, message));
 
     /// <summary>Responds to a request, if it has a caller.</summary>
-    public void Answer(HostRef caller, object? result = null)
+    public void Answer(HostHandle caller, object? result = null)
     {
-        if (caller != HostRef.None)
+        if (caller != HostHandle.None)
             Signal(new Answer(caller, result));
     }
 }

@@ -13,11 +13,12 @@ internal static class NodeWiring
     public static NodePart AddresseesOf(NodeSignal signal) => signal switch
     {
         // The peer reports what it receives, and handles everything that needs its links.
-        NeighbourLinked or NeighbourUnlinked or MembersChanged => NodePart.Log | NodePart.Topics,
+        NeighbourLinked or NeighbourUnlinked or ClusterMembersChanged => NodePart.Log | NodePart.Topics,
         BroadcastsKept or LogFrameArrived or PeerCrashed or MemberHasNoPeer or DirectoryFound or HandOverLog => NodePart.Log,
         BroadcastsReceived or OwnObjectBroadcast or PacketArrived or NeighbourGone or JoiningChanged => NodePart.Topics,
-        BroadcastsTaken or BroadcastsRecalled => NodePart.Topics,
-        SendLogFrame or SendPacket or Connect or ConnectToMember or FindDirectory or BroadcastObject or RecallBroadcasts => NodePart.Peer,
+        BroadcastsTaken or RetainedBroadcastsListed => NodePart.Topics,
+        SendLogFrame or SendPacket or Connect or ConnectToMember or FindDirectory or BroadcastObject or GetRetainedBroadcasts =>
+            NodePart.Peer,
         LogInputRead or DiskWaitEnded or LogHandedOver or LogReported or TopicsReported or LogRequest => NodePart.Peer,
 
         // A group is a named subscription whose subscriber is the group's dispatcher.

@@ -56,7 +56,7 @@ internal sealed class PeerDeparture
     public void OnHandedOver() => _step = _step == Step.HandingOver ? Step.AwaitingAcknowledgements : _step;
 
     /// <summary>Returns true once, when the peer has to notify its neighbours and stop.</summary>
-    public bool IsDue(bool isAllAcknowledged, Instant now)
+    public bool TryFinish(bool isAllAcknowledged, Instant now)
     {
         if (now < NextDeadline && !(_step == Step.AwaitingAcknowledgements && isAllAcknowledged))
             return false;

@@ -21,7 +21,7 @@ internal sealed class AccessToken
         token is null ? null : new AccessToken([token, .. others]);
 
     /// <summary>Returns the token in a request's query string or headers, or null.</summary>
-    public static string? Find(HttpRequest request) => request.Query["token"] is [{ } token] ? token : InHeaderOf(request);
+    public static string? ReadFrom(HttpRequest request) => request.Query["token"] is [{ } token] ? token : InHeaderOf(request);
 
     /// <summary>Whether a request has the token in its headers or query string. Browsers cannot set headers for a WebSocket.</summary>
     /// <remarks>People paste base64 tokens into URLs unescaped, where a plus sign is decoded as a space.</remarks>

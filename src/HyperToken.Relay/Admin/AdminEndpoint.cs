@@ -92,7 +92,7 @@ public sealed class AdminEndpoint : IDisposable
     }
 
     /// <summary>Answers requests to any other path.</summary>
-    internal Task RefuseAsync(HttpContext http) =>
+    internal Task HandleUnknownPathAsync(HttpContext http) =>
         AnswerAsync(
             http, _ => throw new AdminException(StatusCodes.Status404NotFound, "there is nothing here; /admin lists what can be asked"));
 
@@ -168,7 +168,7 @@ public sealed class AdminEndpoint : IDisposable
                 StatusCodes.Status404NotFound, $"'{name}' is not a query; available: {string.Join(", ", ReadOnlyQueries.Select(UsageOf))}");
         }
 
-        if (!_limits.Allows(query))
+        if (!_limits.TryTakeToken(query))
             throw new AdminException(
                 StatusCodes.Status429TooManyRequests, $"'{name}' is asked more than {_settings.LookupsPerSecond} times a second");
 

@@ -24,7 +24,7 @@ internal sealed class AdminLimits : IDisposable
     public RateLimitLease Enter() => _requests.AttemptAcquire();
 
     /// <summary>Takes a rate-limit token if the query causes work on other peers. Returns false if no token is left.</summary>
-    public bool Allows(IInspectionQuery query)
+    public bool TryTakeToken(IInspectionQuery query)
     {
         if (!query.AsksOthers)
             return true;

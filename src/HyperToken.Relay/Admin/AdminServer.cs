@@ -100,7 +100,7 @@ public sealed class AdminServer : IAsyncDisposable
             http.Response.Redirect("/admin/view");
             return Task.CompletedTask;
         });
-        application.MapFallback(endpoint.RefuseAsync);
+        application.MapFallback(endpoint.HandleUnknownPathAsync);
         return application;
     }
 }

@@ -26,7 +26,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     /// </summary>
     private static readonly TimeSpan ShutdownCloseTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly RelayMemory _memory;
+    private readonly SharedRelayState _shared;
     private readonly ClientSettings _settings;
     private readonly Stream _stream;
     private readonly Action _abort;
@@ -38,17 +38,17 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     private Instant _writingSince;
     private Instant _closeDeadline;
 
-    /// <param name="memory">The relay's shared state.</param>
+    /// <param name="shared">The relay's shared state.</param>
     /// <param name="stream">The stream to write to.</param>
     /// <param name="abort">Ends the connection at once.</param>
-    public ClientConnection(RelayMemory memory, Stream stream, Action abort)
+    public ClientConnection(SharedRelayState shared, Stream stream, Action abort)
     {
-        (_memory, _settings) = (memory, memory.Settings);
+        (_shared, _settings) = (shared, shared.Settings);
         _stream = stream;
         _abort = abort;
-        _outbox = new Outbox(_settings.QueueBytes, memory.Counters);
-        KeepAlive = new ClientKeepAlive(_settings.KeepAlive, memory.Clock.Now);
-        Traffic = new ClientTraffic(memory.Clock.Now);
+        _outbox = new Outbox(_settings.QueueBytes, shared.Counters);
+        KeepAlive = new ClientKeepAlive(_settings.KeepAlive, shared.Clock.Now);
+        Traffic = new ClientTraffic(shared.Clock.Now);
     }
 
     /// <summary>The IP address to which connection limits apply.</summary>
@@ -65,7 +65,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     public RelayClient? Client { get; set; }
 
     /// <summary>The secret with which the client can resume after a lost connection, or null.</summary>
-    public string? Session { get; set; }
+    public string? SessionSecret { get; set; }
 
     /// <summary>The version of <c>hypertoken.js</c> that the client has declared, or 0.</summary>
     public int ModuleVersion { get; set; }
@@ -82,7 +82,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     public ClientKeepAlive KeepAlive { get; }
 
     /// <summary>Why the connection is about to end; null while it is not.</summary>
-    public CloseReason? Closing { get; private set; }
+    public CloseReason? ClosingReason { get; private set; }
 
     /// <summary>Whether reading from the client has ended.</summary>
     public bool HasReadEnded { get; private set; }
@@ -101,7 +101,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
 
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
     {
-        _memory.Counters.Sent++;
+        _shared.Counters.Sent++;
         Traffic.Sent++;
         Send(message, format == MessageFormat.Json ? Opcode.Text : Opcode.Binary, urgency);
     }
@@ -109,19 +109,19 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     public void Send(MessageBatch messages, int except, MessageFormat format)
     {
         var count = messages.Count - (except < 0 ? 0 : 1);
-        _memory.Counters.Sent += count;
+        _shared.Counters.Sent += count;
         Traffic.Sent += count;
         var (before, after) = messages.FramesIn(format, except);
         if (!before.IsEmpty)
-            Send(before, Opcode.Framed, Urgency.Certain);
+            Send(before, Opcode.AlreadyFramed, Urgency.Certain);
         if (!after.IsEmpty)
-            Send(after, Opcode.Framed, Urgency.Certain);
+            Send(after, Opcode.AlreadyFramed, Urgency.Certain);
     }
 
     /// <summary>Queues a frame, unless the connection is closing.</summary>
     public void Send(ReadOnlyMemory<byte> content, Opcode opcode, Urgency urgency)
     {
-        if (Closing is not null)
+        if (ClosingReason is not null)
             return;
 
         // The queue may be full only because the actor is busy, and not because the client is slow. So write first.
@@ -137,7 +137,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         if (!_isFlushScheduled)
         {
             _isFlushScheduled = true;
-            _writer!.Add(this);
+            _writer!.ScheduleFlush(this);
         }
     }
 
@@ -146,21 +146,21 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     /// </summary>
     public void Close(CloseReason reason, ReadOnlyMemory<byte> content, Instant now)
     {
-        if (Closing is not null)
+        if (ClosingReason is not null)
             return;
 
         if (reason == CloseReason.TooSlow)
             _outbox.Clear();
 
         Send(content, Opcode.Close, Urgency.Certain);
-        Closing = reason;
+        ClosingReason = reason;
         _closeDeadline = now + (reason == CloseReason.Stopping ? ShutdownCloseTimeout : CloseTimeout);
     }
 
     /// <summary>Ends the connection at once, and notes why.</summary>
     public void Abort(CloseReason reason)
     {
-        Closing ??= reason;
+        ClosingReason ??= reason;
         Abort();
     }
 
@@ -182,7 +182,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     /// <returns>Whether the client is too slow.</returns>
     public bool CheckHealth(Instant now)
     {
-        if (Closing is not null)
+        if (ClosingReason is not null)
         {
             if (now >= _closeDeadline)
                 Abort();
@@ -223,7 +223,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
             }
 
             _isWriting = true;
-            _writingSince = _memory.Clock.Now;
+            _writingSince = _shared.Clock.Now;
             _ = WaitAsync(write, buffer, relay);
         }
 
@@ -231,7 +231,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     }
 
     /// <summary>Whether the queue is congested but the client is still reading, so that capacity will free up soon.</summary>
-    public bool IsDraining(Instant now) => IsCongested && Closing is null && now - _writingSince < _settings.BackPressureTimeout;
+    public bool IsDraining(Instant now) => IsCongested && ClosingReason is null && now - _writingSince < _settings.BackPressureTimeout;
 
     /// <summary>Records that the writer has removed this connection from its flush list.</summary>
     public void OnFlushStarted() => _isFlushScheduled = false;
@@ -243,7 +243,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         if (!isLost)
             return;
 
-        Closing ??= CloseReason.Lost;
+        ClosingReason ??= CloseReason.Lost;
         _outbox.Clear();
     }
 
@@ -264,7 +264,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         }
 
         Return(buffer);
-        relay.Tell(new RelayActor.Written(this, isLost), ActorRefs.NoSender);
+        relay.Tell(new RelayActor.WriteCompleted(this, isLost), ActorRefs.NoSender);
     }
 
     private static void Return(byte[]? buffer)

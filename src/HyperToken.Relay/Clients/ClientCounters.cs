@@ -17,16 +17,16 @@ internal sealed class ClientCounters
     public long Dropped { get; set; }
 
     /// <summary>Messages that the relay's peer did not publish, or that did not arrive at the peer they were for.</summary>
-    public long Unpublished { get; set; }
+    public long ForwardFailures { get; set; }
 
     /// <summary>Messages dropped because a client had sent too many.</summary>
     public long RateLimited => Interlocked.Read(ref _rateLimited);
 
     /// <summary>How many connections have ended for this reason.</summary>
-    public long Closed(CloseReason reason) => Interlocked.Read(ref _closed[(int)reason]);
+    public long ClosedCount(CloseReason reason) => Interlocked.Read(ref _closed[(int)reason]);
 
     /// <summary>How many clients were refused for this reason.</summary>
-    public long Refused(RefusalReason reason) => Interlocked.Read(ref _refused[(int)reason]);
+    public long RefusedCount(RefusalReason reason) => Interlocked.Read(ref _refused[(int)reason]);
 
     public void Count(CloseReason reason) => Interlocked.Increment(ref _closed[(int)reason]);
 

@@ -29,16 +29,16 @@ internal sealed class ClientEndpoint
     private const int MaxSessionLength = 128;
     private static readonly TimeSpan FinalSendTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
-    private readonly RelayMemory _memory;
+    private readonly SharedRelayState _shared;
     private readonly IActorRef _relay;
-    private readonly ConnectionCount _connections = new();
+    private readonly ConnectionLimiter _connections = new();
     private volatile AdmissionChecks _admission;
 
-    public ClientEndpoint(RelayMemory memory, IActorRef relay)
+    public ClientEndpoint(SharedRelayState shared, IActorRef relay)
     {
-        _memory = memory;
+        _shared = shared;
         _relay = relay;
-        _admission = CreateAdmissionChecks(memory.Settings, OverlayListenerSettings.Of(memory.Peer));
+        _admission = CreateAdmissionChecks(shared.Settings, OverlayListenerSettings.Of(shared.Peer));
     }
 
     /// <summary>How many clients are connected.</summary>
@@ -56,16 +56,16 @@ internal sealed class ClientEndpoint
     public async Task HandleAsync(HttpContext context, bool isInline)
     {
         // The web server keeps listening while the peer leaves. A load balancer tries another relay only if the handshake fails.
-        if (_memory.Stopped.IsCancellationRequested)
+        if (_shared.Stopped.IsCancellationRequested)
         {
             await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.")
                 .ConfigureAwait(false);
             return;
         }
 
-        if (FileLimit.IsNear(context.Features))
+        if (FileDescriptorLimit.IsNear(context.Features))
         {
-            FileLimit.Warn(_memory.Peer);
+            FileDescriptorLimit.Warn(_shared.Peer);
             context.Response.Headers.Connection = "close";
             await RefuseAsync(context, RefusalReason.Files, StatusCodes.Status503ServiceUnavailable, "Too many connections.")
                 .ConfigureAwait(false);
@@ -74,7 +74,7 @@ internal sealed class ClientEndpoint
 
         if (MemoryGuard.IsNearLimit())
         {
-            _memory.Peer.Extension.Limits.Warn("the memory of this process", "further clients are refused with 503");
+            _shared.Peer.Extension.LimitLog.WarnOfLimit("the memory of this process", "further clients are refused with 503");
             await RefuseAsync(context, RefusalReason.Memory, StatusCodes.Status503ServiceUnavailable, "The relay has little memory left.")
                 .ConfigureAwait(false);
             return;
@@ -94,15 +94,15 @@ internal sealed class ClientEndpoint
         }
 
         var address = admission.Callers.Of(context);
-        switch (_connections.Enter(address, _memory.Settings.MaxClients, _memory.Settings.MaxClientsPerAddress))
+        switch (_connections.Enter(address, _shared.Settings.MaxClients, _shared.Settings.MaxClientsPerAddress))
         {
-            case ConnectionCount.Verdict.Full:
-                _memory.Peer.Extension.Limits.Warn("hypertoken.relay.max-clients", "further clients are refused with 503");
+            case ConnectionLimiter.Verdict.Full:
+                _shared.Peer.Extension.LimitLog.WarnOfLimit("hypertoken.relay.max-clients", "further clients are refused with 503");
                 await RefuseAsync(context, RefusalReason.Full, StatusCodes.Status503ServiceUnavailable, "Too many connections.")
                     .ConfigureAwait(false);
                 return;
-            case ConnectionCount.Verdict.TooManyFromAddress:
-                _memory.Peer.Extension.Limits.Warn(
+            case ConnectionLimiter.Verdict.TooManyFromAddress:
+                _shared.Peer.Extension.LimitLog.WarnOfLimit(
                     "hypertoken.relay.max-clients-per-address", $"further clients from {address} are refused with 429");
                 await RefuseAsync(
                     context,
@@ -112,29 +112,30 @@ internal sealed class ClientEndpoint
                 return;
         }
 
-        var abort = new RequestAbort(context);
+        var abort = new RequestAborter(context);
         try
         {
             UpgradeInterceptor.Install(context.Features, stream => WrapStream(context, stream, isInline, abort, address));
             await admission.Handshake.Invoke(context).ConfigureAwait(false);
             if (context.Response.StatusCode == StatusCodes.Status403Forbidden)
             {
-                _memory.Counters.Count(RefusalReason.Origin);
-                _memory.Peer.Extension.Limits.Warn("hypertoken.relay.allowed-origins", "clients of other pages are refused with 403");
+                _shared.Counters.Count(RefusalReason.Origin);
+                _shared.Peer.Extension.LimitLog.WarnOfLimit(
+                    "hypertoken.relay.allowed-origins", "clients of other pages are refused with 403");
             }
         }
         finally
         {
-            abort.End();
+            abort.OnRequestEnding();
             _connections.Leave(address);
         }
     }
 
     private async Task<bool> TryAuthenticateAsync(HttpContext context)
     {
-        if (_memory.Settings.Authenticate is not { } authenticate)
+        if (_shared.Settings.Authenticate is not { } authenticate)
             return true;
-        if (AccessToken.Find(context.Request) is not { } token || await authenticate(token).ConfigureAwait(false) is not { } user)
+        if (AccessToken.ReadFrom(context.Request) is not { } token || await authenticate(token).ConfigureAwait(false) is not { } user)
             return false;
 
         context.User = user;
@@ -175,7 +176,7 @@ internal sealed class ClientEndpoint
         if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate)
             rate.MinDataRate = null;
 
-        var authorizer = _memory.Settings.Authorize is { } authorize ? new RoomAuthorizer(_memory, context, authorize) : null;
+        var authorizer = _shared.Settings.Authorize is { } authorize ? new RoomAuthorizer(_shared, context, authorize) : null;
         var start = context.Request.Query["hypertoken-start"].FirstOrDefault();
         var traits = new ClientTraits
         {
@@ -183,12 +184,12 @@ internal sealed class ClientEndpoint
             SkipsLobby = start == "room",
             Forwarding = context.Request.Query["hypertoken-forwarding"].FirstOrDefault() switch
             {
-                "forward" => ForwardingOffer.Forward,
-                "receive" => ForwardingOffer.Receive,
-                _ => ForwardingOffer.None,
+                "forward" => ForwardingRole.Forward,
+                "receive" => ForwardingRole.Receive,
+                _ => ForwardingRole.None,
             },
             User = authorizer?.User ?? "",
-            Lobby = authorizer is null ? null : await authorizer.AuthorizeLobbyAsync().ConfigureAwait(false),
+            LobbyPermit = authorizer is null ? null : await authorizer.AuthorizeLobbyAsync().ConfigureAwait(false),
         };
 
         // Browsers drop a connection if they have offered subprotocols and the server names none of them.
@@ -196,15 +197,15 @@ internal sealed class ClientEndpoint
             .ConfigureAwait(false);
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
         (connection.Traits, connection.ModuleVersion) = (traits, ModuleVersionOf(context.Request));
-        connection.Session = SessionOf(context.Request);
+        connection.SessionSecret = SessionOf(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
         _relay.Tell(new RelayActor.Connected(connection), ActorRefs.NoSender);
-        var end = await ReadAsync(socket, connection, authorizer, HostStop.Of(context)).ConfigureAwait(false);
-        _relay.Tell(new RelayActor.Disconnected(connection, end, CloseContent.Of(socket)), ActorRefs.NoSender);
+        var end = await ReadAsync(socket, connection, authorizer, HostStoppingToken.Of(context)).ConfigureAwait(false);
+        _relay.Tell(new RelayActor.Disconnected(connection, end, CloseFramePayload.Of(socket)), ActorRefs.NoSender);
 
         // Give the client time to read the last frames. A relay that has stopped sends nothing more.
         if (end != ReadEnd.Lost)
-            await connection.Ended.WaitAsync(FinalSendTimeout, _memory.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await connection.Ended.WaitAsync(FinalSendTimeout, _shared.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A relay stops right after its last connection has ended, so the stop may have ended the wait although everything was sent.
         if (end == ReadEnd.Lost || !connection.Ended.IsCompleted)
@@ -233,17 +234,17 @@ internal sealed class ClientEndpoint
     private async Task<ReadEnd> ReadAsync(
         WebSocket socket, ClientConnection connection, RoomAuthorizer? authorizer, CancellationToken hostStop)
     {
-        await using var abortOnStop = _memory.Stopped.Register(connection.Abort).ConfigureAwait(false);
+        await using var abortOnStop = _shared.Stopped.Register(connection.Abort).ConfigureAwait(false);
         await using var close = hostStop
-            .Register(() => _relay.Tell(new RelayActor.Refused(connection, CloseReason.Stopping), ActorRefs.NoSender))
+            .Register(() => _relay.Tell(new RelayActor.CloseConnection(connection, CloseReason.Stopping), ActorRefs.NoSender))
             .ConfigureAwait(false);
-        return await new ClientReader(_memory, _relay, connection, authorizer).RunAsync(socket).ConfigureAwait(false);
+        return await new ClientReader(_shared, _relay, connection, authorizer).RunAsync(socket).ConfigureAwait(false);
     }
 
-    private ClientStream WrapStream(HttpContext context, Stream stream, bool isInline, RequestAbort abort, IPAddress address)
+    private ClientStream WrapStream(HttpContext context, Stream stream, bool isInline, RequestAborter abort, IPAddress address)
     {
         var socket = isInline && !context.Request.IsHttps ? context.Features.Get<IConnectionSocketFeature>()?.Socket : null;
-        var connection = new ClientConnection(_memory, socket is null ? stream : new NetworkStream(socket), abort.Abort)
+        var connection = new ClientConnection(_shared, socket is null ? stream : new NetworkStream(socket), abort.Abort)
         {
             Address = address,
         };
@@ -255,7 +256,7 @@ internal sealed class ClientEndpoint
 
     private Task RefuseAsync(HttpContext context, RefusalReason reason, int status, string message)
     {
-        _memory.Counters.Count(reason);
+        _shared.Counters.Count(reason);
         return PlainTextResponse.WriteAsync(context, status, message);
     }
 

@@ -16,7 +16,7 @@ internal sealed class ClientReader
     /// <summary>The initial size of the buffer. Few messages are longer, and thousands of clients have a buffer each.</summary>
     private const int BufferBytes = 512;
     private const int MaxKeptBytes = 64 << 10;
-    private readonly RelayMemory _memory;
+    private readonly SharedRelayState _shared;
     private readonly IActorRef _relay;
     private readonly ClientConnection _connection;
     private readonly RoomAuthorizer? _authorizer;
@@ -26,14 +26,14 @@ internal sealed class ClientReader
     private byte[] _buffer = new byte[BufferBytes];
     private CloseReason? _refusal;
 
-    public ClientReader(RelayMemory memory, IActorRef relay, ClientConnection connection, RoomAuthorizer? authorizer)
+    public ClientReader(SharedRelayState shared, IActorRef relay, ClientConnection connection, RoomAuthorizer? authorizer)
     {
         _authorizer = authorizer;
-        _memory = memory;
+        _shared = shared;
         _relay = relay;
         _connection = connection;
-        _maxBytes = memory.Settings.MaxMessageBytes;
-        _limit = memory.Settings.MessageLimit;
+        _maxBytes = shared.Settings.MaxMessageBytes;
+        _limit = shared.Settings.MessageLimit;
         _rate = _limit is null ? null : new MessageRate(_limit.MaxMessages, _limit.Window);
     }
 
@@ -47,10 +47,10 @@ internal sealed class ClientReader
                 if (_refusal is { } reason)
                     return await RefuseAsync(socket, reason).ConfigureAwait(false);
 
-                if (_rate is null || _rate.Admit(_memory.Clock.Now))
+                if (_rate is null || _rate.Admit(_shared.Clock.Now))
                     await DispatchAsync(Take(length)).ConfigureAwait(false);
                 else if (_limit!.IsDropping)
-                    _memory.Counters.CountRateLimited();
+                    _shared.Counters.CountRateLimited();
                 else
                     return await RefuseAsync(socket, CloseReason.RateLimit).ConfigureAwait(false);
             }
@@ -95,7 +95,8 @@ internal sealed class ClientReader
     {
         if (_buffer.Length >= MaxKeptBytes && MemoryGuard.IsNearLimit())
         {
-            _memory.Peer.Extension.Limits.Warn("the memory of this process", "clients that send long messages are disconnected with 1013");
+            _shared.Peer.Extension.LimitLog.WarnOfLimit(
+                "the memory of this process", "clients that send long messages are disconnected with 1013");
             _refusal = CloseReason.Memory;
             return false;
         }
@@ -120,7 +121,7 @@ internal sealed class ClientReader
         await _connection.Credit.AcquireAsync(bytes.Length).ConfigureAwait(false);
         var error = ClientMessage.TryRead(bytes, _maxBytes, hasModule: _connection.ModuleVersion > 0, out var message);
         if (_authorizer is not null && message is not null)
-            message = await _authorizer.CheckAsync(message).ConfigureAwait(false);
+            message = await _authorizer.AttachPermitAsync(message).ConfigureAwait(false);
 
         _relay.Tell(
             new RelayActor.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
@@ -129,7 +130,7 @@ internal sealed class ClientReader
     /// <summary>Closes the connection and waits for the client's close frame. Further messages are ignored.</summary>
     private async Task<ReadEnd> RefuseAsync(WebSocket socket, CloseReason reason)
     {
-        _relay.Tell(new RelayActor.Refused(_connection, reason), ActorRefs.NoSender);
+        _relay.Tell(new RelayActor.CloseConnection(_connection, reason), ActorRefs.NoSender);
         var received = default(ValueWebSocketReceiveResult);
         while (received.MessageType != WebSocketMessageType.Close)
             received = await socket.ReceiveAsync(_buffer.AsMemory(), default).ConfigureAwait(false);

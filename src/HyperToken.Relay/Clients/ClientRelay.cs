@@ -20,25 +20,25 @@ public sealed class ClientRelay : IAsyncDisposable
     /// <summary>Whether the relay was started implicitly for server code in rooms, and has not been opened for clients yet.</summary>
     private bool _isForRooms;
 
-    private ClientRelay(IActorRef actor, RelayMemory memory)
+    private ClientRelay(IActorRef actor, SharedRelayState shared)
     {
         _actor = actor;
-        Memory = memory;
-        Endpoint = new ClientEndpoint(memory, actor);
+        Shared = shared;
+        Endpoint = new ClientEndpoint(shared, actor);
     }
 
     /// <summary>How many clients are connected.</summary>
     public int Clients => Endpoint.Clients;
 
     /// <summary>Describes the relay and its network. The report is at most a second old.</summary>
-    public RelayReport Report => Memory.Report;
+    public RelayReport Report => Shared.Report;
 
     /// <summary>Cancelled when the relay has stopped, because it was disposed, its peer stopped, or it crashed too often.</summary>
-    public CancellationToken Stopped => Memory.Stopped;
+    public CancellationToken Stopped => Shared.Stopped;
 
     internal IActorRef Actor => _actor;
 
-    internal RelayMemory Memory { get; }
+    internal SharedRelayState Shared { get; }
 
     internal ClientEndpoint Endpoint { get; }
 
@@ -55,14 +55,14 @@ public sealed class ClientRelay : IAsyncDisposable
     internal static Task<ClientRelay> FindOrStartAsync(HyperTokenPeer peer) => StartUnderLockAsync(peer, settings: null);
 
     /// <summary>Lists the busiest clients.</summary>
-    internal Task<ClientsView> ListClientsAsync() => Memory.Peer.AskAsync<ClientsView>(_actor, new RelayActor.ListClients());
+    internal Task<ClientsView> ListClientsAsync() => Shared.Peer.AskAsync<ClientsView>(_actor, new RelayActor.ListClients());
 
     /// <summary>Applies new limits, tokens, origins and TURN servers to future clients. The other settings need a restart.</summary>
     internal void Reload(ClientSettings settings, OverlayListenerSettings listener)
     {
-        settings.Warnings.WriteTo(Memory.Peer.Extension.Limits);
-        var running = Memory.Settings;
-        Memory.Settings = settings with
+        settings.Warnings.WriteTo(Shared.Peer.Extension.LimitLog);
+        var running = Shared.Settings;
+        Shared.Settings = settings with
         {
             MaxMessageBytes = running.MaxMessageBytes,
             RoomFolder = running.RoomFolder,
@@ -70,7 +70,7 @@ public sealed class ClientRelay : IAsyncDisposable
             Authenticate = settings.Authenticate ?? running.Authenticate,
             Relay = running.Relay with { Ice = settings.Relay.Ice },
         };
-        _actor.Tell(new RelayActor.Reloaded(), ActorRefs.NoSender);
+        _actor.Tell(new RelayActor.SettingsReloaded(), ActorRefs.NoSender);
         Endpoint.Reload(settings, listener);
     }
 
@@ -78,7 +78,7 @@ public sealed class ClientRelay : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _actor.Tell(RelayActor.Stop.Instance, ActorRefs.NoSender);
-        await Task.Delay(StopTimeout, Memory.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(StopTimeout, Shared.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
@@ -92,8 +92,8 @@ public sealed class ClientRelay : IAsyncDisposable
         try
         {
             var system = peer.Extension.System;
-            var running = peer.Extension.Relays.Owners.OfType<ClientRelay>()
-                .FirstOrDefault(relay => relay.Memory.Peer == peer && !relay.Stopped.IsCancellationRequested);
+            var running = peer.Extension.RelayShutdownTask.Owners.OfType<ClientRelay>()
+                .FirstOrDefault(relay => relay.Shared.Peer == peer && !relay.Stopped.IsCancellationRequested);
             if (running is not null && (settings is null || running._isForRooms))
                 return settings is null ? running : running.OpenForClients(settings);
             if (settings is null && (peer.Stopped.IsCancellationRequested || CoordinatedShutdown.Get(system).ShutdownReason is not null))
@@ -111,34 +111,34 @@ public sealed class ClientRelay : IAsyncDisposable
 
     private static async Task<ClientRelay> StartNewAsync(HyperTokenPeer peer, ClientSettings settings)
     {
-        settings.Warnings.WriteTo(peer.Extension.Limits);
+        settings.Warnings.WriteTo(peer.Extension.LimitLog);
         if (settings.RoomFolder is { } folder)
-            RoomFolder.Prepare(folder);
+            RoomFileStore.Prepare(folder);
 
-        var memory = new RelayMemory(peer, settings);
-        var relay = new ClientRelay(await peer.StartCompanionAsync(RelayActor.Props(memory), "relay").ConfigureAwait(false), memory);
+        var shared = new SharedRelayState(peer, settings);
+        var relay = new ClientRelay(await peer.StartCompanionAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false), shared);
         peer.CountClients = () => relay.Clients;
         RelayMeter.Add(relay);
-        memory.Stopped.Register(() => RelayMeter.Remove(relay));
-        peer.Extension.Relays.Add(relay, () => relay.DisposeAsync().AsTask(), memory.Stopped);
+        shared.Stopped.Register(() => RelayMeter.Remove(relay));
+        peer.Extension.RelayShutdownTask.Add(relay, () => relay.DisposeAsync().AsTask(), shared.Stopped);
         return relay;
     }
 
     /// <summary>Reuses this relay for clients, because a new relay would not have its rooms.</summary>
     private ClientRelay OpenForClients(ClientSettings settings)
     {
-        var running = Memory.Settings;
+        var running = Shared.Settings;
         var relay = running.Relay with { Address = settings.Relay.Address, Ice = settings.Relay.Ice };
         if (relay != settings.Relay || running.RoomFolder != settings.RoomFolder)
         {
-            Logging.GetLogger(Memory.Peer.Extension.System, typeof(ClientRelay)).Warning(
+            Logging.GetLogger(Shared.Peer.Extension.System, typeof(ClientRelay)).Warning(
                 "Server code has entered a room before the relay was started, so Relay and RoomFolder of the given ClientSettings "
                 + "are not used. Put them into the configuration, under hypertoken.relay");
         }
 
         _isForRooms = false;
-        Memory.Settings = settings with { Relay = relay, RoomFolder = running.RoomFolder };
-        Reload(Memory.Settings, OverlayListenerSettings.Of(Memory.Peer));
+        Shared.Settings = settings with { Relay = relay, RoomFolder = running.RoomFolder };
+        Reload(Shared.Settings, OverlayListenerSettings.Of(Shared.Peer));
         return this;
     }
 }

@@ -77,7 +77,7 @@ public sealed record ClientSettings
     /// <summary>Reads the settings from a configuration. Settings that it leaves out have their defaults.</summary>
     /// <param name="config">A configuration with or without a section <c>hypertoken.relay</c>.</param>
     /// <exception cref="HyperTokenConfigurationException">A value is not allowed, or a setting does not exist.</exception>
-    public static ClientSettings Create(Config config) => Create(config, MemoryBudgets.Available);
+    public static ClientSettings Create(Config config) => Create(config, MemoryBudgets.AvailableBytes);
 
     /// <summary>Reads the settings for a process whose heap may grow to <paramref name="memory"/> bytes.</summary>
     internal static ClientSettings Create(Config config, long memory)
@@ -113,7 +113,7 @@ public sealed record ClientSettings
             MaxMessages = reader.Int("max-messages", 1, 100_000),
             Window = reader.Duration("window", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
         };
-        return reader.Name("on-exceeded", "close", "drop", "off") switch
+        return reader.OneOf("on-exceeded", "close", "drop", "off") switch
         {
             "off" => null,
             var action => limit with { IsDropping = action == "drop" },

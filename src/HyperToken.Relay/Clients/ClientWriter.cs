@@ -16,11 +16,13 @@ internal sealed class ClientWriter
     /// <param name="relay">The relay's actor. It is notified when there is something to write, and when a pending write completes.</param>
     public ClientWriter(IActorRef relay) => _relay = relay;
 
-    /// <summary>The connections that were congested at a send. <c>IsBehind</c> removes those that have caught up or stalled.</summary>
+    /// <summary>
+    /// The connections that were congested at a send. <c>NeedsBackPressure</c> removes those that have caught up or stalled.
+    /// </summary>
     public HashSet<ClientConnection> Congested { get; } = [];
 
     /// <summary>Whether to apply back-pressure, so that congested clients that are still reading do not lose messages.</summary>
-    public bool IsBehind(Instant now)
+    public bool NeedsBackPressure(Instant now)
     {
         if (Congested.Count == 0)
             return false;
@@ -30,7 +32,7 @@ internal sealed class ClientWriter
     }
 
     /// <summary>Schedules a connection for the next flush.</summary>
-    public void Add(ClientConnection connection)
+    public void ScheduleFlush(ClientConnection connection)
     {
         FlushSoon();
         _waiting.Add(connection);

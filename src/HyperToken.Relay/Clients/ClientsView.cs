@@ -14,7 +14,7 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
     public int RoomCount { get; init; }
 
     /// <summary>The largest rooms.</summary>
-    public IReadOnlyList<RoomLine> Rooms { get; init; } = [];
+    public IReadOnlyList<AdminRoomView> Rooms { get; init; } = [];
 
     public static ClientsView Of(IEnumerable<ClientConnection> connections, IReadOnlyCollection<Room> rooms, Instant now)
     {
@@ -23,7 +23,7 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
         return new ClientsView(open.Length, [.. busiest.Select(each => ClientView.Of(each, now))])
         {
             RoomCount = rooms.Count,
-            Rooms = [.. rooms.OrderByDescending(room => room.Size).Take(MaxListed).Select(RoomLine.Of)],
+            Rooms = [.. rooms.OrderByDescending(room => room.Size).Take(MaxListed).Select(AdminRoomView.Of)],
         };
     }
 }
@@ -34,10 +34,15 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
 /// <param name="Here">The number of its clients at this relay.</param>
 /// <param name="StateCharacters">The length of its state.</param>
 /// <param name="KeepStateMs">For how long the state outlives the last member.</param>
-internal sealed record RoomLine(string Code, int Members, int Here, long StateCharacters, double KeepStateMs)
+internal sealed record AdminRoomView(string Code, int Members, int Here, long StateCharacters, double KeepStateMs)
 {
-    public static RoomLine Of(Room room) =>
-        new(room.Code, room.Size, room.Plain.Count + room.News.Listeners, room.State.Characters, room.KeepState.TotalMilliseconds);
+    public static AdminRoomView Of(Room room) =>
+        new(
+            room.Code,
+            room.Size,
+            room.LocalPlainClients.Count + room.News.RecipientCount,
+            room.State.Characters,
+            room.StateRetention.TotalMilliseconds);
 }
 
 /// <summary>Shows one client. <i>Received</i> and <i>sent</i> are from the relay's point of view.</summary>

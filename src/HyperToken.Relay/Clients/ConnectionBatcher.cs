@@ -59,28 +59,30 @@ internal sealed class ConnectionBatcher
         if (_arriving.Count == 0)
             return;
 
-        var newcomers = _arriving.Where(connection => connection is { Closing: null, HasReadEnded: false } && !TryResume(connection, now))
+        var newcomers = _arriving.Where(connection =>
+            connection is { ClosingReason: null, HasReadEnded: false } && !TryResume(connection, now))
             .ToArray();
         _arriving.Clear();
         var clients = _relay.Connect(newcomers, now);
         for (var i = 0; i < newcomers.Length; i++)
         {
             newcomers[i].Client = clients[i];
-            if (newcomers[i].Session is { } session)
+            if (newcomers[i].SessionSecret is { } session)
                 _relay.Remember(clients[i], session);
         }
     }
 
     private bool TryResume(ClientConnection connection, Instant now)
     {
-        if (connection.Session is null || _relay.Resume(connection, connection.Session, now, out var replaced) is not { } client)
+        if (connection.SessionSecret is null
+            || _relay.Resume(connection, connection.SessionSecret, now, out var replaced) is not { } client)
             return false;
 
         connection.Client = client;
         if (replaced is ClientConnection previous)
         {
             previous.Client = null;
-            previous.Close(CloseReason.Replaced, CloseContent.Of(CloseReason.Replaced), now);
+            previous.Close(CloseReason.Replaced, CloseFramePayload.Of(CloseReason.Replaced), now);
         }
 
         return true;

@@ -4,7 +4,7 @@ namespace HyperToken.Relay.Clients;
 internal enum Opcode : byte
 {
     /// <summary>Marks bytes that already consist of complete frames. This value is never sent.</summary>
-    Framed = 0,
+    AlreadyFramed = 0,
 
     /// <summary>A message in UTF-8.</summary>
     Text = 1,

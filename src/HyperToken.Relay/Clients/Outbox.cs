@@ -69,7 +69,7 @@ internal sealed class Outbox
     public bool TryTakeShared(out ReadOnlyMemory<byte> bytes)
     {
         bytes = default;
-        if (!_rest.IsEmpty || !_certain.TryPeek(out var next) || next.Opcode != Opcode.Framed || next.Content.Length < LongBytes
+        if (!_rest.IsEmpty || !_certain.TryPeek(out var next) || next.Opcode != Opcode.AlreadyFramed || next.Content.Length < LongBytes
             || !IsCertainNext(next))
             return false;
 
@@ -121,7 +121,7 @@ internal sealed class Outbox
     }
 
     private static int WriteHeader(Span<byte> head, in Frame frame) =>
-        frame.Opcode == Opcode.Framed ? 0 : WebSocketHead.Write(head, (byte)frame.Opcode, frame.Content.Length);
+        frame.Opcode == Opcode.AlreadyFramed ? 0 : WebSocketHead.Write(head, (byte)frame.Opcode, frame.Content.Length);
 
     private bool TryNext(out Frame frame)
     {

@@ -17,7 +17,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly RelayMemory _memory;
+    private readonly SharedRelayState _shared;
     private readonly RelayComponent _relay;
     private readonly RelayOutput _output;
     private readonly ClientWriter _writer;
@@ -26,7 +26,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private readonly ConnectionBatcher _batcher;
     private readonly LocalClients _local;
-    private readonly RoomFolder? _folder;
+    private readonly RoomFileStore? _folder;
 
     // Client events that back-pressure has deferred, in order. Their senders get no further read credit meanwhile, so the back-pressure
     // reaches their sockets.
@@ -38,44 +38,44 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private bool _isStopping;
     private bool _isRestarting;
 
-    public RelayActor(RelayMemory memory)
+    public RelayActor(SharedRelayState shared)
     {
-        _memory = memory;
-        _relay = new RelayComponent(memory.Peer.Id, CoreSettings, RelayMemory.GenerateSecret)
+        _shared = shared;
+        _relay = new RelayComponent(shared.Peer.Id, CoreSettings, SharedRelayState.GenerateSecret)
         {
-            TimeOrigin = memory.Clock.Origin,
+            TimeOrigin = shared.Clock.TimeOrigin,
         };
         _relay.Rooms.Forwarding.OnFailure = (link, cause, detail) => _log.Debug(
             "Page {Parent} no longer forwards to {Child}: {Cause} {Detail}", link.Parent.Client.Id, link.Child.Client.Id, cause, detail);
-        _output = new RelayOutput(memory.Peer, Self);
+        _output = new RelayOutput(shared.Peer, Self);
         _writer = new ClientWriter(Self);
         _batcher = new ConnectionBatcher(_relay, _writer);
         _local = new LocalClients(_relay, _output);
-        _folder = memory.Settings.RoomFolder is { } folder ? new RoomFolder(folder, _relay.Rooms, _relay.Snapshots, _log) : null;
+        _folder = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay.Rooms, _relay.Snapshots, _log) : null;
         _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private RelaySettings CoreSettings => _memory.Settings.Relay with
+    private RelaySettings CoreSettings => _shared.Settings.Relay with
     {
-        MaxPayloadBytes = _memory.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
-        MaxUnpackedBytes = Math.Max(_memory.Settings.Relay.MaxUnpackedBytes, _memory.Settings.MaxMessageBytes),
-        RateLimit = _memory.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
+        MaxPayloadBytes = _shared.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
+        MaxUnpackedBytes = Math.Max(_shared.Settings.Relay.MaxUnpackedBytes, _shared.Settings.MaxMessageBytes),
+        RateLimit = _shared.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
     };
 
-    public static Props Props(RelayMemory memory) =>
-        Akka.Actor.Props.Create<RelayActor>(memory).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
+    public static Props Props(SharedRelayState shared) =>
+        Akka.Actor.Props.Create<RelayActor>(shared).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
 
     protected override void PreStart()
     {
-        _timer = new DeadlineTimer(Timers, _memory.Clock);
+        _timer = new DeadlineTimer(Timers, _shared.Clock);
         _timer.Arm(_maintenanceAt);
-        _folder?.Load(_memory.Clock.Now);
-        _relay.IsAlone = !_memory.Peer.HasLinks;
-        _relay.Start(_memory.Clock.Now, hasNetwork: !_relay.IsAlone || _memory.Peer.NotReadyReason is not null);
-        Context.Watch(_memory.Peer.Actor);
-        _log.Info("The relay of peer {Peer} takes clients", _memory.Peer.Id.ShortId);
+        _folder?.Load(_shared.Clock.Now);
+        _relay.IsAlone = !_shared.Peer.HasLinks;
+        _relay.Start(_shared.Clock.Now, hasNetwork: !_relay.IsAlone || _shared.Peer.NotReadyReason is not null);
+        Context.Watch(_shared.Peer.Actor);
+        _log.Info("The relay of peer {Peer} takes clients", _shared.Peer.Id.ShortId);
     }
 
     protected override void PreRestart(Exception reason, object message)
@@ -83,11 +83,11 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _isRestarting = true;
         _log.Warning(
             "The relay of peer {Peer} has crashed and disconnects its {Count} clients; they can connect again",
-            _memory.Peer.Id.ShortId,
+            _shared.Peer.Id.ShortId,
             _connections.Count);
 
         // Make the other relays reset their sequence numbers for this relay.
-        _relay.Leave(_memory.Clock.Now, _output);
+        _relay.Leave(_shared.Clock.Now, _output);
         base.PreRestart(reason, message);
     }
 
@@ -99,24 +99,24 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             connection.Abort(CloseReason.Stopping);
         }
 
-        _folder?.SaveNow(_memory.Clock.Now);
+        _folder?.SaveNow(_shared.Clock.Now);
         if (!_isRestarting)
-            _memory.Stop();
+            _shared.MarkStopped();
 
         _local.EndAll();
     }
 
     protected override void OnReceive(object message)
     {
-        _now = _memory.Clock.Now;
+        _now = _shared.Clock.Now;
         message = CompanionEvent.Unwrap(message);
         switch (message)
         {
             // Forwarding reports bypass back-pressure, or the WebRTC links between healthy pages would time out.
-            case Received { Message.Type: ForwardingReport.Type, From.Client.Forwarding: not ForwardingOffer.None } report:
+            case Received { Message.Type: ForwardingReport.Type, From.Client.Forwarding: not ForwardingRole.None } report:
                 OnClientMessage(report);
                 break;
-            case IClientEvent clientEvent when _deferred.Count > 0 || (IsMessage(clientEvent) && _writer.IsBehind(_now)):
+            case IClientEvent clientEvent when _deferred.Count > 0 || (IsMessage(clientEvent) && _writer.NeedsBackPressure(_now)):
                 _deferred.Enqueue(clientEvent);
                 break;
             case IClientEvent clientEvent:
@@ -126,7 +126,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _batcher.FlushIfDue(_now);
                 _writer.Flush(_onOverflow);
                 break;
-            case Written written:
+            case WriteCompleted written:
                 written.Connection.OnWriteCompleted(written.IsLost);
                 _writer.Write(written.Connection);
                 break;
@@ -135,7 +135,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _relay.Hear(incoming.Body, _now, _output);
                 break;
             case OwnBroadcast own:
-                _relay.HearOwn(_memory.Peer.Id, own.Type, own.Payload);
+                _relay.HearOwn(_shared.Peer.Id, own.Type, own.Payload);
                 break;
             case Connected connected:
                 Connect(connected.Connection);
@@ -143,10 +143,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case ControlFrame response:
                 OnControlFrame(response);
                 break;
-            case RelayOutput.Sent sent:
+            case RelayOutput.SendCompleted sent:
                 _relay.Sent(sent.To, sent.IsDelivered, _now, _output);
                 break;
-            case RelayOutput.Found found:
+            case RelayOutput.LookupCompleted found:
                 _relay.Found(found.Target, found.Closest, _now, _output);
                 break;
             case RelayOutput.KeepersAnswered response:
@@ -159,16 +159,16 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _relay.HearContradiction(contradicted.First, contradicted.Second);
                 break;
             case Tick:
-                _timer.Fired();
+                _timer.OnFired();
                 _batcher.FlushIfDue(_now);
-                _relay.IsAlone = !_memory.Peer.HasLinks;
+                _relay.IsAlone = !_shared.Peer.HasLinks;
                 _relay.Advance(_now, _output);
                 RunMaintenance();
                 break;
             case ListClients:
                 Sender.Tell(ClientsView.Of(_connections, _relay.Rooms.All, _now));
                 break;
-            case Reloaded:
+            case SettingsReloaded:
                 _relay.Reload(CoreSettings);
                 break;
             case Stop or Terminated:
@@ -179,10 +179,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
             case Status.Failure failure:
                 _log.Debug("The message of a client was not published: {Cause}", failure.Cause.Message);
-                _memory.Counters.Unpublished++;
+                _shared.Counters.ForwardFailures++;
                 break;
             case RelayOutput.PeerSendFailed:
-                _memory.Counters.Unpublished++;
+                _shared.Counters.ForwardFailures++;
                 break;
             case IPeerEvent:
                 // The peer sends all its events to the relay. The remaining ones do not concern clients.
@@ -192,7 +192,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
         }
 
-        while (_deferred.Count > 0 && (_isStopping || !_writer.IsBehind(_now)))
+        while (_deferred.Count > 0 && (_isStopping || !_writer.NeedsBackPressure(_now)))
             Handle(_deferred.Dequeue());
 
         if (_isStopping && _connections.Count == 0)
@@ -210,7 +210,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case Received received:
                 OnClientMessage(received);
                 break;
-            case Refused refused:
+            case CloseConnection refused:
                 Close(refused.Connection, refused.Reason);
                 break;
             case Disconnected disconnected:
@@ -230,7 +230,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         ResumeSenders();
         var connection = received.From;
         connection.Traffic.OnReceived(received.Bytes);
-        if (_output.IsBehind)
+        if (_output.IsBacklogFull)
             _awaitingCredit.Enqueue(received);
         else
             connection.Credit.Release(received.Bytes);
@@ -245,14 +245,14 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _relay.Refuse(client, received.Format, received.Error!);
 
         if (_relay.Counters.TooLong > tooLong)
-            _memory.Peer.Extension.Limits.Warn(
+            _shared.Peer.Extension.LimitLog.WarnOfLimit(
                 "hypertoken.broadcast.max-payload", "longer messages of clients do not reach the clients of other relays");
     }
 
     /// <summary>Releases the read credit of blocked clients once the peer has worked off its publishing backlog.</summary>
     private void ResumeSenders()
     {
-        while (!_output.IsBehind && _awaitingCredit.TryDequeue(out var received))
+        while (!_output.IsBacklogFull && _awaitingCredit.TryDequeue(out var received))
             received.From.Credit.Release(received.Bytes);
 
         _local.ResumeSenders();
@@ -272,7 +272,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private void Connect(ClientConnection connection)
     {
-        _memory.Counters.Connected++;
+        _shared.Counters.Connected++;
         _connections.Add(connection);
         connection.Open(_writer);
         if (_isStopping)
@@ -286,7 +286,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         if (!_isStopping)
             _log.Info(
                 "The relay of peer {Peer} stops and closes the connections of its {Count} clients",
-                _memory.Peer.Id.ShortId,
+                _shared.Peer.Id.ShortId,
                 _connections.Count);
 
         _isStopping = true;
@@ -298,7 +298,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private void Close(ClientConnection connection, CloseReason reason)
     {
         _batcher.DisconnectNow([connection], _now);
-        connection.Close(reason, CloseContent.Of(reason), _now);
+        connection.Close(reason, CloseFramePayload.Of(reason), _now);
     }
 
     private void Disconnect(Disconnected disconnected)
@@ -307,7 +307,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         var connection = disconnected.Connection;
         _connections.Remove(connection);
         if (connection.Client is not null && disconnected.End == ReadEnd.Closed
-            && CloseContent.IsFinal(disconnected.ClosePayload.Span, connection.ModuleVersion > 0))
+            && CloseFramePayload.EndsSession(disconnected.ClosePayload.Span, connection.ModuleVersion > 0))
             _batcher.OnClosed(connection, _now);
         else if (connection.Client is not null)
             _batcher.OnLost(connection, _now);
@@ -316,9 +316,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         else if (disconnected.End == ReadEnd.Lost)
             connection.Abort(CloseReason.Lost);
 
-        var reason = connection.Closing ?? CloseReason.Lost;
+        var reason = connection.ClosingReason ?? CloseReason.Lost;
         _log.Debug("The connection of a client has ended: {Reason}", reason);
-        _memory.Counters.Count(reason);
+        _shared.Counters.Count(reason);
         connection.OnReadEnded();
     }
 
@@ -329,8 +329,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
         _maintenanceAt = _now + MaintenanceInterval;
         _folder?.SaveSoon(_now);
-        _relay.TimeOrigin = _memory.Clock.Origin;
-        _memory.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
+        _relay.TimeOrigin = _shared.Clock.TimeOrigin;
+        _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
         {
             Paths = _relay.Paths,
         };
@@ -353,8 +353,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     /// <summary>Answered with a <see cref="ClientsView"/>.</summary>
     internal sealed record ListClients : IInternalMessage;
 
-    /// <summary>The settings in <see cref="RelayMemory"/> have changed.</summary>
-    internal sealed record Reloaded : IInternalMessage;
+    /// <summary>The settings in <see cref="SharedRelayState"/> have changed.</summary>
+    internal sealed record SettingsReloaded : IInternalMessage;
 
     /// <summary>A client's message or disconnection. The relay handles each client's events in order.</summary>
     internal interface IClientEvent : IInternalMessage;
@@ -367,13 +367,13 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     internal sealed record ControlFrame(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;
 
     /// <summary>Close the connection of a client: it broke a rule, or the web server is about to stop.</summary>
-    internal sealed record Refused(ClientConnection Connection, CloseReason Reason) : IClientEvent;
+    internal sealed record CloseConnection(ClientConnection Connection, CloseReason Reason) : IClientEvent;
 
     /// <summary>Reading from a client has ended. If the client sent a close frame, the relay echoes it.</summary>
     internal sealed record Disconnected(ClientConnection Connection, ReadEnd End, ReadOnlyMemory<byte> ClosePayload) : IClientEvent;
 
     /// <summary>A pending write has completed. The connection is writable again, unless it is lost.</summary>
-    internal sealed record Written(ClientConnection Connection, bool IsLost) : IInternalMessage;
+    internal sealed record WriteCompleted(ClientConnection Connection, bool IsLost) : IInternalMessage;
 
     /// <summary>
     /// Flush the clients' queues. The actor sends this to itself, so that it first routes everything already in its mailbox.

@@ -11,7 +11,7 @@ internal static class RelayMeter
     static RelayMeter()
     {
         foreach (var instrument in RelayInstrument.All)
-            PeerMeter.Create(instrument, () => _relays.Select(relay => (relay.Memory.Peer.Id.ShortId, relay)));
+            PeerMeter.AddInstrument(instrument, () => _relays.Select(relay => (relay.Shared.Peer.Id.ShortId, relay)));
     }
 
     /// <summary>Measures a relay from now on.</summary>

@@ -21,7 +21,7 @@ internal sealed class RelayOutput : IRelayOutput
     public RelayOutput(HyperTokenPeer peer, IActorRef relay) => (_peer, _relay) = (peer, relay);
 
     /// <summary>Whether the peer is behind, so that clients should send nothing more for now.</summary>
-    public bool IsBehind => Volatile.Read(ref _pending) >= MaxPending;
+    public bool IsBacklogFull => Volatile.Read(ref _pending) >= MaxPending;
 
     /// <summary>Publishes a message. The relay's actor is notified only of a failure, or when back-pressure ends.</summary>
     public void Publish(string type, ReadOnlyMemory<byte> payload, string? clientId)
@@ -53,7 +53,7 @@ internal sealed class RelayOutput : IRelayOutput
     private async Task SendAsync(PeerId to, ReadOnlyMemory<byte> payload)
     {
         var isDelivered = await TrySendAsync(to, RelayComponent.MessageType, payload, clientId: null).ConfigureAwait(false);
-        _relay.Tell(new Sent(to, isDelivered), ActorRefs.NoSender);
+        _relay.Tell(new SendCompleted(to, isDelivered), ActorRefs.NoSender);
     }
 
     private async Task SendForAsync(string clientId, PeerId to, string type, ReadOnlyMemory<byte> payload)
@@ -86,7 +86,7 @@ internal sealed class RelayOutput : IRelayOutput
             // Treat a failed lookup as an empty result.
         }
 
-        _relay.Tell(new Found(target, closest), ActorRefs.NoSender);
+        _relay.Tell(new LookupCompleted(target, closest), ActorRefs.NoSender);
     }
 
     private async Task AskKeepersAsync(ulong number, PeerId key, Claim? claim)
@@ -130,7 +130,7 @@ internal sealed class RelayOutput : IRelayOutput
     }
 
     /// <summary>A message for another relay has arrived, or got lost.</summary>
-    internal sealed record Sent(PeerId To, bool IsDelivered) : IInternalMessage;
+    internal sealed record SendCompleted(PeerId To, bool IsDelivered) : IInternalMessage;
 
     /// <summary>A client's message for a peer got lost.</summary>
     internal sealed class PeerSendFailed : IInternalMessage
@@ -149,5 +149,5 @@ internal sealed class RelayOutput : IRelayOutput
     internal sealed record ClaimRequestFailed(ulong Number, string Reason) : IInternalMessage;
 
     /// <summary>A lookup has ended.</summary>
-    internal sealed record Found(PeerId Target, IReadOnlyList<Contact> Closest) : IInternalMessage;
+    internal sealed record LookupCompleted(PeerId Target, IReadOnlyList<Contact> Closest) : IInternalMessage;
 }

@@ -19,7 +19,7 @@ public static class RelayRoute
     {
         ArgumentNullException.ThrowIfNull(relay);
         ArgumentNullException.ThrowIfNull(routes);
-        RequestDrain.Register(routes.ServiceProvider, relay.Memory.Peer.Extension.System);
+        RequestDrain.Register(routes.ServiceProvider, relay.Shared.Peer.Extension.System);
         MapFiles(routes, pattern);
         return routes.Map(pattern, context => relay.Endpoint.HandleAsync(context, isInline: false));
     }

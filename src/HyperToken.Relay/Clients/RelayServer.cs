@@ -18,7 +18,7 @@ public sealed class RelayServer : IAsyncDisposable
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private readonly OverlayAcceptor _overlay = new(settings: null);
-    private readonly StatusPages _status = new("relay");
+    private readonly HealthProbes _status = new("relay");
     private readonly TaskCompletionSource<ClientRelay> _relay = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CertificateFiles? _certificate;
     private EdgeServer _server = null!;
@@ -74,8 +74,8 @@ public sealed class RelayServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(peer);
         var log = Logging.GetLogger(peer.Extension.System, typeof(RelayServer));
         _certificate?.Watch(peer.Contact.Address, message => log.Warning("{Message}", message));
-        peer.Certificate = _certificate is null ? null : _certificate.Dates;
-        _overlay.Begin(peer);
+        peer.GetCertificateDates = _certificate is null ? null : _certificate.Dates;
+        _overlay.Attach(peer);
         settings ??= new ClientSettings();
         var advertised = settings.Relay with { Address = RelayAddress.Of(settings.Relay, peer.Contact) };
         var relay = await ClientRelay.StartAsync(peer, settings with { Relay = advertised }).ConfigureAwait(false);
@@ -124,8 +124,8 @@ public sealed class RelayServer : IAsyncDisposable
 
     private void CountRejected()
     {
-        Relay?.Memory.Counters.Count(RefusalReason.Files);
-        FileLimit.Warn(_overlay.Peer);
+        Relay?.Shared.Counters.Count(RefusalReason.Files);
+        FileDescriptorLimit.Warn(_overlay.Peer);
     }
 
     private Task HandleAsync(HttpContext context)
@@ -134,7 +134,7 @@ public sealed class RelayServer : IAsyncDisposable
         // admission checks.
         if (!context.WebSockets.IsWebSocketRequest && ClientEndpoint.ModuleVersionOf(context.Request) == 0)
         {
-            return StatusPages.Matches(context) ? WriteStatusAsync(context, Relay)
+            return HealthProbes.Matches(context) ? WriteStatusAsync(context, Relay)
                 : BrowserFile.Find(context.Request, context.Request.Path) is { } file ? file.ServeAsync(context)
                 : PlainTextResponse.UpgradeRequiredAsync(context);
         }
@@ -143,11 +143,11 @@ public sealed class RelayServer : IAsyncDisposable
     }
 
     private Task WriteStatusAsync(HttpContext context, ClientRelay? relay) =>
-        _status.HandleAsync(context, relay?.Memory.Peer, relay?.Stopped ?? CancellationToken.None, () => Health(relay!));
+        _status.HandleAsync(context, relay?.Shared.Peer, relay?.Stopped ?? CancellationToken.None, () => Health(relay!));
 
     private object Health(ClientRelay relay)
     {
-        var settings = relay.Memory.Settings;
+        var settings = relay.Shared.Settings;
         return new
         {
             status = "healthy",

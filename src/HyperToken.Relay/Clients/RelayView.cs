@@ -21,7 +21,7 @@ public sealed record RelayView(string Id, int Clients, int Relays, int RemoteCli
     public PathsView Paths { get; init; } = new(0, 0, 0, RoundTripMs: null);
 
     internal static RelayView Of(ClientRelay relay) => new(
-        relay.Memory.Peer.Id.ToString(),
+        relay.Shared.Peer.Id.ToString(),
         relay.Clients,
         relay.Report.Relays,
         relay.Report.RemoteClients,

@@ -14,7 +14,7 @@ internal sealed class OverlayAcceptor
     /// <summary>The peer; null until it has started.</summary>
     public HyperTokenPeer? Peer { get; private set; }
 
-    public void Begin(HyperTokenPeer peer)
+    public void Attach(HyperTokenPeer peer)
     {
         _endpoint = new OverlayEndpoint(peer, _settings);
         Peer = peer;

@@ -18,8 +18,8 @@ internal sealed class OverlayEndpoint
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HyperTokenPeer _peer;
-    private readonly ConnectionCount _connections = new();
-    private readonly ConnectionCount _handshakes = new();
+    private readonly ConnectionLimiter _connections = new();
+    private readonly ConnectionLimiter _handshakes = new();
 
     /// <exception cref="ArgumentException">The peer has no key.</exception>
     public OverlayEndpoint(HyperTokenPeer peer, OverlayListenerSettings? settings)
@@ -76,11 +76,11 @@ internal sealed class OverlayEndpoint
     {
         switch (_connections.Enter(address, Settings.MaxConnections, Settings.MaxConnectionsPerAddress))
         {
-            case ConnectionCount.Verdict.Full:
-                _peer.Extension.Limits.Warn("hypertoken.listener.max-connections", "further peers are refused with 503");
+            case ConnectionLimiter.Verdict.Full:
+                _peer.Extension.LimitLog.WarnOfLimit("hypertoken.listener.max-connections", "further peers are refused with 503");
                 return (StatusCodes.Status503ServiceUnavailable, "Too many connections.");
-            case ConnectionCount.Verdict.TooManyFromAddress:
-                _peer.Extension.Limits.Warn(
+            case ConnectionLimiter.Verdict.TooManyFromAddress:
+                _peer.Extension.LimitLog.WarnOfLimit(
                     "hypertoken.listener.max-connections-per-address", $"further peers from {address} are refused with 429");
                 return (StatusCodes.Status429TooManyRequests, "Too many connections from this address.");
         }
@@ -88,9 +88,9 @@ internal sealed class OverlayEndpoint
         try
         {
             // Handshakes have no limit per address, so all are counted under one placeholder.
-            if (_handshakes.Enter(IPAddress.None, Settings.MaxHandshakes, Settings.MaxHandshakes) != ConnectionCount.Verdict.Accepted)
+            if (_handshakes.Enter(IPAddress.None, Settings.MaxHandshakes, Settings.MaxHandshakes) != ConnectionLimiter.Verdict.Accepted)
             {
-                _peer.Extension.Limits.Warn("hypertoken.listener.max-handshakes", "further peers are refused with 503");
+                _peer.Extension.LimitLog.WarnOfLimit("hypertoken.listener.max-handshakes", "further peers are refused with 503");
                 return (StatusCodes.Status503ServiceUnavailable, "Too many handshakes in progress.");
             }
 
@@ -120,7 +120,7 @@ internal sealed class OverlayEndpoint
     private async Task WaitForEndAsync(AcceptedLink link, HttpContext context)
     {
         var ended = link.Socket.Ended;
-        await ended.WaitAsync(HostStop.Of(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.WaitAsync(HostStoppingToken.Of(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!ended.IsCompleted)
             await RunningRequests.WaitForOthersAsync(context, ended).ConfigureAwait(false);
         if (ended.IsCompleted)
@@ -136,7 +136,8 @@ internal sealed class OverlayEndpoint
     private async Task<AcceptedLink?> HandshakeAsync(HttpContext context)
     {
         var link = _peer.Settings.Link;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped, context.RequestAborted, HostStop.Of(context));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(
+            _peer.Stopped, context.RequestAborted, HostStoppingToken.Of(context));
         timeout.CancelAfter(link.HandshakeTimeout);
         var socket = await context.WebSockets.AcceptWebSocketAsync(
             new WebSocketAcceptContext

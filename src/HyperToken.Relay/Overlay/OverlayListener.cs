@@ -29,9 +29,9 @@ public sealed class OverlayListener : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         var acceptor = new OverlayAcceptor(settings);
-        var status = new StatusPages("peer");
+        var status = new HealthProbes("peer");
         return new OverlayListener(
-            await EdgeServer.StartAsync(endpoint, HandleAsync, acceptor.AcceptTlsAsync, () => FileLimit.Warn(acceptor.Peer))
+            await EdgeServer.StartAsync(endpoint, HandleAsync, acceptor.AcceptTlsAsync, () => FileDescriptorLimit.Warn(acceptor.Peer))
                 .ConfigureAwait(false),
             acceptor);
 
@@ -39,7 +39,7 @@ public sealed class OverlayListener : IAsyncDisposable
         {
             if (OverlayEndpoint.Matches(context))
                 return acceptor.HandleAsync(context);
-            if (StatusPages.Matches(context))
+            if (HealthProbes.Matches(context))
                 return status.HandleAsync(
                     context,
                     acceptor.Peer,
@@ -56,7 +56,7 @@ public sealed class OverlayListener : IAsyncDisposable
     public void Serve(HyperTokenPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        _acceptor.Begin(peer);
+        _acceptor.Attach(peer);
     }
 
     /// <summary>Closes the port and every connection.</summary>

@@ -34,7 +34,7 @@ internal sealed class LocalClients(RelayComponent relay, RelayOutput output)
     /// <summary>Resumes blocked senders once the peer has worked off its publishing backlog.</summary>
     public void ResumeSenders()
     {
-        while (!output.IsBehind && _blocked.TryDequeue(out var handled))
+        while (!output.IsBacklogFull && _blocked.TryDequeue(out var handled))
             handled.SetResult();
     }
 

@@ -22,7 +22,7 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
     public LocalConnection(ClientRelay relay, string user)
     {
         _relay = relay;
-        Traits = new ClientTraits { CanBeMember = true, SkipsLobby = true, IsServer = true, User = user };
+        Traits = new ClientTraits { CanBeMember = true, SkipsLobby = true, IsInProcess = true, User = user };
         _stop = relay.Stopped.Register(End);
         relay.Actor.Tell(new Opened(this), ActorRefs.NoSender);
     }
@@ -32,10 +32,10 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
     {
         // While the queue is below its limit, it accepts a message of any length.
-        if (Interlocked.Add(ref _bytes, message.Length + MessageCost) - message.Length <= _relay.Memory.Settings.QueueBytes)
+        if (Interlocked.Add(ref _bytes, message.Length + MessageCost) - message.Length <= _relay.Shared.Settings.QueueBytes)
             _inbox.Writer.TryWrite(message);
         else if (_inbox.Writer.TryComplete())
-            _relay.Memory.Counters.Count(CloseReason.TooSlow);
+            _relay.Shared.Counters.Count(CloseReason.TooSlow);
     }
 
     /// <summary>Returns the relay's messages until the connection ends.</summary>

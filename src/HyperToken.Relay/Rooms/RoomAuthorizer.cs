@@ -11,7 +11,7 @@ namespace HyperToken.Relay.Rooms;
 /// Calls the application's authorization callback for one client. It runs in that client's read loop, so a slow callback delays no other
 /// client, and the client's messages stay in order.
 /// </summary>
-internal sealed class RoomAuthorizer(RelayMemory memory, HttpContext http, Func<RoomAccessRequest, ValueTask<RoomAccess>> authorize)
+internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, Func<RoomAccessRequest, ValueTask<RoomAccess>> authorize)
 {
     /// <summary>Shorter than the 10 seconds that pages wait for a room.</summary>
     private static readonly TimeSpan AuthorizationTimeout = TimeSpan.FromSeconds(8);
@@ -25,10 +25,10 @@ internal sealed class RoomAuthorizer(RelayMemory memory, HttpContext http, Func<
     public Task<RoomPermit> AuthorizeLobbyAsync() => AuthorizeAsync(new RoomAccessRequest(http, code: null));
 
     /// <summary>Attaches the application's decision to a room request. Returns other messages unchanged.</summary>
-    public async ValueTask<ClientMessage> CheckAsync(ClientMessage message)
+    public async ValueTask<ClientMessage> AttachPermitAsync(ClientMessage message)
     {
         var isNew = message.Type == "room:create";
-        var code = isNew ? RoomCode.Create(RelayMemory.GenerateSecret()) : message.Type == "room:join" ? message.RoomCode : null;
+        var code = isNew ? RoomCode.Create(SharedRelayState.GenerateSecret()) : message.Type == "room:join" ? message.RoomCode : null;
         if (code is null)
             return message;
 
@@ -48,13 +48,13 @@ internal sealed class RoomAuthorizer(RelayMemory memory, HttpContext http, Func<
             var enters = access.MayEnter;
             return new RoomPermit(request.Code, enters, enters && access.MayPublish, enters && access.MayWrite)
             {
-                KeepState = access.KeepState is { } time ? Room.ClampInfinite(time) : null,
+                StateRetention = access.KeepState is { } time ? Room.ClampInfinite(time) : null,
             };
         }
         catch (Exception failure)
         {
             var level = http.RequestAborted.IsCancellationRequested ? LogLevel.DebugLevel : LogLevel.WarningLevel;
-            Logging.GetLogger(memory.Peer.Extension.System, typeof(RoomAuthorizer))
+            Logging.GetLogger(shared.Peer.Extension.System, typeof(RoomAuthorizer))
                 .Log(level, failure, "A client is refused, because its authorization failed with an error or timed out");
             return new RoomPermit(request.Code, MayEnter: false, MayPublish: false, MayWrite: false);
         }

@@ -33,7 +33,12 @@ public static class RoomExtensions
                 $"Me can have {MemberMessage.MaxProfileLength} characters of JSON, and User {RoomMember.MaxUserLength}.", nameof(options));
 
         var joinOptions =
-            new RoomJoinOptions(code) { Me = me, WantsList = options.HasMemberList, KeepState = Room.ClampInfinite(options.KeepState) };
+            new RoomJoinOptions(code)
+            {
+                ProfileJson = me,
+                WantsMemberList = options.HasMemberList,
+                StateRetention = Room.ClampInfinite(options.KeepState),
+            };
         var joined = new ServerRoom(peer, joinOptions, options);
         await joined.Session.EnterAsync().ConfigureAwait(false);
         return joined;

@@ -39,7 +39,7 @@ internal sealed class RoomSession : IRoomClientOutput
     public RoomSession(ServerRoom room, HyperTokenPeer peer, RoomJoinOptions joinOptions, RoomOptions options)
     {
         (_room, _peer, _options) = (room, peer, options);
-        _client = new RoomClient(joinOptions, this, RelayMemory.GenerateSecret);
+        _client = new RoomClient(joinOptions, this, SharedRelayState.GenerateSecret);
         _log = Logging.GetLogger(peer.Extension.System, typeof(ServerRoom));
     }
 
@@ -47,7 +47,7 @@ internal sealed class RoomSession : IRoomClientOutput
 
     public static JsonElement Parse(string json) => JsonElement.Parse(json, DocumentOptions);
 
-    public static RoomPeer PeerOf(KnownPeer peer) => new(peer.Id, peer.User, Parse(peer.Me));
+    public static RoomPeer PeerOf(KnownPeer peer) => new(peer.Id, peer.User, Parse(peer.ProfileJson));
 
     public async Task EnterAsync()
     {
@@ -137,7 +137,7 @@ internal sealed class RoomSession : IRoomClientOutput
                     await Receive(message).ConfigureAwait(false);
 
                 lock (_lock)
-                    _client.Disconnect();
+                    _client.OnDisconnected();
 
                 connection.Close(isGraceful: false);
             }

@@ -102,7 +102,7 @@ public sealed class ServerRoom : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(key);
         return _session.SubmitAsync((client, clock) =>
         {
-            if (!client.TryWrite(key, value, clock.Now.ToDate(clock.Origin)))
+            if (!client.TryWrite(key, value, clock.Now.ToDate(clock.TimeOrigin)))
                 throw new ArgumentException($"The state of a room can have {RoomState.MaxCharacters} characters of JSON.", nameof(value));
         });
     }

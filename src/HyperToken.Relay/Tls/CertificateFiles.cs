@@ -42,7 +42,7 @@ internal sealed class CertificateFiles : IDisposable
     public X509Certificate2 Certificate => _options.ServerCertificateContext!.TargetCertificate;
 
     /// <summary>The TLS options for the next connection.</summary>
-    public SslServerAuthenticationOptions Current
+    public SslServerAuthenticationOptions TlsOptions
     {
         get
         {
@@ -68,7 +68,7 @@ internal sealed class CertificateFiles : IDisposable
     public CertificateDates Dates()
     {
         lock (_lock)
-            return _lastDates ?? DatesOf(Current.ServerCertificateContext!.TargetCertificate);
+            return _lastDates ?? DatesOf(TlsOptions.ServerCertificateContext!.TargetCertificate);
     }
 
     /// <summary>Warns, now and later, if clients would reject the certificate or if renewed files cannot be used.</summary>
@@ -162,12 +162,13 @@ internal sealed class CertificateFiles : IDisposable
     {
         var others = new X509Certificate2Collection();
         others.ImportFromPemFile(_files.Path);
-        return (PeerCertificate.Loadable(X509Certificate2.CreateFromPemFile(_files.Path, _files.KeyPath)), others);
+        return (PeerCertificate.MakeUsableForTls(X509Certificate2.CreateFromPemFile(_files.Path, _files.KeyPath)), others);
     }
 
     private (X509Certificate2 Certificate, X509Certificate2Collection Others) LoadPfx()
     {
-        var all = PeerCertificate.InAnyKeyStore(store => X509CertificateLoader.LoadPkcs12CollectionFromFile(_files.Path, null, store));
+        var all = PeerCertificate.LoadIntoAnyKeyStore(store =>
+            X509CertificateLoader.LoadPkcs12CollectionFromFile(_files.Path, null, store));
         return (
             all.FirstOrDefault(certificate => certificate.HasPrivateKey)
             ?? throw new CryptographicException("The file holds no private key."),

@@ -20,7 +20,7 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     private int _working;
 
     /// <summary>The number of networks that were built, for tests.</summary>
-    public int Builds { get; private set; }
+    public int NetworksBuilt { get; private set; }
 
     /// <summary>The highest number of concurrent runs, for tests.</summary>
     public int PeakConcurrency { get; private set; }
@@ -64,7 +64,7 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
             return network;
         }
 
-        Builds++;
+        NetworksBuilt++;
         return isLast || !mayKeep ? null : _networks[key] = new Lazy<SimulationRun>(() => Work(() => Build(number, stop)));
     }
 

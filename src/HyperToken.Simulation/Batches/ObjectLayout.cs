@@ -12,7 +12,7 @@ internal interface IReferenceVisitor
     void Visit(ref object? reference);
 }
 
-/// <summary>The metadata that <see cref="GraphCopy"/> needs about a type.</summary>
+/// <summary>The metadata that <see cref="ObjectGraphCopier"/> needs about a type.</summary>
 /// <param name="IsImmutable">Whether all copies can share instances of the type.</param>
 /// <param name="VisitAll">
 /// Calls a visitor for each reference in an object that may lead to mutable state. Null if the type has no such reference.

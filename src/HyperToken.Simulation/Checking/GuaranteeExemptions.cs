@@ -49,7 +49,9 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     public bool MustFindCursor(List<SubscriptionRun> runs, ProcessHistory next, Instant at)
     {
         if (kind == SubscriptionKind.Named)
-            return runs is [.., var run] && run.At + history.SettleTime < run.Process.EndedAt && MustFindLastSave(run.Process, next, at);
+            return runs is [.., var run]
+                && run.StartedAt + history.SettleTime < run.Process.EndedAt
+                && MustFindLastSave(run.Process, next, at);
 
         return _freshStarts is [.., var (creator, createdAt)] && !history.HasOutageBesidesJoining(next, Instant.Zero, at)
             && creator.IsHealthy(createdAt, createdAt + history.SettleTime)
@@ -88,10 +90,10 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         var (since, lineageStart) = (Instant.Zero, 0);
         foreach (var (_, at) in _freshStarts.Skip(1))
         {
-            var next = runs.FindIndex(run => run.At >= at) is >= 0 and var index ? index : runs.Count;
+            var next = runs.FindIndex(run => run.StartedAt >= at) is >= 0 and var index ? index : runs.Count;
             var lineage = runs[lineageStart..next];
             if (lineage.Find(FileHasCursor) is { } kept)
-                since = Instant.Max(since, LastFreshStartBetween(lineage[0].At, kept.At));
+                since = Instant.Max(since, LastFreshStartBetween(lineage[0].StartedAt, kept.StartedAt));
             else
                 (since, lineageStart) = (Instant.Max(since, at), next);
         }
@@ -104,7 +106,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         if (kind == SubscriptionKind.Named)
         {
             var between = runs.SkipWhile(run => run.Process != earlier).ToArray();
-            var mustFindAll = between.Zip(between.Skip(1), (last, next) => MustFindLastSave(last.Process, next.Process, next.At));
+            var mustFindAll = between.Zip(between.Skip(1), (last, next) => MustFindLastSave(last.Process, next.Process, next.StartedAt));
             return mustFindAll.All(mustFind => mustFind) ? null : Exemption.LastSaveAway;
         }
 
@@ -132,7 +134,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
 
         // A witness is a process that has run this subscription in sync with the publisher, and can still report the publisher's end.
         var hasWitness = runs.Exists(run => run.Process != publisher && run.Process.IsRunningOrHasFile
-            && history.HaveSyncedAfter(run.Process, publisher, Instant.Max(followedSince, run.At)));
+            && history.HaveSyncedAfter(run.Process, publisher, Instant.Max(followedSince, run.StartedAt)));
         if (!hasWitness || _freshStarts.Skip(1).Any(freshStart => freshStart.At > followedSince))
             return Exemption.UnknownPublisher;
 
@@ -181,7 +183,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
 
     private bool FileHasCursor(SubscriptionRun run) => history.Processes.Exists(keeper => keeper.File is { IsIntact: true }
         && ((keeper == run.Process && kind == SubscriptionKind.Named)
-            || (SharesCursors && history.HaveSyncedAfter(run.Process, keeper, run.At))));
+            || (SharesCursors && history.HaveSyncedAfter(run.Process, keeper, run.StartedAt))));
 
     private bool SeesEndOf(ProcessHistory witness, ProcessHistory ended) =>
         witness != ended && witness.StartedAt < ended.EndedAt

@@ -75,13 +75,16 @@ internal class MessageHistory(ProcessHistory publisher, ulong number, string top
 /// <summary>A gap as it was reported to a subscriber.</summary>
 /// <param name="Publisher">The process whose messages are lost, or null if the gap names none.</param>
 /// <param name="Count">The number of lost messages, or null if it is unknown.</param>
-internal sealed record GapHistory(ProcessHistory? Publisher, long? Count)
+internal sealed record ReportedGap(ProcessHistory? Publisher, long? Count)
 {
     /// <summary>The <see cref="MessageHistory.Sequence"/> of the first lost message, or 0 if the observer does not know it.</summary>
-    public ulong First { get; init; }
+    public ulong FirstSequence { get; init; }
 
     public bool Covers(MessageHistory message) =>
-        Publisher == message.Publisher && First > 0 && message.Sequence >= First && message.Sequence - First < (ulong)Count!;
+        Publisher == message.Publisher
+        && FirstSequence > 0
+        && message.Sequence >= FirstSequence
+        && message.Sequence - FirstSequence < (ulong)Count!;
 }
 
 internal enum SubscriptionKind

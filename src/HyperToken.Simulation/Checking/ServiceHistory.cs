@@ -32,7 +32,7 @@ internal sealed class ServiceHistory
     public Dictionary<Exemption, int> Exemptions { get; } = [];
 
     /// <summary>Starts the history of a subscription. A plain subscription needs a new history for each process.</summary>
-    public SubscriptionChecker Add(SubscriptionKind kind, string name, string topic)
+    public SubscriptionChecker AddSubscription(SubscriptionKind kind, string name, string topic)
     {
         _subscriptions.Add(new SubscriptionChecker(this, kind, name, topic));
         return _subscriptions[^1];

@@ -10,14 +10,14 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 {
     public const string NoSilentLoss = "an accepted message is handled, or reported as a gap";
     public const string NoFalseGap = "no gap names a message that a live node has";
-    public const string Marks = "every repetition is marked";
+    public const string RedeliveriesMarked = "every repetition is marked";
     public const string Order = "a subscriber gets each publisher's messages in order";
     public const string KeyOrder = "no message overtakes an unfinished one with its key";
     public const string Progress = "a subscription moves";
     public const string CursorFound = "a cursor that is kept is found";
     public const string LostCursorWarns = "a subscription that has lost its cursor warns";
     public const string GracefulShutdown = "an orderly stop repeats nothing";
-    public const string FewMarks = "marks cover a few seconds";
+    public const string FewNeedlessMarks = "marks cover a few seconds";
 
     /// <summary>
     /// An upper bound on the time that a lease covers. A lease is the range of messages that a subscription may deliver before it saves its
@@ -37,7 +37,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     /// <summary>The messages that were parked or unreadable, so that later ones need not wait for them.</summary>
     private readonly HashSet<MessageHistory> _setAside = [];
-    private readonly List<GapHistory> _gaps = [];
+    private readonly List<ReportedGap> _gaps = [];
     private readonly List<SubscriptionRun> _runs = [];
     private readonly GuaranteeExemptions _exemptions = new(history, kind);
     private int _peakMessagesPerLease;
@@ -107,7 +107,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>Records that an operator has rewound the subscription.</summary>
     public void OnRewound() => _isRewound = true;
 
-    public void OnUnreadable(GapHistory gap, Instant at)
+    public void OnUnreadable(ReportedGap gap, Instant at)
     {
         LastProgressAt = at;
         _gaps.Add(gap);
@@ -115,7 +115,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             _ = _failedOrSlow.Add(message) | _setAside.Add(message);
     }
 
-    public void OnGap(ProcessHistory process, GapHistory gap, Instant at)
+    public void OnGap(ProcessHistory process, ReportedGap gap, Instant at)
     {
         LastProgressAt = at;
         var isRepeated = _gaps.Contains(gap);
@@ -151,7 +151,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>
     /// The time from which messages are expected. A group starts with its first dispatcher, which other members do not wait for.
     /// </summary>
-    private Instant Since => kind == SubscriptionKind.Group ? Instant.Max(_runs[0].Since, _exemptions.CreatedAt) : _runs[0].Since;
+    private Instant Since =>
+        kind == SubscriptionKind.Group ? Instant.Max(_runs[0].DeliverFrom, _exemptions.CreatedAt) : _runs[0].DeliverFrom;
 
     private IEnumerable<MessageHistory> Outstanding() => _runs.Count == 0 ? [] : history.Messages.Where(message =>
         message.IsAccepted && message.Topic == topic && message.At > Since
@@ -165,7 +166,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private (MessageHistory Message, Exemption? Excuse)[] ExceptUnnumberedGaps(
         ProcessHistory publisher, (MessageHistory Message, Exemption? Excuse)[] lost)
     {
-        var gaps = _gaps.FindAll(gap => gap.First == 0 && (gap.Publisher ?? publisher) == publisher);
+        var gaps = _gaps.FindAll(gap => gap.FirstSequence == 0 && (gap.Publisher ?? publisher) == publisher);
         if (gaps.Count == 0)
             return lost;
         if (gaps.TrueForAll(gap => gap.Count is null))
@@ -230,7 +231,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             ? history.Processes.TrueForAll(each => each.File is null)
             : _runs.TrueForAll(run => run.Process.File == process.File));
         if (hasLatestCursor && _needlessMarks > _peakMessagesPerLease + (2 * new LogSettings().SubscriberWindow * _firstReceiptOf.Count))
-            history.RecordViolation(FewMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
+            history.RecordViolation(FewNeedlessMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
     }
 
     private void CheckRedelivery(Receipt earlier, ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
@@ -243,7 +244,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             history.Count(exemption);
         else
             history.RecordViolation(
-                isMarked ? GracefulShutdown : Marks, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
+                isMarked ? GracefulShutdown : RedeliveriesMarked, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
     }
 
     private sealed record Receipt(ProcessHistory Process, Instant At)
@@ -259,6 +260,6 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
 /// <summary>A process in which a subscription has begun.</summary>
 /// <param name="Process">The process.</param>
-/// <param name="Since">The time from which a new subscription must receive messages.</param>
-/// <param name="At">The time at which the subscription started in this process.</param>
-internal sealed record SubscriptionRun(ProcessHistory Process, Instant Since, Instant At);
+/// <param name="DeliverFrom">The time from which a new subscription must receive messages.</param>
+/// <param name="StartedAt">The time at which the subscription started in this process.</param>
+internal sealed record SubscriptionRun(ProcessHistory Process, Instant DeliverFrom, Instant StartedAt);

@@ -61,14 +61,15 @@ internal sealed class ClaimLog
     /// <summary>The keys of the claims that were made, and that the latest search did not find.</summary>
     public IEnumerable<PeerId> LostKeys => _numbers.Keys.Where(key => _states[_numbers[key]] == ClaimState.Lost);
 
-    public static PeerId KeyOf(SimulationOptions options, int number) => PeerId.Derive(options.Seed ^ Draw.Salt("claims"), (ulong)number);
+    public static PeerId KeyOf(SimulationOptions options, int number) =>
+        PeerId.Derive(options.Seed ^ StatelessRandom.Salt("claims"), (ulong)number);
 
     /// <summary>Creates the claim with the given number, or a claim that contradicts it, and records that a peer is making it.</summary>
-    public Claim Make(int number, bool isSecond, Instant now)
+    public Claim BeginClaim(int number, bool isContradiction, Instant now)
     {
-        var author = _authors[(number + (isSecond ? 1 : 0)) % _authors.Length];
+        var author = _authors[(number + (isContradiction ? 1 : 0)) % _authors.Length];
         var claim = Claim.Sign(author, KeyOf(_options, number), [], DateTimeOffset.UnixEpoch + (now - Instant.Zero) + Lifetime);
-        if (isSecond)
+        if (isContradiction)
             (_secondClaims[number], _contradictedAt[number]) = (claim, now);
         else
             _states[number] = ClaimState.Making;
@@ -77,7 +78,7 @@ internal sealed class ClaimLog
     }
 
     /// <summary>Records that a peer starts searching for a claim, and returns the claim's key.</summary>
-    public PeerId Find(int number, Instant now)
+    public PeerId BeginSearch(int number, Instant now)
     {
         if (_states[number] is ClaimState.Made or ClaimState.Found or ClaimState.Lost)
             _states[number] = ClaimState.Finding;
@@ -90,7 +91,7 @@ internal sealed class ClaimLog
     public void Completed(ClaimResult result, Instant now)
     {
         var number = _numbers[result.Key];
-        _contacts[number] = Math.Max(_contacts[number], result.Contacts);
+        _contacts[number] = Math.Max(_contacts[number], result.PeersQueried);
         if (result is { Keepers: 0, Claims: [var refused] } && ReferenceEquals(refused, _secondClaims.ElementAtOrDefault(number)))
         {
             _secondClaims[number] = null;
@@ -117,7 +118,7 @@ internal sealed class ClaimLog
     }
 
     /// <summary>Records that a peer was notified of a contradiction.</summary>
-    public void Contradicted(in PeerId key, int peer, Instant now)
+    public void OnContradictionNotified(in PeerId key, int peer, Instant now)
     {
         if (_numbers[key] is var number && number < _notifiedAt.Length)
             _notifiedAt[number][peer] = Instant.Min(_notifiedAt[number][peer], now);

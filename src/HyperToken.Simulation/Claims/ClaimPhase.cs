@@ -24,7 +24,7 @@ internal sealed class ClaimPhase
     public ClaimPhase(SimulationWorld world, ProgressMeter progress, CancellationToken stop)
     {
         (_world, _progress, _stop) = (world, progress, stop);
-        _random = new RandomSource(world.Options.Seed ^ Draw.Salt("claim phase"));
+        _random = new RandomSource(world.Options.Seed ^ StatelessRandom.Salt("claim phase"));
         world.Claims = _log = new ClaimLog(world.Options);
     }
 
@@ -41,25 +41,25 @@ internal sealed class ClaimPhase
         if (partition is not null)
             RunFor(options.Partition!.Start + TimeSpan.FromSeconds(1));
 
-        var makers = RunCommands(options.Claims, number => new PeerCommand.MakeClaim(number, IsSecond: false));
+        var makers = RunCommands(options.Claims, number => new PeerCommand.MakeClaim(number, IsContradiction: false));
         var start = _world.Loop.Now;
         churn(start, start + options.ClaimTime);
         RunFor(options.ClaimTime);
 
         RunCommands(
             options.SecondClaims,
-            number => new PeerCommand.MakeClaim(number, IsSecond: true),
+            number => new PeerCommand.MakeClaim(number, IsContradiction: true),
             partition is null ? null : (number, peer) => partition.AreOnOppositeSides(makers[number], peer));
         if (partition is not null)
             RunFor(partition.HealsAt - _world.Loop.Now);
 
         var limit = _world.Loop.Now + NotificationTimeout;
         RunUntil(() => _world.Loop.Now >= limit || _log.AreAllNotified(_world), limit);
-        Find();
+        FindClaims();
     }
 
     /// <summary>Searches for each claim from a random peer.</summary>
-    public void Find()
+    public void FindClaims()
     {
         RunCommands(_world.Options.Claims, number => new PeerCommand.FindClaim(number));
         if (!_stop.IsCancellationRequested)

@@ -9,7 +9,7 @@ namespace HyperToken.Simulation.Engine;
 internal sealed class Worker
 {
     private readonly ChunkPool _pool = new();
-    private readonly WindowOrder _order = new();
+    private readonly WindowSorter _order = new();
     private readonly EventCalendar[] _toWorkers;
     private readonly SimulatedPeer[] _peers;
     private readonly long _windowMicros;
@@ -54,7 +54,7 @@ internal sealed class Worker
     }
 
     /// <summary>Whether a time is later than the window in progress, so that an event can still be scheduled for it.</summary>
-    public bool IsLater(Instant time) => time.Micros / _windowMicros > _window;
+    public bool IsAfterWindow(Instant time) => time.Micros / _windowMicros > _window;
 
     /// <summary>
     /// Returns all events from this worker's peers that have not been processed. Call this only while the workers are paused.
@@ -66,7 +66,8 @@ internal sealed class Worker
         Post(new SimulatedEvent(at, peer, peer, 0, null));
 
     /// <summary>Counts a frame as sent (+1) or arrived (-1). Only payload and control frames of broadcasts count.</summary>
-    public void CountInFlight(Frame frame, int change) => FramesInFlight += Measures.FrameUses.BelongsToBroadcast(frame.Kind) ? change : 0;
+    public void CountInFlight(Frame frame, int change) =>
+        FramesInFlight += Measures.FramePurposes.BelongsToBroadcast(frame.Kind) ? change : 0;
 
     /// <summary>Collects the events of a window from all workers. Call this only while the workers are paused.</summary>
     public void Prepare(long window, ReadOnlySpan<Worker> workers, int self)

@@ -14,7 +14,7 @@ internal sealed record DeliveryStatistics
         [("1s", 1_000_000), ("2s", 2_000_000), ("3s", 3_000_000), ("10s", 10_000_000), ("13s", 13_000_000), ("30s", 30_000_000)];
 
     /// <summary>The names of the time limits for which deliveries are counted, in ascending order.</summary>
-    public static IEnumerable<string> TimeNames => Limits.Select(limit => limit.Name);
+    public static IEnumerable<string> TimeLimitNames => Limits.Select(limit => limit.Name);
 
     public required int Broadcasts { get; init; }
 
@@ -22,7 +22,7 @@ internal sealed record DeliveryStatistics
 
     public required double? Rate { get; init; }
 
-    public required IReadOnlyDictionary<string, double> Within { get; init; }
+    public required IReadOnlyDictionary<string, double> RateWithin { get; init; }
 
     public required long UnexplainedMisses { get; init; }
 
@@ -39,14 +39,14 @@ internal sealed record DeliveryStatistics
         var small = Count(world, alive, [.. numbers[false]]);
         var large = Count(world, alive, [.. numbers[true]]);
         var expected = small.Expected + large.Expected;
-        double Within(int micros) =>
+        double RateWithin(int micros) =>
             expected == 0 ? 0 : ((double)CountUpTo(small.Latencies, micros) + CountUpTo(large.Latencies, micros)) / expected;
         return new DeliveryStatistics
         {
             Broadcasts = numbers.Sum(group => group.Count()),
             Expected = expected,
-            Rate = expected == 0 ? null : Within(int.MaxValue),
-            Within = Limits.ToDictionary(limit => limit.Name, limit => Within(limit.Micros)),
+            Rate = expected == 0 ? null : RateWithin(int.MaxValue),
+            RateWithin = Limits.ToDictionary(limit => limit.Name, limit => RateWithin(limit.Micros)),
             UnexplainedMisses = small.Unexplained + large.Unexplained,
             Latencies = Percentiles(small.Latencies),
             LargeLatencies = Percentiles(large.Latencies),
@@ -72,7 +72,7 @@ internal sealed record DeliveryStatistics
                     continue;
 
                 expected++;
-                if (log.Micros(peer.Index, number) is > 0 and var micros)
+                if (log.LatencyMicros(peer.Index, number) is > 0 and var micros)
                     latencies.Add(micros);
                 else if (world.Links.Partition?.Separates(log.OriginOf(number), peer.Index, log.PublishedAt(number), end) != true)
                     unexplained++;

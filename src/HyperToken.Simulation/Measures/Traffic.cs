@@ -23,15 +23,15 @@ internal sealed class Traffic
 
     public double PayloadsReceived { get; private set; }
 
-    public long ControlSent => Sum(_frames, FrameUse.Control);
+    public long ControlSent => Sum(_frames, FramePurpose.Control);
 
-    public long DigestsSent => Sum(_frames, FrameUse.Digest);
+    public long DigestsSent => Sum(_frames, FramePurpose.Digest);
 
-    public long PayloadBytes => Sum(_bytes, FrameUse.Payload);
+    public long PayloadBytes => Sum(_bytes, FramePurpose.Payload);
 
-    public long ControlBytes => Sum(_bytes, FrameUse.Control);
+    public long ControlBytes => Sum(_bytes, FramePurpose.Control);
 
-    public long DigestBytes => Sum(_bytes, FrameUse.Digest);
+    public long DigestBytes => Sum(_bytes, FramePurpose.Digest);
 
     public long HopsSum { get; private set; }
 
@@ -45,13 +45,13 @@ internal sealed class Traffic
     public long SentOf(FrameKind kind) => _frames[(int)kind];
 
     /// <summary>Returns the bytes of the frames with one purpose that went from one region to another.</summary>
-    public long CrossingBytesOf(FrameUse use) => Sum(_crossingBytes, use);
+    public long CrossRegionBytesOf(FramePurpose use) => Sum(_crossingBytes, use);
 
     /// <summary>Counts a frame, whether or not it arrives. Only broadcast and digest frames count.</summary>
-    public void Sent(Frame frame, bool crossesRegions = false)
+    public void CountSent(Frame frame, bool crossesRegions = false)
     {
         var kind = frame.Kind;
-        if (FrameUses.Of(kind) == FrameUse.Other)
+        if (FramePurposes.Of(kind) == FramePurpose.Other)
             return;
 
         _frames[(int)kind]++;
@@ -73,7 +73,7 @@ internal sealed class Traffic
             PayloadsReceived += ShareOf(broadcast);
     }
 
-    public void Delivered(int hops, bool isFirst)
+    public void CountDelivered(int hops, bool isFirst)
     {
         if (!isFirst)
         {
@@ -107,18 +107,18 @@ internal sealed class Traffic
     private static double ShareOf(BroadcastFrame frame) =>
         frame.Envelope.TryOpen(out var body) ? 1.0 / body.ChunkCount : frame.Envelope.Count;
 
-    private static long Sum(long[] counts, FrameUse use)
+    private static long Sum(long[] counts, FramePurpose use)
     {
         var sum = 0L;
         for (var kind = 0; kind < Kinds; kind++)
-            sum += FrameUses.Of((FrameKind)kind) == use ? counts[kind] : 0;
+            sum += FramePurposes.Of((FrameKind)kind) == use ? counts[kind] : 0;
 
         return sum;
     }
 }
 
 /// <summary>The purpose of a frame, as reports distinguish it.</summary>
-internal enum FrameUse
+internal enum FramePurpose
 {
     /// <summary>Not part of a broadcast: joining, lookups, pings and routed messages.</summary>
     Other = 0,
@@ -134,22 +134,22 @@ internal enum FrameUse
 }
 
 /// <summary>Maps the kinds of frames to their purpose.</summary>
-internal static class FrameUses
+internal static class FramePurposes
 {
     /// <summary>All kinds of control frames, ordered by number.</summary>
     public static readonly IReadOnlyList<FrameKind> ControlKinds =
-        [.. Enum.GetValues<FrameKind>().Where(kind => Of(kind) == FrameUse.Control)];
+        [.. Enum.GetValues<FrameKind>().Where(kind => Of(kind) == FramePurpose.Control)];
 
     /// <summary>Returns the purpose of a kind of frame.</summary>
-    public static FrameUse Of(FrameKind kind) => kind switch
+    public static FramePurpose Of(FrameKind kind) => kind switch
     {
-        FrameKind.Broadcast => FrameUse.Payload,
+        FrameKind.Broadcast => FramePurpose.Payload,
         FrameKind.Ack or FrameKind.Offer or FrameKind.Have or FrameKind.Want or FrameKind.Serve or FrameKind.Done or FrameKind.Fetch =>
-            FrameUse.Control,
-        FrameKind.Digest => FrameUse.Digest,
-        _ => FrameUse.Other,
+            FramePurpose.Control,
+        FrameKind.Digest => FramePurpose.Digest,
+        _ => FramePurpose.Other,
     };
 
     /// <summary>Whether a broadcast is unfinished while such a frame is in flight.</summary>
-    public static bool BelongsToBroadcast(FrameKind kind) => Of(kind) is FrameUse.Payload or FrameUse.Control;
+    public static bool BelongsToBroadcast(FrameKind kind) => Of(kind) is FramePurpose.Payload or FramePurpose.Control;
 }

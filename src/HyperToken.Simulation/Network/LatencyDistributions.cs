@@ -13,7 +13,7 @@ internal interface ILatencyDistribution
     /// <param name="sender">The sender's index.</param>
     /// <param name="receiver">The receiver's index.</param>
     /// <param name="bits">64 random bits.</param>
-    long Micros(int sender, int receiver, ulong bits);
+    long SampleMicros(int sender, int receiver, ulong bits);
 }
 
 /// <summary>The distribution for <see cref="UniformLatency"/>.</summary>
@@ -29,7 +29,7 @@ internal sealed class UniformDistribution : ILatencyDistribution
 
     public long MinMicros { get; }
 
-    public long Micros(int sender, int receiver, ulong bits) => MinMicros + Draw.Below(bits, _width);
+    public long SampleMicros(int sender, int receiver, ulong bits) => MinMicros + StatelessRandom.Below(bits, _width);
 }
 
 /// <summary>The distribution for <see cref="LogNormalLatency"/>.</summary>
@@ -44,7 +44,7 @@ internal sealed class LogNormalDistribution : ILatencyDistribution
 
     public long MinMicros => _quantiles.At(0);
 
-    public long Micros(int sender, int receiver, ulong bits) => _quantiles.At(bits);
+    public long SampleMicros(int sender, int receiver, ulong bits) => _quantiles.At(bits);
 }
 
 /// <summary>
@@ -71,13 +71,13 @@ internal sealed class RegionDistribution : ILatencyDistribution
 
     public long MinMicros { get; }
 
-    public long Micros(int sender, int receiver, ulong bits)
+    public long SampleMicros(int sender, int receiver, ulong bits)
     {
         if (_regions is null)
             return _micros[sender, receiver];
 
         long middle = _micros[_regions.Of(sender), _regions.Of(receiver)];
-        return Math.Max(1_000, (middle * 9 / 10) + Draw.Below(bits, (middle / 5) + 1));
+        return Math.Max(1_000, (middle * 9 / 10) + StatelessRandom.Below(bits, (middle / 5) + 1));
     }
 
     /// <summary>

@@ -27,19 +27,19 @@ internal sealed class LinkModel
     /// <summary>Prepares the model for one simulation.</summary>
     public LinkModel(SimulationOptions options)
     {
-        _linkSeed = options.Seed ^ Draw.Salt("link");
-        _frameSeed = options.Seed ^ Draw.Salt("frame");
-        _slowSeed = options.Seed ^ Draw.Salt("slow");
-        _bandwidthSeed = options.Seed ^ Draw.Salt("bandwidth");
+        _linkSeed = options.Seed ^ StatelessRandom.Salt("link");
+        _frameSeed = options.Seed ^ StatelessRandom.Salt("frame");
+        _slowSeed = options.Seed ^ StatelessRandom.Salt("slow");
+        _bandwidthSeed = options.Seed ^ StatelessRandom.Salt("bandwidth");
         _bandwidth = options.Bandwidth;
         _bandwidthRange = options.MaxBandwidth - options.Bandwidth ?? 0;
-        _lossBelow = Draw.Threshold(options.Loss);
-        _slowBelow = Draw.Threshold(options.SlowPeers?.Share ?? 0);
+        _lossBelow = StatelessRandom.Threshold(options.Loss);
+        _slowBelow = StatelessRandom.Threshold(options.SlowPeers?.Share ?? 0);
         _slowPercent = (long)((options.SlowPeers?.Factor ?? 1) * 100);
         _isPerLink = options.LatencyScope == LatencyScope.Link;
         _partition = options.Partition is null ? null : new Partition(options.Partition, options.Seed);
         _slowLines = options.SlowLines;
-        _slowLineBelow = Draw.Threshold(options.SlowLines?.Share ?? 0);
+        _slowLineBelow = StatelessRandom.Threshold(options.SlowLines?.Share ?? 0);
         Regions = options.Regions is { } count ? new RegionMap(count, options.Seed) : null;
         _latency = options.Latency switch
         {
@@ -74,54 +74,55 @@ internal sealed class LinkModel
     /// <param name="sequence">The sender's event count, which distinguishes the frames on a link.</param>
     /// <param name="at">The time of departure.</param>
     /// <param name="micros">The travel time in microseconds, if the frame arrives.</param>
-    public bool TryTravel(int sender, int receiver, uint sequence, Instant at, out long micros)
+    public bool TryTransmit(int sender, int receiver, uint sequence, Instant at, out long micros)
     {
         micros = 0;
-        var frameBits = Draw.Bits(_frameSeed, Pair(sender, receiver), sequence);
-        if (_lossBelow != 0 && Draw.Mix(frameBits) < _lossBelow)
+        var frameBits = StatelessRandom.Bits(_frameSeed, Pair(sender, receiver), sequence);
+        if (_lossBelow != 0 && StatelessRandom.Mix(frameBits) < _lossBelow)
             return false;
         if (_partition is { } partition && !partition.Passes(sender, receiver, at))
             return false;
 
-        micros = Travel(sender, receiver, frameBits);
+        micros = LatencyMicros(sender, receiver, frameBits);
         return true;
     }
 
     /// <summary>Returns the travel time of something that cannot be lost, such as the opening of a link.</summary>
-    public long Travel(int sender, int receiver, uint sequence) =>
-        Travel(sender, receiver, Draw.Bits(_frameSeed, Pair(sender, receiver), sequence));
+    public long LatencyMicros(int sender, int receiver, uint sequence) =>
+        LatencyMicros(sender, receiver, StatelessRandom.Bits(_frameSeed, Pair(sender, receiver), sequence));
 
     /// <summary>Returns the bytes per second that a peer can send, and receive, or null if there is no limit.</summary>
     public long? BandwidthOf(int peer) =>
         HasSlowLine(peer) ? _slowLines!.Bandwidth
         : _bandwidthRange == 0 ? _bandwidth
-        : _bandwidth + Draw.Below(Draw.Bits(_bandwidthSeed, (ulong)peer, 0), _bandwidthRange + 1);
+        : _bandwidth + StatelessRandom.Below(StatelessRandom.Bits(_bandwidthSeed, (ulong)peer, 0), _bandwidthRange + 1);
 
-    public bool HasSlowLine(int peer) => _slowLineBelow != 0 && Draw.Bits(_bandwidthSeed, (ulong)peer, 1) < _slowLineBelow;
+    public bool HasSlowLine(int peer) => _slowLineBelow != 0 && StatelessRandom.Bits(_bandwidthSeed, (ulong)peer, 1) < _slowLineBelow;
 
     public bool CrossesRegions(int sender, int receiver) => Regions is { } regions && regions.Of(sender) != regions.Of(receiver);
 
     /// <summary>Returns a typical round trip.</summary>
     public TimeSpan RoundTrip(int one, int other) =>
-        TimeSpan.FromMicroseconds(Travel(one, other, sequence: 0) + Travel(other, one, sequence: 0));
+        TimeSpan.FromMicroseconds(LatencyMicros(one, other, sequence: 0) + LatencyMicros(other, one, sequence: 0));
 
-    private long Travel(int sender, int receiver, ulong frameBits)
+    private long LatencyMicros(int sender, int receiver, ulong frameBits)
     {
         var micros = _isPerLink
             ? Jittered(
-                _latency.Micros(sender, receiver, Draw.Bits(_linkSeed, Pair(Math.Min(sender, receiver), Math.Max(sender, receiver)), 0)),
+                _latency.SampleMicros(
+                    sender, receiver, StatelessRandom.Bits(_linkSeed, Pair(Math.Min(sender, receiver), Math.Max(sender, receiver)), 0)),
                 frameBits)
-            : _latency.Micros(sender, receiver, frameBits);
+            : _latency.SampleMicros(sender, receiver, frameBits);
         if (_slowBelow != 0 && (IsSlow(sender) || IsSlow(receiver)))
             micros = micros * _slowPercent / 100;
 
         return Math.Max(ShortestMicros, micros);
     }
 
-    private bool IsSlow(int peer) => Draw.Bits(_slowSeed, (ulong)peer, 0) < _slowBelow;
+    private bool IsSlow(int peer) => StatelessRandom.Bits(_slowSeed, (ulong)peer, 0) < _slowBelow;
 
     /// <summary>Scales a latency to between 95 and 105 %.</summary>
-    private static long Jittered(long micros, ulong bits) => micros * (9_500 + Draw.Below(bits, 1_001)) / 10_000;
+    private static long Jittered(long micros, ulong bits) => micros * (9_500 + StatelessRandom.Below(bits, 1_001)) / 10_000;
 
     private static ulong Pair(int first, int second) => ((ulong)(uint)first << 32) | (uint)second;
 }

@@ -16,8 +16,8 @@ internal sealed class Partition
     public Partition(PartitionOptions options, ulong seed)
     {
         _options = options;
-        _seed = seed ^ Draw.Salt("partition");
-        _cutBelow = Draw.Threshold(options.Share);
+        _seed = seed ^ StatelessRandom.Salt("partition");
+        _cutBelow = StatelessRandom.Threshold(options.Share);
     }
 
     /// <summary>Sets the time of the partition relative to the first broadcast, or to the start of the claim phase.</summary>
@@ -50,5 +50,5 @@ internal sealed class Partition
     public bool Separates(int sender, int receiver, Instant from, Instant until) =>
         _start <= from && until <= _end && !Passes(sender, receiver, _start);
 
-    private bool IsCutOff(int peer) => Draw.Bits(_seed, (ulong)peer, 0) < _cutBelow;
+    private bool IsCutOff(int peer) => StatelessRandom.Bits(_seed, (ulong)peer, 0) < _cutBelow;
 }

@@ -215,10 +215,10 @@ public sealed record SimulationOptions
         Build ?? (Peers <= MaxPeersByProtocol || Topologies.HasRoles(Topology) ? NetworkBuild.Protocol : NetworkBuild.Warm);
 
     /// <summary>The length of the longest payload in bytes.</summary>
-    internal int LongestSize => Math.Max(Size, Large?.Size ?? 0);
+    internal int MaxPayloadBytes => Math.Max(Size, Large?.Size ?? 0);
 
     /// <summary>The share of the eligible peers that crash.</summary>
-    internal double EffectiveCrash => CrashRegion ? 1.0 / (Regions ?? 1) : Math.Max(Crash, CrashSupernodes);
+    internal double EffectiveCrashShare => CrashRegion ? 1.0 / (Regions ?? 1) : Math.Max(Crash, CrashSupernodes);
 
     /// <summary>The actual number of contacts that an epidemic broadcast is forwarded to.</summary>
     public int EffectiveFanOut => FanOut ?? K;

@@ -140,7 +140,7 @@ public static class SimulationOptionsValidator
 
     private static void CheckDuration(SimulationOptions options)
     {
-        if (options is { EffectiveCrash: > 0, CrashBefore: false, Duration: { } duration } && duration < options.CrashWindow.To)
+        if (options is { EffectiveCrashShare: > 0, CrashBefore: false, Duration: { } duration } && duration < options.CrashWindow.To)
         {
             throw new SimulationOptionsException(
                 "duration",

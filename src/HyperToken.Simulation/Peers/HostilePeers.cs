@@ -20,11 +20,11 @@ internal sealed class HostilePeers
     public HostilePeers(HostileOptions options, ulong seed, int peers)
     {
         _conduct = options.Conduct;
-        _seed = seed ^ Draw.Salt("hostile");
-        var below = Draw.Threshold(options.Share);
+        _seed = seed ^ StatelessRandom.Salt("hostile");
+        var below = StatelessRandom.Threshold(options.Share);
         _isHostile = new bool[peers];
         for (var i = 1; i < peers; i++)
-            _isHostile[i] = Draw.Bits(_seed, (ulong)i, 0) < below;
+            _isHostile[i] = StatelessRandom.Bits(_seed, (ulong)i, 0) < below;
 
         _closest = new Lazy<ClosestPeers>(() => new ClosestPeers(_contacts.Keys));
     }
@@ -52,7 +52,7 @@ internal sealed class HostilePeers
     {
         var chosen = Array.FindAll(WithBroadcasts, conduct => _conduct.HasFlag(conduct));
         return (
-            chosen.Length == 0 ? 0 : chosen[Draw.Below(Draw.Bits(_seed, (ulong)peer, 1), chosen.Length)],
+            chosen.Length == 0 ? 0 : chosen[StatelessRandom.Below(StatelessRandom.Bits(_seed, (ulong)peer, 1), chosen.Length)],
             _conduct.HasFlag(HostileConduct.Lie));
     }
 

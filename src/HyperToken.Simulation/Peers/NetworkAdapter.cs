@@ -25,7 +25,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private uint _sent;
 
     /// <summary>Returns the number of open links as counted by the simulated machine, or null if it does not track them.</summary>
-    public readonly int? LinksCountedAt(Instant now) => _links?.CountOpen(now);
+    public readonly int? OpenLinkCount(Instant now) => _links?.CountOpen(now);
 
     /// <summary>Connects a peer that has just started. It has no links yet.</summary>
     public void Attach(LocalPeer peer)
@@ -41,8 +41,8 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     public void Detach(Instant now)
     {
         Contact[] links = [.. _peer?.Peer.Neighbours.Linked ?? []];
-        if (world.IsGone(index, now))
-            PostToSelf(now + LinkBreak.KeepAlive, index, new PeerCommand.EndLinks(links));
+        if (world.HasCrashedPermanently(index, now))
+            PostToSelf(now + LinkBreak.KeepAliveTimeout, index, new PeerCommand.EndLinks(links));
         else
             _oldLinks = links;
 
@@ -75,7 +75,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (opensLink)
             Dial(to, receiver, now);
 
-        _links?.Used(to.Id, now);
+        _links?.MarkUsed(to.Id, now);
         if (world.Options.DialCost)
             departure = _links!.OpenAt(to.Id, now);
 
@@ -86,7 +86,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
         _queues?.Add(to.Id, FrameCodec.LengthOf(frame), departure);
         var sequence = ++_sent;
-        if (!world.Links.TryTravel(index, receiver, sequence, departure, out var micros))
+        if (!world.Links.TryTransmit(index, receiver, sequence, departure, out var micros))
         {
             if (frame is BroadcastFrame lost)
                 world.Observer?.Lost(receiver, lost);
@@ -107,7 +107,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// <summary>Updates the link over which a frame has arrived.</summary>
     public void OnFrame(Contact from, in SimulatedEvent item)
     {
-        _links?.Used(from.Id, item.Time);
+        _links?.MarkUsed(from.Id, item.Time);
         if (item.OpensLink)
             OnOpened(item.Sender, item.Time);
     }
@@ -137,7 +137,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         var now = worker.Now;
         var receiver = world.Directory.IndexOf(contact.Id);
         Dial(contact, receiver, now);
-        if (world.IsGone(receiver, now))
+        if (world.HasCrashedPermanently(receiver, now))
             BreakLater(receiver, isNew: true, now);
         else
             NotifyOpened(contact, receiver, isNew: true, now);
@@ -167,16 +167,16 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (!world.Options.DialCost)
         {
             // Nobody answers at the address of a dead peer.
-            if (!world.IsGone(receiver, now))
+            if (!world.HasCrashedPermanently(receiver, now))
                 OnOpened(receiver, now);
 
             return;
         }
 
         // Opening a link takes 1.5 round trips.
-        var openAt = now + TimeSpan.FromMicroseconds(3 * world.Links.Travel(index, receiver, _sent));
+        var openAt = now + TimeSpan.FromMicroseconds(3 * world.Links.LatencyMicros(index, receiver, _sent));
         TrackLink(contact, now);
-        _links!.DialedUntil(contact.Id, openAt);
+        _links!.SetOpenAt(contact.Id, openAt);
         PostToSelf(openAt, index, new LinkDialled(receiver));
     }
 
@@ -196,7 +196,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             return;
 
         var neighbours = _peer!.Peer.Neighbours;
-        foreach (var excess in _links.Excess(contact, maxLinks, neighbours.Table, neighbours.Role))
+        foreach (var excess in _links.LinksToEvict(contact, maxLinks, neighbours.Table, neighbours.Role))
         {
             OnClosed(excess, isLost: false);
             Notify(excess, LinkNotice.Closed, now);
@@ -205,7 +205,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     private void OnClosed(Contact contact, bool isLost)
     {
-        if (_links?.Closed(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id))
+        if (_links?.Remove(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id))
             _peer!.Handle(new LinkClosed(contact, isLost), worker.Now);
     }
 
@@ -221,7 +221,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private readonly bool IsPartitionedFrom(int other, Instant at) => world.Links.Partition?.Passes(index, other, at) == false;
 
     private void BreakLater(int other, bool isNew, Instant departure) =>
-        PostToSelf(departure + LinkBreak.Delay, index, new LinkBreak(other, IsLost: !isNew));
+        PostToSelf(departure + LinkBreak.Timeout, index, new LinkBreak(other, IsLost: !isNew));
 
     private void OnBroken(LinkBreak broken, Instant now)
     {
@@ -241,7 +241,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             return;
 
         var sequence = ++_sent;
-        var micros = world.Links.Travel(index, receiver, sequence);
+        var micros = world.Links.LatencyMicros(index, receiver, sequence);
         worker.Post(new SimulatedEvent(new Instant(now.Micros + micros), receiver, index, sequence, notice));
     }
 }

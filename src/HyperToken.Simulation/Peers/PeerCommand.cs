@@ -13,7 +13,7 @@ internal abstract record PeerCommand
     /// <summary>Continues with another routing table and empty caches. Links stay open.</summary>
     /// <param name="Table">The new routing table.</param>
     /// <param name="Since">The backdated start time of the peer, at most a few seconds ago.</param>
-    internal sealed record Reload(NeighbourSnapshot Table, Instant Since) : PeerCommand;
+    internal sealed record ReplaceRoutingTable(NeighbourSnapshot Table, Instant Since) : PeerCommand;
 
     /// <summary>Runs a maintenance round.</summary>
     internal sealed record Maintain : PeerCommand
@@ -28,7 +28,7 @@ internal abstract record PeerCommand
     internal sealed record Locate(PeerId Leaf) : PeerCommand;
 
     /// <summary>Makes the claim with this number, or one that contradicts it.</summary>
-    internal sealed record MakeClaim(int Number, bool IsSecond) : PeerCommand;
+    internal sealed record MakeClaim(int Number, bool IsContradiction) : PeerCommand;
 
     /// <summary>Looks for the claim with this number.</summary>
     internal sealed record FindClaim(int Number) : PeerCommand;

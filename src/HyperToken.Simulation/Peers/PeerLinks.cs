@@ -26,24 +26,24 @@ internal sealed class PeerLinks
     public void Opened(Contact contact, Instant now) => _links[contact.Id] = new Link(contact, now, now);
 
     /// <summary>Records that a link was used, if it is still open.</summary>
-    public void Used(in PeerId id, Instant now)
+    public void MarkUsed(in PeerId id, Instant now)
     {
         if (_links.TryGetValue(id, out var link))
             _links[id] = link with { LastUsed = now };
     }
 
     /// <summary>Sets the time at which an opening link can carry frames.</summary>
-    public void DialedUntil(in PeerId id, Instant openAt) => _links[id] = _links[id] with { OpenAt = openAt };
+    public void SetOpenAt(in PeerId id, Instant openAt) => _links[id] = _links[id] with { OpenAt = openAt };
 
     /// <summary>Returns the time at which a frame for this contact can leave.</summary>
     public Instant OpenAt(in PeerId id, Instant now) =>
         _links.TryGetValue(id, out var link) && link.OpenAt > now ? link.OpenAt : now;
 
     /// <summary>Removes a link. Returns false if there was none.</summary>
-    public bool Closed(in PeerId id) => _links.Remove(id);
+    public bool Remove(in PeerId id) => _links.Remove(id);
 
     /// <summary>Returns the links to close so that the newest one is within the limit (see <see cref="LinkBudget"/>).</summary>
-    public IReadOnlyList<Contact> Excess(Contact newest, int maxLinks, NeighbourSnapshot table, RoleSnapshot? role)
+    public IReadOnlyList<Contact> LinksToEvict(Contact newest, int maxLinks, NeighbourSnapshot table, RoleSnapshot? role)
     {
         if (_links.Count <= maxLinks)
             return [];
@@ -82,10 +82,10 @@ internal sealed record LinkDialled(int Other);
 internal sealed record LinkBreak(int Other, bool IsLost)
 {
     /// <summary>The time after which the machine gives up.</summary>
-    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The time after which a live machine notices that its idle link leads to a dead one, as with the default of <c>link.keep-alive</c>.
     /// </summary>
-    public static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(40);
+    public static readonly TimeSpan KeepAliveTimeout = TimeSpan.FromSeconds(40);
 }

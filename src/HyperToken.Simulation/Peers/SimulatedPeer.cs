@@ -22,7 +22,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     private readonly Worker _worker;
     private LocalPeer? _peer;
     private Instant _timer = Instant.Never;
-    private ulong _trace;
+    private ulong _traceHash;
     private PublishGate<int>? _gate;
     private NetworkAdapter _network;
     private long _processingUntil;
@@ -38,7 +38,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         _worker = worker;
         Index = index;
         _network = new NetworkAdapter(world, worker, index);
-        _trace = Draw.Mix((ulong)index);
+        _traceHash = StatelessRandom.Mix((ulong)index);
         if (world.Hostile is { } hostile && hostile.Contains(index))
             _hostile = new HostileFilter(hostile, Contact, hostile.ConductOf(index));
     }
@@ -64,21 +64,21 @@ internal sealed class SimulatedPeer : IPeerOutput
     public Instant UpSince { get; private set; }
 
     /// <summary>A fingerprint of all events at this peer, in order.</summary>
-    public ulong Trace => _trace;
+    public ulong TraceHash => _traceHash;
 
     /// <summary>The number of broadcast frames sent. A pack counts as its number of messages.</summary>
     public int PayloadsSent { get; private set; }
 
     /// <summary>The number of lookups and other tasks from the simulation that have not ended.</summary>
-    public int OpenTasks { get; private set; }
+    public int PendingOperations { get; private set; }
 
     /// <summary>The number of this peer's broadcasts that wait to be published, sent or acknowledged.</summary>
-    public int OpenBroadcasts => (_gate?.Waiting ?? 0) + (_peer?.Peer.OwnUnacknowledged ?? 0);
+    public int PendingBroadcasts => (_gate?.Waiting ?? 0) + (_peer?.Peer.OwnUnacknowledged ?? 0);
 
     public Instant NextDeadline => _peer?.NextDeadline ?? Instant.Never;
 
-    /// <inheritdoc cref="NetworkAdapter.LinksCountedAt"/>
-    public int? LinksCountedAt(Instant now) => _network.LinksCountedAt(now);
+    /// <inheritdoc cref="NetworkAdapter.OpenLinkCount"/>
+    public int? OpenLinkCount(Instant now) => _network.OpenLinkCount(now);
 
     /// <summary>Starts a peer as if it had been in the network for some time.</summary>
     /// <param name="since">The backdated start time, at most a few seconds ago.</param>
@@ -125,7 +125,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// <summary>Runs the timers that are due.</summary>
     public void Advance(Instant now)
     {
-        _trace = Draw.Mix(_trace ^ (ulong)now.Micros);
+        _traceHash = StatelessRandom.Mix(_traceHash ^ (ulong)now.Micros);
         _peer!.Advance(now);
         PublishWaiting(now);
     }
@@ -156,7 +156,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     {
         var receiver = ReferenceEquals(to, _lastSender.Contact) ? _lastSender.Index : _world.Directory.IndexOf(to.Id);
         if (_world.Deliveries is not null)
-            _worker.Traffic.Sent(frame, _world.Links.CrossesRegions(Index, receiver));
+            _worker.Traffic.CountSent(frame, _world.Links.CrossesRegions(Index, receiver));
         if (frame is BroadcastFrame broadcast)
         {
             PayloadsSent += broadcast.Envelope.Count;
@@ -184,21 +184,21 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _network.StopSamplingQueues();
                 break;
             case LookupCompleted completed:
-                OpenTasks--;
+                PendingOperations--;
                 _world.Lookups?.Completed(this, completed.Result, _worker.Now);
                 break;
             case LocateCompleted located:
-                OpenTasks--;
+                PendingOperations--;
                 _world.Lookups?.Completed(this, located.Result, _worker.Now);
                 break;
             case ClaimCompleted claim:
                 _world.Claims?.Completed(claim.Result, _worker.Now);
                 break;
             case ClaimConflict conflict:
-                _world.Claims?.Contradicted(conflict.First.Key, Index, _worker.Now);
+                _world.Claims?.OnContradictionNotified(conflict.First.Key, Index, _worker.Now);
                 break;
             case JoinCompleted or MaintenanceCompleted:
-                OpenTasks--;
+                PendingOperations--;
                 break;
         }
     }
@@ -209,12 +209,12 @@ internal sealed class SimulatedPeer : IPeerOutput
             return;
 
         _world.Observer?.Delivered(body);
-        _worker.Traffic.Delivered(hops, _world.Deliveries!.Delivered(Index, DeliveryLog.NumberOf(body), _worker.Now));
+        _worker.Traffic.CountDelivered(hops, _world.Deliveries!.RecordDelivery(Index, DeliveryLog.NumberOf(body), _worker.Now));
     }
 
     private void Start(Instant now, NeighbourSnapshot? table = null)
     {
-        var random = new RandomSource(Draw.Bits(_world.Options.Seed ^ Draw.Salt("peer"), (ulong)Index, _starts));
+        var random = new RandomSource(StatelessRandom.Bits(_world.Options.Seed ^ StatelessRandom.Salt("peer"), (ulong)Index, _starts));
         UpSince = now;
         _peer = new LocalPeer(Contact, _world.Settings, ++_starts, random, now, this, table, _worker.Scratch);
         _network.Attach(_peer);
@@ -222,7 +222,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     private void Resume(Instant since, Instant now, NeighbourSnapshot table)
     {
-        OpenTasks = 1;
+        PendingOperations = 1;
         Start(since, table);
         _peer!.Join([], since);
         while (NextDeadline < now)
@@ -234,14 +234,14 @@ internal sealed class SimulatedPeer : IPeerOutput
         switch (command)
         {
             case PeerCommand.Join join:
-                OpenTasks = 1;
+                PendingOperations = 1;
                 Start(now);
                 _network.ResetOldLinks(now);
                 _world.Deliveries?.Forget(Index);
-                _world.Observer?.Joins(Index, join.Seeds);
+                _world.Observer?.PeerStarted(Index, join.Seeds);
                 _peer!.Join(join.Seeds, now);
                 break;
-            case PeerCommand.Reload reload when IsUp:
+            case PeerCommand.ReplaceRoutingTable reload when IsUp:
                 Contact[] linked = [.. _peer!.Peer.Neighbours.Linked];
                 Resume(reload.Since, now, reload.Table);
                 foreach (var contact in linked)
@@ -252,30 +252,30 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _network.Detach(now);
                 _peer = null;
                 _gate = null;
-                OpenTasks = 0;
+                PendingOperations = 0;
                 break;
             case PeerCommand.EndLinks end:
                 _network.ResetLinks(end.Links, now);
                 break;
             case PeerCommand.Maintain when IsUp:
-                OpenTasks++;
+                PendingOperations++;
                 _peer!.Maintain(now);
                 break;
             case PeerCommand.FindNode find when IsUp:
-                OpenTasks++;
+                PendingOperations++;
                 _world.Lookups?.Began(this, find.Target, now);
                 _peer!.FindNode(find.Target, now);
                 break;
             case PeerCommand.Locate locate when IsUp:
-                OpenTasks++;
+                PendingOperations++;
                 _world.Lookups?.Began(this, locate.Leaf, now);
                 _peer!.Locate(locate.Leaf, now);
                 break;
             case PeerCommand.MakeClaim make when IsUp:
-                _peer!.MakeClaim(_world.Claims!.Make(make.Number, make.IsSecond, now), now);
+                _peer!.MakeClaim(_world.Claims!.BeginClaim(make.Number, make.IsContradiction, now), now);
                 break;
             case PeerCommand.FindClaim find when IsUp:
-                _peer!.FindClaims(_world.Claims!.Find(find.Number, now), now);
+                _peer!.FindClaims(_world.Claims!.BeginSearch(find.Number, now), now);
                 break;
             case PeerCommand.Publish publish when IsUp:
                 _gate ??= new PublishGate<int>(BackPressured);
@@ -318,7 +318,7 @@ internal sealed class SimulatedPeer : IPeerOutput
             _processingUntil = start + Math.Max(1, 1_000_000 / perSecond);
         }
 
-        if (!_worker.IsLater(new Instant(start)))
+        if (!_worker.IsAfterWindow(new Instant(start)))
             return false;
 
         _worker.Post(item with { Time = new Instant(start), HasWaited = true });
@@ -336,8 +336,8 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     private void Publish(int number, Instant now)
     {
-        _world.Deliveries!.Published(number, Index, now);
-        _peer!.BroadcastPacked(DeliveryLog.TypeOf(number), _world.PayloadOf(number), now);
+        _world.Deliveries!.RecordPublished(number, Index, now);
+        _peer!.BroadcastPacked(DeliveryLog.MessageTypeOf(number), _world.PayloadOf(number), now);
     }
 
     private void NotifyObserver(in SimulatedEvent item)
@@ -347,5 +347,6 @@ internal sealed class SimulatedPeer : IPeerOutput
     }
 
     private void AddToTrace(in SimulatedEvent item) =>
-        _trace = Draw.Mix(_trace ^ (ulong)item.Time.Micros ^ ((ulong)(uint)item.Sender << 40) ^ ((ulong)item.Sequence << 8));
+        _traceHash = StatelessRandom.Mix(
+            _traceHash ^ (ulong)item.Time.Micros ^ ((ulong)(uint)item.Sender << 40) ^ ((ulong)item.Sequence << 8));
 }

@@ -15,7 +15,7 @@ internal static class ClaimTable
                 "found: p50 ms", "p99 ms", "told", "told: p50 ms", "p99 ms", "max ms", .. runs.Heading,
             ])
         {
-            LeftAligned = runs.Texts(first: 12),
+            LeftAligned = runs.TextColumnIndexes(first: 12),
         };
         var any = false;
         foreach (var result in results)
@@ -26,7 +26,7 @@ internal static class ClaimTable
             any = true;
             table.Add([
                 FigureText.Whole(result.Peers),
-                FigureText.Network(result),
+                FigureText.TopologyAndPlan(result),
                 FigureText.Whole(claims.Made),
                 FigureText.Whole(claims.Lost),
                 FigureText.Tenths(claims.KeepersAvg),

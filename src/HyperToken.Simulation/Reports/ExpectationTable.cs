@@ -44,7 +44,7 @@ internal static class ExpectationTable
     {
         table.Add(
             $"{expected.Peers}",
-            FigureText.Network(result),
+            FigureText.TopologyAndPlan(result),
             FigureText.Tenths(result.Connections.Avg),
             expected.Connections,
             FigureText.Hundredths(result.MessagesPerPeer),
@@ -106,7 +106,8 @@ internal sealed record DesignEstimate(int Peers, Topology Topology, string Conne
     public static bool Covers(SimulationOptions options) =>
         options.Latency == LatencyOptions.Default
         && options is { Loss: <= 0.01, Bandwidth: null, DialCost: false, K: 20, EffectiveFanOut: 20, TimeToLive: >= 10 }
-        && options is { EffectiveCrash: 0, Holes: 0, Partition: null, Churn: null, ChurnTrace: null, SlowPeers: null, SlowLines: null };
+        && options
+            is { EffectiveCrashShare: 0, Holes: 0, Partition: null, Churn: null, ChurnTrace: null, SlowPeers: null, SlowLines: null };
 }
 
 /// <summary>The possible reasons why a measured figure differs from the expected one.</summary>
@@ -142,16 +143,16 @@ internal static class DifferenceReasons
     public static string LatencyOfHops(SimulationResult result, double expectedP99) => string.Create(
         CultureInfo.InvariantCulture,
         $"p99 of {result.Topology.ToString().ToLowerInvariant()} with {result.Peers} peers: a copy makes {result.Hops!.Avg:0.0} hops. That "
-        + $"many random links of 10 to 100 ms take {LinkSum.MeanOf(result.Hops.Avg):0} ms on average and "
-        + $"{LinkSum.P99Of(result.Hops.Avg):0} ms at the 99th percentile. "
-        + $"The expected {expectedP99:0} ms are enough for {LinkSum.LinksWithin(expectedP99):0.0} links.");
+        + $"many random links of 10 to 100 ms take {PathLatency.MeanOf(result.Hops.Avg):0} ms on average and "
+        + $"{PathLatency.P99Of(result.Hops.Avg):0} ms at the 99th percentile. "
+        + $"The expected {expectedP99:0} ms are enough for {PathLatency.LinksWithin(expectedP99):0.0} links.");
 }
 
 /// <summary>
 /// The total latency of several links in a row. Each link takes 10 to 100 ms at random, as in the original design: 55 ms on
 /// average, with a standard deviation of 90 / √12 ms. The sum is nearly normally distributed from three links on.
 /// </summary>
-internal static class LinkSum
+internal static class PathLatency
 {
     private const double Mean = 55;
     private const double Deviation = 25.98;

@@ -45,7 +45,7 @@ public sealed record HtmlReport(string? Title, string Command, string Version)
         [
             .. broken.Select(limit => $"Broken limit: {limit}"),
             .. results.Count(result => !result.IsPartial) < options.Count
-                ? (string[])[$"Not all runs were finished. A run with * was {ResultsTable.Stopped}."]
+                ? (string[])[$"Not all runs were finished. A run with * was {ResultsTable.StoppedEarlyNote}."]
                 : [],
         ];
         return $"""

@@ -14,12 +14,12 @@ internal static class PlacementTable
 
         var runs = new RunColumns(results);
         string[] heading = ["peers", "topology", "between regions: payload", "control", "digests", "supernodes on slow lines"];
-        var table = new TextTable([.. heading, .. runs.Heading]) { LeftAligned = runs.Texts(first: heading.Length) };
+        var table = new TextTable([.. heading, .. runs.Heading]) { LeftAligned = runs.TextColumnIndexes(first: heading.Length) };
         foreach (var result in shown)
         {
             table.Add([
                 FigureText.Whole(result.Peers),
-                FigureText.Network(result),
+                FigureText.TopologyAndPlan(result),
                 FigureText.Tenths(result.CrossRegion?.PayloadBytes),
                 FigureText.Tenths(result.CrossRegion?.ControlBytes),
                 FigureText.Tenths(result.CrossRegion?.DigestBytes),

@@ -17,12 +17,12 @@ internal static class ResultsTable
         Messages and copies are per broadcast and live peer. Joining, lookups and heartbeats are not among them.
         """;
 
-    public const string Stopped = "stopped before its end: the figures are those up to then";
+    public const string StoppedEarlyNote = "stopped before its end: the figures are those up to then";
 
     public static string Format(IReadOnlyList<SimulationResult> results)
     {
         ArgumentNullException.ThrowIfNull(results);
-        return results.Any(result => result.IsPartial) ? $"{Of(results)}* {Stopped}\n" : Of(results).ToString();
+        return results.Any(result => result.IsPartial) ? $"{Of(results)}* {StoppedEarlyNote}\n" : Of(results).ToString();
     }
 
     public static TextTable Of(IReadOnlyList<SimulationResult> results)
@@ -31,13 +31,13 @@ internal static class ResultsTable
         var table = new TextTable(
             ["peers", "topology", "connections", "messages/peer", "p50 ms", "p90 ms", "p99 ms", "delivery", "copies", .. runs.Heading])
         {
-            LeftAligned = runs.Texts(first: 9),
+            LeftAligned = runs.TextColumnIndexes(first: 9),
         };
         foreach (var result in results)
         {
             table.Add([
                 $"{(result.IsPartial ? "*" : "")}{result.Peers}",
-                FigureText.Network(result),
+                FigureText.TopologyAndPlan(result),
                 FigureText.Tenths(result.Connections.Avg),
                 FigureText.Hundredths(result.MessagesPerPeer),
                 FigureText.Whole(result.LatencyMs?.P50),
@@ -68,13 +68,13 @@ internal static class RunTable
         {
             table.Add(
                 FigureText.Whole(result.Peers),
-                FigureText.Network(result),
+                FigureText.TopologyAndPlan(result),
                 EnumText.Write(result.Build),
                 $"{result.Seed}",
                 FigureText.Whole(result.Broadcasts),
                 FigureText.Whole(result.UnexplainedMisses),
-                FigureText.Large(result.Events),
-                FigureText.Large(result.EventsPerSecond),
+                FigureText.Abbreviated(result.Events),
+                FigureText.Abbreviated(result.EventsPerSecond),
                 FigureText.Tenths(result.WallSeconds),
                 FigureText.Whole(result.PeakMemoryBytes / Mebibyte),
                 result.TraceHash);
@@ -97,7 +97,7 @@ internal static class TrafficTable
                 "hops", "most", "in 1 s", "in 2 s", "in 10 s", "Gini", "busiest", "twice", .. runs.Heading,
             ])
         {
-            LeftAligned = runs.Texts(first: 16),
+            LeftAligned = runs.TextColumnIndexes(first: 16),
         };
         var any = false;
         foreach (var result in results)
@@ -108,7 +108,7 @@ internal static class TrafficTable
             any = true;
             table.Add([
                 FigureText.Whole(result.Peers),
-                FigureText.Network(result),
+                FigureText.TopologyAndPlan(result),
                 FigureText.Thousandths(result.CopiesPerPeer),
                 FigureText.Thousandths(result.PayloadsSentPerPeer),
                 FigureText.Thousandths(result.RepairPayloadsPerPeer),
@@ -137,7 +137,7 @@ internal static class TrafficTable
 }
 
 /// <summary>The latency of large broadcasts among small ones.</summary>
-internal static class LargeTable
+internal static class LargeBroadcastTable
 {
     /// <summary>Formats the results with large broadcasts. Returns null if there are none.</summary>
     public static string? Format(IReadOnlyList<SimulationResult> results)
@@ -145,7 +145,7 @@ internal static class LargeTable
         var runs = new RunColumns(results);
         var table = new TextTable(["peers", "topology", "large: p50 ms", "p90 ms", "p99 ms", "max ms", .. runs.Heading])
         {
-            LeftAligned = runs.Texts(first: 6),
+            LeftAligned = runs.TextColumnIndexes(first: 6),
         };
         var any = false;
         foreach (var result in results)
@@ -156,7 +156,7 @@ internal static class LargeTable
             any = true;
             table.Add([
                 FigureText.Whole(result.Peers),
-                FigureText.Network(result),
+                FigureText.TopologyAndPlan(result),
                 FigureText.Whole(latency.P50),
                 FigureText.Whole(latency.P90),
                 FigureText.Whole(latency.P99),
@@ -178,7 +178,7 @@ internal static class LookupTable
         var table = new TextTable(
             ["peers", "topology", "lookups", "queries", "rounds", "closest found", "recall", "p50 ms", "p99 ms", .. runs.Heading])
         {
-            LeftAligned = runs.Texts(first: 9),
+            LeftAligned = runs.TextColumnIndexes(first: 9),
         };
         var any = false;
         foreach (var result in results)
@@ -189,7 +189,7 @@ internal static class LookupTable
             any = true;
             table.Add([
                 FigureText.Whole(result.Peers),
-                FigureText.Network(result),
+                FigureText.TopologyAndPlan(result),
                 FigureText.Whole(lookups.Count),
                 FigureText.Tenths(lookups.QueriesAvg),
                 FigureText.Tenths(lookups.RoundsAvg),
@@ -214,7 +214,7 @@ internal static class RoleTable
         var table = new TextTable(
             ["peers", "topology", "supernodes", "links, most", "attached", "leaves, busiest", "in 3 s", "in 30 s", .. runs.Heading])
         {
-            LeftAligned = runs.Texts(first: 8),
+            LeftAligned = runs.TextColumnIndexes(first: 8),
         };
         var any = false;
         foreach (var result in results)
@@ -225,7 +225,7 @@ internal static class RoleTable
             any = true;
             table.Add([
                 FigureText.Whole(result.Peers),
-                FigureText.Network(result),
+                FigureText.TopologyAndPlan(result),
                 FigureText.Whole(roles.Supernodes),
                 FigureText.Whole(result.Connections.Max),
                 FigureText.Percent(roles.AttachedRate),
@@ -258,7 +258,7 @@ internal sealed class RunColumns(IReadOnlyList<SimulationResult> results)
 
     /// <summary>Returns the indexes of the text columns: the topology, and the case name if there is one.</summary>
     /// <param name="first">The index of the first column that this class adds.</param>
-    public HashSet<int> Texts(int first) => _hasCases ? [1, first] : [1];
+    public HashSet<int> TextColumnIndexes(int first) => _hasCases ? [1, first] : [1];
 
     public string[] Of(SimulationResult result) =>
         [.. _hasCases ? (string[])[result.Case ?? ""] : [], .. _swept.Select(name => result.Swept?.GetValueOrDefault(name) ?? "")];

@@ -23,7 +23,7 @@ public static class SimulationReport
         string?[] parts =
         [
             TrafficTable.Format(results),
-            LargeTable.Format(results),
+            LargeBroadcastTable.Format(results),
             LookupTable.Format(results),
             ClaimTable.Format(results),
             RoleTable.Format(results),

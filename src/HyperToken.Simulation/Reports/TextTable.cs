@@ -67,7 +67,7 @@ internal static class FigureText
         share is null ? Nothing : $"{Format(Math.Floor((share.Value * 1_000_000) + Noise) / 10_000, "0.00##")} %";
 
     /// <summary>Formats a large number with k, M or G.</summary>
-    public static string Large(double value) => value switch
+    public static string Abbreviated(double value) => value switch
     {
         >= 1e9 => $"{Format(value / 1e9, "0.00")} G",
         >= 1e6 => $"{Format(value / 1e6, "0.00")} M",
@@ -76,7 +76,7 @@ internal static class FigureText
     };
 
     /// <summary>Returns the topology, followed by the plan if it is not the default.</summary>
-    public static string Network(SimulationResult result)
+    public static string TopologyAndPlan(SimulationResult result)
     {
         var usual = new SimulationOptions { Topology = result.Topology }.EffectivePlan;
         var topology = EnumText.Write(result.Topology);

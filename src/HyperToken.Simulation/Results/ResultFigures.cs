@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Results;
 /// <summary>The figures of a result, in the order of the JSON output.</summary>
 public static class ResultFigures
 {
-    private static readonly string[] Times = [.. DeliveryStatistics.TimeNames];
+    private static readonly string[] Times = [.. DeliveryStatistics.TimeLimitNames];
 
     /// <summary>All figures.</summary>
     public static IReadOnlyList<ResultFigure> All { get; } =
@@ -20,7 +20,7 @@ public static class ResultFigures
         new("payloadsSentPerPeer", result => result.PayloadsSentPerPeer),
         new("repairPayloadsPerPeer", result => result.RepairPayloadsPerPeer),
         new("controlFramesPerPeer", result => result.ControlFramesPerPeer),
-        .. FrameUses.ControlKinds.Select(kind =>
+        .. FramePurposes.ControlKinds.Select(kind =>
             new ResultFigure($"controlByKind{kind}", result => ValueOf(result.ControlByKind, EnumText.Write(kind)))),
         new("digestFramesPerPeer", result => result.DigestFramesPerPeer),
         new("messagesPerPeer", result => result.MessagesPerPeer),

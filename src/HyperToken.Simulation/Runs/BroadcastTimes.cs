@@ -12,12 +12,12 @@ internal sealed class BroadcastTimes(SimulationOptions options)
     /// The time after which the simulation may end: after the last broadcast and the last crash, plus the time for leaves to replace
     /// crashed supernodes.
     /// </summary>
-    public TimeSpan Last
+    public TimeSpan EarliestEnd
     {
         get
         {
             var broadcast = Of(options.Broadcasts - 1);
-            var crash = options is { EffectiveCrash: > 0, CrashBefore: false } ? options.CrashWindow.To : TimeSpan.Zero;
+            var crash = options is { EffectiveCrashShare: > 0, CrashBefore: false } ? options.CrashWindow.To : TimeSpan.Zero;
             if (!options.CrashBefore && (options.CrashSupernodes > 0 || options.CrashRegion))
                 crash += TimeToReattach;
             return broadcast > crash ? broadcast : crash;
@@ -25,7 +25,7 @@ internal sealed class BroadcastTimes(SimulationOptions options)
     }
 
     /// <summary>The time at which the phase ends at the latest.</summary>
-    public TimeSpan End => options.Duration ?? Last + AfterLastBroadcast;
+    public TimeSpan LatestEnd => options.Duration ?? EarliestEnd + AfterLastBroadcast;
 
     public TimeSpan Of(int broadcast) => TimeSpan.FromMicroseconds((long)(broadcast * 1_000_000.0 / options.Rate));
 }

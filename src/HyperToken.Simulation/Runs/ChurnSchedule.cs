@@ -18,10 +18,10 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
 
     private const long ShortestMicros = 1_000;
     private const long LongestMicros = 1L << 50;
-    private readonly ulong _seedBits = seed ^ Draw.Salt("churn seeds");
+    private readonly ulong _seedBits = seed ^ StatelessRandom.Salt("churn seeds");
 
     public ChurnSchedule(ChurnOptions options, ulong seed)
-        : this(DrawAbsences(options, seed ^ Draw.Salt("churn")), seed)
+        : this(DrawAbsences(options, seed ^ StatelessRandom.Salt("churn")), seed)
     {
     }
 
@@ -63,8 +63,8 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
         var chosen = new List<Contact>(BootstrapPeerCount);
         for (var n = 0UL; n < 4 * BootstrapPeerCount && chosen.Count < BootstrapPeerCount; n++)
         {
-            var bits = Draw.Mix(Draw.Bits(_seedBits, (ulong)peer, (ulong)returns) ^ n);
-            var other = upAtStart[Draw.Below(bits, upAtStart.Length)];
+            var bits = StatelessRandom.Mix(StatelessRandom.Bits(_seedBits, (ulong)peer, (ulong)returns) ^ n);
+            var other = upAtStart[StatelessRandom.Below(bits, upAtStart.Length)];
             if (other != peer && !chosen.Contains(contacts[other]))
                 chosen.Add(contacts[other]);
         }
@@ -80,17 +80,17 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     {
         var sessions = Quantiles.Weibull(options.MeanSession.TotalMicroseconds, options.Shape, ShortestMicros, LongestMicros);
         var downtimes = Quantiles.Weibull(options.MeanDowntime.TotalMicroseconds, 1, 0, LongestMicros);
-        var remaining = new RemainingTime(sessions);
+        var remaining = new RemainingUptime(sessions);
         return AbsencesOfPeer;
 
         IEnumerable<(long, long)> AbsencesOfPeer(int peer)
         {
-            var leaves = remaining.At(Draw.Bits(seed, (ulong)peer, 0));
+            var leaves = remaining.At(StatelessRandom.Bits(seed, (ulong)peer, 0));
             for (var n = 1UL; ; n += 2)
             {
-                var returns = leaves + downtimes.At(Draw.Bits(seed, (ulong)peer, n));
+                var returns = leaves + downtimes.At(StatelessRandom.Bits(seed, (ulong)peer, n));
                 yield return (leaves, returns);
-                leaves = returns + sessions.At(Draw.Bits(seed, (ulong)peer, n + 1));
+                leaves = returns + sessions.At(StatelessRandom.Bits(seed, (ulong)peer, n + 1));
             }
         }
     }

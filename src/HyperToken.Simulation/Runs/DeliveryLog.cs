@@ -27,7 +27,7 @@ internal sealed class DeliveryLog
     }
 
     /// <summary>Returns the message type that carries a broadcast's number. The protocol does not interpret it.</summary>
-    public static string TypeOf(int number) => TypePrefix + number.ToString(CultureInfo.InvariantCulture);
+    public static string MessageTypeOf(int number) => TypePrefix + number.ToString(CultureInfo.InvariantCulture);
 
     public static int NumberOf(EnvelopeBody body) =>
         int.Parse(body.Type.AsSpan(TypePrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture);
@@ -41,14 +41,14 @@ internal sealed class DeliveryLog
 
     public int OriginOf(int number) => _origins[number];
 
-    public void Published(int number, int origin, Instant now)
+    public void RecordPublished(int number, int origin, Instant now)
     {
         _publishedAt[number] = now;
         _origins[number] = origin;
     }
 
     /// <summary>Records a delivery. Returns false if the peer had received the broadcast before.</summary>
-    public bool Delivered(int peer, int number, Instant now)
+    public bool RecordDelivery(int peer, int number, Instant now)
     {
         ref var micros = ref _micros[((long)peer * _broadcasts) + number];
         if (micros != 0)
@@ -62,7 +62,7 @@ internal sealed class DeliveryLog
     public void Forget(int peer) => Array.Clear(_micros, peer * _broadcasts, _broadcasts);
 
     /// <summary>Returns the microseconds from publishing to delivery, or 0 if the broadcast did not arrive.</summary>
-    public int Micros(int peer, int number) => _micros[((long)peer * _broadcasts) + number];
+    public int LatencyMicros(int peer, int number) => _micros[((long)peer * _broadcasts) + number];
 }
 
 /// <summary>Observes the fate of every broadcast frame, and the peers that join. Several workers call it at the same time.</summary>
@@ -81,7 +81,7 @@ internal interface IPayloadObserver
     void Delivered(EnvelopeBody message);
 
     /// <summary>A peer has started.</summary>
-    void Joins(int peer, IReadOnlyList<Contact> seeds);
+    void PeerStarted(int peer, IReadOnlyList<Contact> seeds);
 }
 
 /// <summary>Schedules the commands that the simulation gives to peers. Use it only while the workers are paused.</summary>

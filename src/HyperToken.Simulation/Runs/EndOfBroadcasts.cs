@@ -10,29 +10,30 @@ namespace HyperToken.Simulation.Runs;
 internal sealed class EndOfBroadcasts
 {
     private readonly SimulationWorld _world;
-    private readonly Instant _last;
+    private readonly Instant _earliestEnd;
     private readonly Instant _end;
     private readonly PendingSubtrees _pendingSubtrees;
-    private readonly Arrivals _arrivals;
+    private readonly ExpectedDeliveries _expectedDeliveries;
 
     /// <summary>Starts watching.</summary>
     /// <param name="world">The simulated network.</param>
-    /// <param name="last">The time of the last broadcast or crash. The simulation cannot be over before it.</param>
+    /// <param name="earliestEnd">The time of the last broadcast or crash. The simulation cannot be over before it.</param>
     /// <param name="end">The latest end.</param>
-    public EndOfBroadcasts(SimulationWorld world, Instant last, Instant end)
+    public EndOfBroadcasts(SimulationWorld world, Instant earliestEnd, Instant end)
     {
         _world = world;
-        _last = last;
+        _earliestEnd = earliestEnd;
         _end = end;
         _pendingSubtrees = new PendingSubtrees(world);
-        _arrivals = new Arrivals(world, end);
+        _expectedDeliveries = new ExpectedDeliveries(world, end);
     }
 
     /// <summary>Whether the simulation is over. This is called after every time step, so it is cheap while frames are in flight.</summary>
     public bool IsReached()
     {
         var now = _world.Loop.Now;
-        return now >= _end || (now > _last && _world.FramesInFlight == 0 && _pendingSubtrees.AreNone() && _arrivals.AreComplete());
+        return now >= _end
+            || (now > _earliestEnd && _world.FramesInFlight == 0 && _pendingSubtrees.AreNone() && _expectedDeliveries.AreComplete());
     }
 }
 
@@ -40,7 +41,7 @@ internal sealed class EndOfBroadcasts
 /// Detects when all expected deliveries are complete. After the last broadcast, the set of missing deliveries only shrinks. So the search
 /// resumes at the last missing delivery, and never checks earlier ones again.
 /// </summary>
-internal sealed class Arrivals
+internal sealed class ExpectedDeliveries
 {
     private readonly SimulationWorld _world;
     private readonly Instant _end;
@@ -50,7 +51,7 @@ internal sealed class Arrivals
     /// <summary>Starts the search.</summary>
     /// <param name="world">The simulated network.</param>
     /// <param name="end">The end of the simulation. Deliveries to peers that are cut off until then are not expected.</param>
-    public Arrivals(SimulationWorld world, Instant end)
+    public ExpectedDeliveries(SimulationWorld world, Instant end)
     {
         _world = world;
         _end = end;
@@ -76,7 +77,7 @@ internal sealed class Arrivals
     private bool IsMissing()
     {
         var log = _world.Deliveries!;
-        if (log.Micros(_peer, _number) != 0 || !log.IsPublished(_number) || log.OriginOf(_number) == _peer)
+        if (log.LatencyMicros(_peer, _number) != 0 || !log.IsPublished(_number) || log.OriginOf(_number) == _peer)
             return false;
 
         var (peer, publishedAt) = (_world.Peers[_peer], log.PublishedAt(_number));

@@ -49,7 +49,7 @@ internal sealed class LookupPhase
     /// <summary>Schedules the lookups.</summary>
     public void Schedule(SimulationWorld world, int lookups)
     {
-        var random = new RandomSource(world.Options.Seed ^ Draw.Salt("lookups"));
+        var random = new RandomSource(world.Options.Seed ^ StatelessRandom.Salt("lookups"));
         var requesters = _peers.Where(peer => !peer.IsHostile).Select(peer => peer.Index).ToArray();
         var at = world.Loop.Now;
         var leaves = FindsLeaves(world) ? _peers.Where(peer => peer.IsLeaf).Select(peer => peer.Contact.Id).ToArray() : [];

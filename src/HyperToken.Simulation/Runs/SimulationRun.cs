@@ -39,7 +39,7 @@ internal sealed class SimulationRun
     {
         _world = makeWorld();
         _options = _world.Options;
-        _random = new RandomSource(_options.Seed ^ Draw.Salt("run"));
+        _random = new RandomSource(_options.Seed ^ StatelessRandom.Salt("run"));
         _progress = new ProgressMeter(_world, _clock, progress);
         _stop = stop;
         _churn = ChurnSchedule.Of(_options);
@@ -53,10 +53,10 @@ internal sealed class SimulationRun
     public (long Events, long AllocatedBytes) BroadcastCost { get; private set; }
 
     /// <summary>The time of the first broadcast.</summary>
-    public Instant FirstBroadcast { get; private set; } = Instant.Never;
+    public Instant FirstBroadcastAt { get; private set; } = Instant.Never;
 
     /// <summary>The latest end of the broadcast phase, which is also the end of the churn.</summary>
-    public Instant End { get; private set; } = Instant.Never;
+    public Instant LatestEnd { get; private set; } = Instant.Never;
 
     public SimulationResult Run()
     {
@@ -74,12 +74,12 @@ internal sealed class SimulationRun
         if (_options.Stale > 0)
             CrashNow(Victims(_world.Alive, _options.Stale));
         LookUp();
-        if (_options is { EffectiveCrash: > 0, CrashBefore: true })
+        if (_options is { EffectiveCrashShare: > 0, CrashBefore: true })
             CrashNow(Victims());
         Settle();
         Claim();
         Broadcast();
-        return ResultWriter.Write(_world, _timeBefore + _clock.Elapsed, isPartial: _stop.IsCancellationRequested);
+        return ResultBuilder.Build(_world, _timeBefore + _clock.Elapsed, isPartial: _stop.IsCancellationRequested);
     }
 
     public void Build()
@@ -96,7 +96,10 @@ internal sealed class SimulationRun
     {
         ProtocolBuild.Schedule(_world);
         RunTasks(
-            SimulationPhase.Building, BuildTimeout, () => _world.Peers.Count(peer => peer.IsUp && peer.OpenTasks == 0), _options.Peers);
+            SimulationPhase.Building,
+            BuildTimeout,
+            () => _world.Peers.Count(peer => peer.IsUp && peer.PendingOperations == 0),
+            _options.Peers);
         if (Topologies.HasRoles(_options.Topology))
             SettleRoles();
         if (_options.Holes > 0 && !_stop.IsCancellationRequested)
@@ -119,7 +122,7 @@ internal sealed class SimulationRun
     private void PunchHoles()
     {
         var now = _world.Loop.Now;
-        Holes.Schedule(_world);
+        RoutingTableHoles.Schedule(_world);
         _world.Loop.RunUntil(() => _world.Loop.Now > now);
     }
 
@@ -156,7 +159,7 @@ internal sealed class SimulationRun
         RunTasks(
             SimulationPhase.Settling,
             TaskTimeout,
-            () => _world.Loop.Now <= begun ? 0 : alive.Count(peer => peer.OpenTasks == 0),
+            () => _world.Loop.Now <= begun ? 0 : alive.Count(peer => peer.PendingOperations == 0),
             alive.Length);
     }
 
@@ -170,7 +173,7 @@ internal sealed class SimulationRun
     }
 
     /// <summary>Searches for all claims again from random live peers.</summary>
-    public void FindClaims() => _claims?.Find();
+    public void FindClaims() => _claims?.FindClaims();
 
     /// <summary>Schedules the churn of all live peers.</summary>
     private void ScheduleChurn(Instant start, Instant end)
@@ -186,11 +189,11 @@ internal sealed class SimulationRun
 
         var start = _world.Loop.Now;
         var times = new BroadcastTimes(_options);
-        var (last, end) = (start + times.Last, start + times.End);
-        (FirstBroadcast, End) = (start, end);
+        var (last, end) = (start + times.EarliestEnd, start + times.LatestEnd);
+        (FirstBroadcastAt, LatestEnd) = (start, end);
         _world.Deliveries = new DeliveryLog(_options.Peers, _options.Broadcasts);
         _world.Links.Partition?.BeginAt(start);
-        if (_options is { EffectiveCrash: > 0, CrashBefore: false })
+        if (_options is { EffectiveCrashShare: > 0, CrashBefore: false })
             ScheduleCrashes(start);
 
         var upAtStart = _world.Alive.Select(peer => peer.Index).ToArray();

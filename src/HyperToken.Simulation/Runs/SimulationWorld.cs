@@ -115,9 +115,9 @@ internal sealed class SimulationWorld
     {
         // The batch is reachable through this delegate. It is listed as its own replacement, so that the copies share it.
         var batch = Loop.ConcurrentRuns.Target!;
-        var graph = new GraphCopy(this, replaced: PartsOf(Options, Settings, Links, _payload));
+        var graph = new ObjectGraphCopier(this, replaced: PartsOf(Options, Settings, Links, _payload));
         return options =>
-            (SimulationWorld)graph.Make(PartsOf(options, PeerSettingsOfRun.Of(options), new LinkModel(options), PayloadBytesOf(options)));
+            (SimulationWorld)graph.Copy(PartsOf(options, PeerSettingsOfRun.Of(options), new LinkModel(options), PayloadBytesOf(options)));
 
         object[] PartsOf(SimulationOptions options, PeerSettings settings, LinkModel links, byte[] payload) =>
             [options, settings, settings.Broadcast, links, payload, batch];
@@ -138,7 +138,7 @@ internal sealed class SimulationWorld
     public void SetCrashTime(int peer, Instant time) => _goneSince[peer] = time;
 
     /// <summary>Whether a peer has crashed permanently.</summary>
-    public bool IsGone(int peer, Instant now) => _goneSince[peer] <= now;
+    public bool HasCrashedPermanently(int peer, Instant now) => _goneSince[peer] <= now;
 
     /// <summary>Returns the broadcast traffic of all peers.</summary>
     public Traffic TotalTraffic()
@@ -151,14 +151,14 @@ internal sealed class SimulationWorld
     }
 
     /// <summary>
-    /// Generates the bytes from which all payloads are sliced. The array is never empty, because <see cref="GraphCopy"/> shares empty
-    /// arrays and could not replace this one.
+    /// Generates the bytes from which all payloads are sliced. The array is never empty, because <see cref="ObjectGraphCopier"/> shares
+    /// empty arrays and could not replace this one.
     /// </summary>
     private static byte[] PayloadBytesOf(SimulationOptions options)
     {
-        var bytes = new byte[options.LongestSize + options.Broadcasts + 1];
+        var bytes = new byte[options.MaxPayloadBytes + options.Broadcasts + 1];
         for (var i = 0; i < bytes.Length; i++)
-            bytes[i] = (byte)Draw.Mix((ulong)i);
+            bytes[i] = (byte)StatelessRandom.Mix((ulong)i);
 
         return bytes;
     }
@@ -188,7 +188,7 @@ internal static class PeerSettingsOfRun
                 FanOut = options.EffectiveFanOut,
                 TimeToLive = options.TimeToLive,
                 MaxWholeBytes = options.MaxWholeBytes,
-                MaxPayloadBytes = Math.Max(settings.Broadcast.MaxPayloadBytes, options.LongestSize),
+                MaxPayloadBytes = Math.Max(settings.Broadcast.MaxPayloadBytes, options.MaxPayloadBytes),
                 Repair = settings.Broadcast.Repair with { KeepsScores = !options.Undefended },
                 // A simulated machine is only busy if its processing is limited. Otherwise time-outs need not allow for slow responses.
                 Tree = settings.Broadcast.Tree with

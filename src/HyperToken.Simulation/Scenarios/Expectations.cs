@@ -21,7 +21,7 @@ public sealed class Expectations
     public IEnumerable<string> BrokenBy(SimulationResult result) => Limits.Select(limit => limit.BrokenBy(result)).OfType<string>();
 
     /// <summary>Combines two sets of expectations. Where both set a limit or a comparison, this one wins.</summary>
-    internal Expectations Over(Expectations other) => new(
+    internal Expectations WithFallback(Expectations other) => new(
         [.. Limits, .. other.Limits.Where(theirs => !Limits.Any(own => own.Figure == theirs.Figure && own.Kind == theirs.Kind))],
         Comparison ?? other.Comparison);
 

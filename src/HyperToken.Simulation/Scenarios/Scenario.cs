@@ -39,7 +39,7 @@ public sealed class Scenario
 
         try
         {
-            return Parse(SavedText.Read(nameOrPath), nameOrPath);
+            return Parse(UserTextFile.Read(nameOrPath), nameOrPath);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -71,7 +71,7 @@ public sealed class Scenario
     /// <exception cref="ScenarioException">Options contradict each other.</exception>
     public IReadOnlyList<PlannedRun> ToRuns(ScenarioRun? overrides = null)
     {
-        var runs = _runs.Select(run => overrides is null ? run : overrides.Over(run)).ToList();
+        var runs = _runs.Select(run => overrides is null ? run : overrides.WithFallback(run)).ToList();
         if (runs.Sum(run => run.Count) > MaxRuns)
             throw new ScenarioException(_source, null, $"it has more than {MaxRuns} runs");
 

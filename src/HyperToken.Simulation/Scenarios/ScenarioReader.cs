@@ -26,8 +26,8 @@ internal sealed partial class ScenarioReader(string source)
 
     public Scenario Read(string json)
     {
-        var wrongLine = SavedText.FindUndecodableLine(WithoutComments(json));
-        json = SavedText.ReplaceUndecodable(json);
+        var wrongLine = UserTextFile.FindUndecodableLine(WithoutComments(json));
+        json = UserTextFile.ReplaceUndecodable(json);
         try
         {
             using var document = JsonDocument.Parse(json, Lenient);
@@ -105,7 +105,7 @@ internal sealed partial class ScenarioReader(string source)
             }
         }
 
-        return Of(name, description, [.. runs.Select(run => run.Over(defaults))]);
+        return Of(name, description, [.. runs.Select(run => run.WithFallback(defaults))]);
     }
 
     private static string KnownFields =>

@@ -47,13 +47,13 @@ public sealed class ScenarioRun
     }
 
     /// <summary>Combines two sets of values and expectations. Where both set a value, this one wins.</summary>
-    internal ScenarioRun Over(ScenarioRun other)
+    internal ScenarioRun WithFallback(ScenarioRun other)
     {
         var values = new Dictionary<SimulationSetting, IReadOnlyList<string>>(other._values);
         foreach (var (setting, texts) in _values)
             values[setting] = texts;
 
-        return new ScenarioRun(values, Case ?? other.Case, Expected.Over(other.Expected));
+        return new ScenarioRun(values, Case ?? other.Case, Expected.WithFallback(other.Expected));
     }
 
     /// <summary>The number of runs.</summary>

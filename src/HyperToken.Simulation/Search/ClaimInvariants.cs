@@ -19,6 +19,6 @@ internal static class ClaimInvariants
         findings.Require(
             notNotified.Length == 0,
             "everybody is told of every contradiction",
-            $"{notNotified.Length} peers were not: {Findings.Names(notNotified)}");
+            $"{notNotified.Length} peers were not: {Findings.DescribePeers(notNotified)}");
     }
 }

@@ -22,7 +22,7 @@ internal static class DeliveryInvariants
     public static void Check(SimulationWorld world, PayloadLedger ledger, Findings findings)
     {
         var pending = world.Workers.SelectMany(worker => worker.Pending()).ToArray();
-        var frames = pending.Count(item => item.Content is Frame frame && FrameUses.BelongsToBroadcast(frame.Kind));
+        var frames = pending.Count(item => item.Content is Frame frame && FramePurposes.BelongsToBroadcast(frame.Kind));
         var inFlight = world.FramesInFlight;
         findings.Require(
             frames == 0 && inFlight == 0, "no broadcast frame stays under way", $"{frames} in the calendar, {inFlight} counted");
@@ -38,7 +38,8 @@ internal static class DeliveryInvariants
     {
         var twice = world.TotalTraffic().DeliveredTwice;
         findings.Require(twice == 0, "nothing is delivered twice", $"{twice} deliveries");
-        findings.Require(ledger.Changed == 0, "a payload is delivered as it was published", $"{ledger.Changed} deliveries were not");
+        findings.Require(
+            ledger.CorruptDeliveries == 0, "a payload is delivered as it was published", $"{ledger.CorruptDeliveries} deliveries were not");
     }
 
     private static void CheckMisses(SimulationWorld world, PayloadLedger ledger, Findings findings)
@@ -55,7 +56,7 @@ internal static class DeliveryInvariants
                     continue;
 
                 expected++;
-                missed += log.Micros(peer.Index, number) == 0 ? 1 : 0;
+                missed += log.LatencyMicros(peer.Index, number) == 0 ? 1 : 0;
             }
         }
 
@@ -125,7 +126,7 @@ internal static class RepairInvariants
                     continue;
 
                 expected++;
-                if (log.Micros(peer.Index, number) == 0)
+                if (log.LatencyMicros(peer.Index, number) == 0)
                 {
                     missed++;
                     peersWithMisses.Add(peer);
@@ -136,7 +137,7 @@ internal static class RepairInvariants
         findings.Require(
             missed == 0,
             "everybody has every message in the end",
-            $"{missed} of {expected} missed, by peers {Findings.Names(peersWithMisses)}");
+            $"{missed} of {expected} missed, by peers {Findings.DescribePeers(peersWithMisses)}");
     }
 
     /// <summary>Whether any live peer has the message: its origin, if it has not restarted, or a peer that received it.</summary>
@@ -144,7 +145,7 @@ internal static class RepairInvariants
     {
         var log = world.Deliveries!;
         var origin = world.Peers[log.OriginOf(number)];
-        return (origin.IsUp && origin.UpSince <= log.PublishedAt(number)) || alive.Any(peer => log.Micros(peer.Index, number) != 0);
+        return (origin.IsUp && origin.UpSince <= log.PublishedAt(number)) || alive.Any(peer => log.LatencyMicros(peer.Index, number) != 0);
     }
 
     private static bool WasCutOffTooLong(SimulationWorld world, int origin, int peer, Instant publishedAt, Instant healed) =>

@@ -86,12 +86,12 @@ public sealed class FaultSearch
 
         var again = new InvariantRun(scenario with { Threads = 2 }, stop);
         again.Run();
-        return again.Trace == invariantRun.Trace
+        return again.TraceHash == invariantRun.TraceHash
             ? findings
             : [.. findings, new FaultFinding(
                 seed,
                 "the number of threads does not change the run",
-                FormattableString.Invariant($"trace {invariantRun.Trace:x16} with one thread, {again.Trace:x16} with two"),
+                FormattableString.Invariant($"trace {invariantRun.TraceHash:x16} with one thread, {again.TraceHash:x16} with two"),
                 scenario)];
     }
 }

@@ -35,7 +35,7 @@ internal sealed class InvariantRun
     public PayloadLedger Ledger { get; }
 
     /// <summary>A fingerprint of all events.</summary>
-    public ulong Trace => ResultWriter.TraceOf(_run.World.Peers);
+    public ulong TraceHash => ResultBuilder.TraceHashOf(_run.World.Peers);
 
     /// <summary>Runs the scenario and returns the violated invariants.</summary>
     public IReadOnlyList<FaultFinding> Run()
@@ -56,7 +56,7 @@ internal sealed class InvariantRun
         Until(() => world.Loop.Now >= recovered);
         _run.Maintain();
         _run.Maintain();
-        _run.LookUp(Lookups, TableInvariants.Members(world, Ledger));
+        _run.LookUp(Lookups, TableInvariants.JoinedPeers(world, Ledger));
         _run.FindClaims();
         WaitUntilIdle(findings);
         if (_stop.IsCancellationRequested)
@@ -74,15 +74,15 @@ internal sealed class InvariantRun
 
     private Instant EndOfFaults()
     {
-        var end = _run.FirstBroadcast + _scenario.CrashWindow.To;
-        if (_scenario.Churn is not null && end < _run.End)
-            end = _run.End;
+        var end = _run.FirstBroadcastAt + _scenario.CrashWindow.To;
+        if (_scenario.Churn is not null && end < _run.LatestEnd)
+            end = _run.LatestEnd;
 
         return end < HealedAt() ? HealedAt() : end;
     }
 
     private Instant HealedAt() =>
-        _scenario.Partition is { } partition ? _run.FirstBroadcast + partition.Start + partition.Length : Instant.Zero;
+        _scenario.Partition is { } partition ? _run.FirstBroadcastAt + partition.Start + partition.Length : Instant.Zero;
 
     /// <summary>
     /// Waits until each peer has been without open tasks at least once. Periodic maintenance never ends, so they need not be
@@ -99,20 +99,21 @@ internal sealed class InvariantRun
                 !peer.IsUp
                 || (peer.Local!.RunningLookups == 0
                     && peer.Local.Peer is { RoutesUnderWay: 0, RegionsUnderWay: 0, FetchesUnderWay: 0 }
-                    && peer is { OpenTasks: 0, OpenBroadcasts: 0 }));
+                    && peer is { PendingOperations: 0, PendingBroadcasts: 0 }));
             return busy.Count == 0 || world.Loop.Now >= end;
         });
         var tasks = TasksOf(busy.MinBy(peer => peer.Index));
         findings.Require(
             busy.Count == 0,
             "every lookup, broadcast, fetch and task ends",
-            $"{busy.Count} peers were never at rest for two minutes: {Findings.Names(busy)}. The first has {tasks}");
+            $"{busy.Count} peers were never at rest for two minutes: {Findings.DescribePeers(busy)}. The first has {tasks}");
     }
 
     private static string TasksOf(SimulatedPeer? peer) => peer?.Local is not { } local
         ? "none"
         : $"{local.RunningLookups} lookups, {local.Peer.RoutesUnderWay} routes, {local.Peer.RegionsUnderWay} subtrees, "
-            + $"{local.Peer.FetchesUnderWay} fetches, {peer.OpenBroadcasts} own broadcasts and {peer.OpenTasks} tasks of the simulation";
+            + $"{local.Peer.FetchesUnderWay} fetches, {peer.PendingBroadcasts} own broadcasts and {peer.PendingOperations} tasks of "
+            + $"the simulation";
 
     private void Until(Func<bool> isOver) => _run.World.Loop.RunUntil(() => isOver() || _stop.IsCancellationRequested);
 }
@@ -128,7 +129,7 @@ internal sealed class Findings
     public IReadOnlyList<FaultFinding> All => _findings;
 
     /// <summary>Lists a few of many peers for a message.</summary>
-    public static string Names(IEnumerable<SimulatedPeer> peers) =>
+    public static string DescribePeers(IEnumerable<SimulatedPeer> peers) =>
         string.Join(' ', peers.Select(peer => peer.Index).Order().Take(5));
 
     /// <summary>Records a violation if the invariant does not hold.</summary>
@@ -152,7 +153,7 @@ internal static class CapacityInvariants
             links = Math.Max(links, neighbours.Linked.Count);
             dormant = Math.Max(dormant, peer.Local.DormantCount);
             kept = Math.Max(kept, peer.Local.Peer.MessagesKept);
-            disagree += peer.LinksCountedAt(world.Loop.Now) is { } counted && counted != neighbours.Linked.Count ? 1 : 0;
+            disagree += peer.OpenLinkCount(world.Loop.Now) is { } counted && counted != neighbours.Linked.Count ? 1 : 0;
             for (var index = neighbours.Table.LowestBucket; index < PeerId.Bits; index++)
                 bucket = Math.Max(bucket, neighbours.Table.Bucket(index).Length);
         }
@@ -192,7 +193,7 @@ internal static class TableInvariants
         findings.Require(
             isolated.Length == 0,
             "nobody is left alone",
-            $"{isolated.Length} of {alive.Length} peers have an empty table: {Findings.Names(isolated)}");
+            $"{isolated.Length} of {alive.Length} peers have an empty table: {Findings.DescribePeers(isolated)}");
 
         var figures = world.Lookups?.Figures();
         findings.Require(
@@ -205,7 +206,7 @@ internal static class TableInvariants
     /// Returns the live peers, except those that could not join: they have no contacts, and no lookup can find them. If no peer could join,
     /// returns all live peers.
     /// </summary>
-    public static IEnumerable<SimulatedPeer> Members(SimulationWorld world, PayloadLedger ledger)
+    public static IEnumerable<SimulatedPeer> JoinedPeers(SimulationWorld world, PayloadLedger ledger)
     {
         var members = world.Alive.Where(peer => peer.Local!.Peer.Neighbours.Table.Count > 0 || CouldJoin(world, ledger, peer)).ToArray();
         return members.Length > 0 ? members : world.Alive;

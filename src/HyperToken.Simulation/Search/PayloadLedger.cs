@@ -21,7 +21,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     private readonly HashSet<int>?[] _chunksArrived;
     private readonly ConcurrentDictionary<(MessageId Id, int Count), Content> _contents = new();
     private int _undelivered;
-    private int _changed;
+    private int _corruptDeliveries;
 
     public PayloadLedger(SimulationWorld world)
     {
@@ -37,7 +37,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     public int Undelivered => _undelivered;
 
     /// <summary>The number of deliveries whose payload was not the published one.</summary>
-    public int Changed => _changed;
+    public int CorruptDeliveries => _corruptDeliveries;
 
     /// <summary>The number of different packs that were sent.</summary>
     public int Packs => _contents.Values.Count(content => content.Numbers.Length > 1);
@@ -71,17 +71,17 @@ internal sealed class PayloadLedger : IPayloadObserver
         if (!isUp || !Completes(receiver, content))
             return;
 
-        if (Array.Exists(content.Numbers, number => log.Micros(receiver, number) == 0 && log.OriginOf(number) != receiver))
+        if (Array.Exists(content.Numbers, number => log.LatencyMicros(receiver, number) == 0 && log.OriginOf(number) != receiver))
             Interlocked.Increment(ref _undelivered);
     }
 
     void IPayloadObserver.Delivered(EnvelopeBody message)
     {
         if (!message.Payload.Span.SequenceEqual(_world.PayloadOf(DeliveryLog.NumberOf(message)).Span))
-            Interlocked.Increment(ref _changed);
+            Interlocked.Increment(ref _corruptDeliveries);
     }
 
-    void IPayloadObserver.Joins(int peer, IReadOnlyList<Contact> seeds)
+    void IPayloadObserver.PeerStarted(int peer, IReadOnlyList<Contact> seeds)
     {
         _seeds[peer] = seeds;
         Array.Clear(_chunksArrived, Cell(peer, 0), _broadcasts);

@@ -11,7 +11,7 @@ internal sealed class RandomFaults
     /// <summary>The supervisor kills a stopping process after this time, which is longer than a graceful shutdown takes.</summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Service _service;
+    private readonly SimulatedService _service;
     private readonly Dice _dice;
     private readonly Action<ServiceNode, int> _publish;
     private readonly List<string> _described = [];
@@ -20,7 +20,7 @@ internal sealed class RandomFaults
     /// <param name="service">The service, with its nodes.</param>
     /// <param name="dice">The source of random choices.</param>
     /// <param name="publish">Publishes a message of the given size from a node.</param>
-    public RandomFaults(Service service, Dice dice, Action<ServiceNode, int> publish)
+    public RandomFaults(SimulatedService service, Dice dice, Action<ServiceNode, int> publish)
     {
         (_service, _dice, _publish, _changesAddresses) = (service, dice, publish, dice.Chance(25));
         service.Cluster.Downed = OnDowned;
@@ -32,7 +32,7 @@ internal sealed class RandomFaults
     public Instant EndAt { get; private set; }
 
     /// <summary>Starts a random fault, which may overlap earlier ones.</summary>
-    public void Begin()
+    public void InjectFault()
     {
         var node = _dice.OneOf([.. _service.Nodes]);
         var some = _dice.Chance(60) ? [node] : _service.Nodes.FindAll(each => each == node || _dice.Chance(60));
@@ -48,9 +48,9 @@ internal sealed class RandomFaults
             ("all downed", _service.Cluster.DownAll),
             ($"{names} paused", () => some.ForEach(each => each.Pause(length))),
             ($"{node} paused until it is killed", () => PauseAndKill(node, length)),
-            ($"{names} cut off", () => some.ForEach(each => each.Cut(length, side: _described.Count))),
+            ($"{names} cut off", () => some.ForEach(each => each.CutOff(length, side: _described.Count))),
             ($"{node} cut off one way",
-                () => node.Cut(length, _described.Count, _dice.OneOf(CutDirection.Incoming, CutDirection.Outgoing))),
+                () => node.CutOff(length, _described.Count, _dice.OneOf(CutDirection.Incoming, CutDirection.Outgoing))),
             ($"{node} killed, its file lost or older", () => LoseFile(node, length)),
             ($"the clock of {node} set, and it restarts", () => SetClock(node, length)));
         _described.Add(FormattableString.Invariant($"{name} at {_service.Now.Micros / 1e6:0.0}+{length.TotalSeconds:0.0} s"));

@@ -9,7 +9,7 @@ namespace HyperToken.Simulation.Search;
 /// Generates random handlers for a <see cref="RandomService"/>: some throw, hang, park messages or cannot read them. Also acts as the
 /// operator, who retries parked messages, rewinds subscriptions, and finally deploys working handlers.
 /// </summary>
-internal sealed class RandomHandlers(Service service, Dice dice)
+internal sealed class RandomHandlers(SimulatedService service, Dice dice)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
@@ -20,15 +20,15 @@ internal sealed class RandomHandlers(Service service, Dice dice)
     private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
 
     /// <summary>Whether the handlers have stopped failing.</summary>
-    public bool AreFixed { get; set; }
+    public bool HaveStoppedFailing { get; set; }
 
     /// <summary>Generates the handler of one subscription. All members of a group run the same handler.</summary>
-    public SimulatedHandler Draw()
+    public SimulatedHandler Generate()
     {
         var (keys, concurrency) = (dice.OneOf(0, 0, 1, 5), dice.OneOf(1, 1, 4));
         var rules = new HandlerRules
         {
-            MaxRunning = concurrency,
+            MaxConcurrency = concurrency,
             MaxUnconfirmed = concurrency,
             NeedsOrder = keys > 0,
             MaxAttempts = dice.OneOf(1, 3, int.MaxValue),
@@ -42,7 +42,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
             KeyOf = keys == 0 ? null : message => (int)(message.Number % (ulong)keys),
             // An old release cannot read one topic message in every _unreadableEvery. The remainder 3 is arbitrary.
             CanRead = (message, process) =>
-                AreFixed || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !RunsOldRelease(process),
+                HaveStoppedFailing || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !RunsOldRelease(process),
             React = React,
         };
     }
@@ -57,11 +57,11 @@ internal sealed class RandomHandlers(Service service, Dice dice)
         {
             var asked = (node.IsMember ? dice.OneOf([.. service.Nodes]) : node).Process;
             var name = new CursorName { Node = key.IsGroup ? "" : node.Name, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
-            SteeringRequest request = !AreFixed && dice.Chance(_rewindPercent)
+            SteeringRequest request = !HaveStoppedFailing && dice.Chance(_rewindPercent)
                 ? new RewindSubscription(name, Lookback: TimeSpan.FromDays(10))
-                : new SteerMessages(name, Id: null, IsRetry: true);
+                : new RetryOrSkipMessages(name, Id: null, IsRetry: true);
             if (_failurePercent > 0)
-                asked.Do(() => asked.Parts.Signal(new LogRequest(request)));
+                asked.Do(() => asked.Components.Signal(new LogRequest(request)));
         }
 
         ScheduleOperatorActions();
@@ -75,7 +75,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
     /// </summary>
     private Reaction React(Publication message, int attempt)
     {
-        if (AreFixed)
+        if (HaveStoppedFailing)
             return default;
         if (!_poisoned.TryGetValue(message, out var poison))
             _poisoned[message] = poison = dice.Chance(_failurePercent / 2) ? RandomFailure() : default;
@@ -84,9 +84,9 @@ internal sealed class RandomHandlers(Service service, Dice dice)
     }
 
     private Reaction RandomFailure() => dice.OneOf(
-        new Reaction(HandlerEnd.Throws),
-        new Reaction(HandlerEnd.Throws),
-        new Reaction(HandlerEnd.Parks),
-        new Reaction(HandlerEnd.Forgets),
-        new Reaction(dice.OneOf(HandlerEnd.Confirms, HandlerEnd.Throws), dice.UpTo(dice.OneOf(8, 40))));
+        new Reaction(AttemptOutcome.Throws),
+        new Reaction(AttemptOutcome.Throws),
+        new Reaction(AttemptOutcome.Parks),
+        new Reaction(AttemptOutcome.Forgets),
+        new Reaction(dice.OneOf(AttemptOutcome.Confirms, AttemptOutcome.Throws), dice.UpTo(dice.OneOf(8, 40))));
 }

@@ -14,7 +14,7 @@ internal sealed class RandomLoad(ulong seed)
     /// <summary>The bytes that the slowest links of a scenario can spread before messages expire.</summary>
     private const int BytesForSlowLinks = 80 << 10;
 
-    private readonly RandomSource _random = new(seed ^ Draw.Salt("load"));
+    private readonly RandomSource _random = new(seed ^ StatelessRandom.Salt("load"));
 
     public SimulationOptions AddTo(SimulationOptions scenario)
     {

@@ -19,12 +19,12 @@ internal static class RandomScenario
     private const int LargestMesh = 120;
 
     /// <summary>Returns the scenario for a random seed.</summary>
-    public static SimulationOptions Of(ulong seed) => new RandomLoad(seed).AddTo(PlainOf(seed));
+    public static SimulationOptions Of(ulong seed) => new RandomLoad(seed).AddTo(WithLightLoad(seed));
 
     /// <summary>Returns the network and the faults for a random seed, with a few small broadcasts.</summary>
-    public static SimulationOptions PlainOf(ulong seed)
+    public static SimulationOptions WithLightLoad(ulong seed)
     {
-        var random = new RandomSource(seed ^ Draw.Salt("scenario"));
+        var random = new RandomSource(seed ^ StatelessRandom.Salt("scenario"));
         bool Chance(int percent) => random.Next(100) < percent;
         int Between(int min, int max) => min + random.Next(max - min + 1);
         TimeSpan Milliseconds(int min, int max) => TimeSpan.FromMilliseconds(Between(min, max));

@@ -23,26 +23,26 @@ internal sealed class RandomService
 
     public RandomService(ulong seed)
     {
-        _dice = new Dice(new RandomSource(seed ^ Draw.Salt("service")));
-        Service = new Service(_dice.Random.NextBits())
+        _dice = new Dice(new RandomSource(seed ^ StatelessRandom.Salt("service")));
+        Service = new SimulatedService(_dice.Random.NextBits())
         {
             // With the shorter repair window, messages expire while a node is away.
-            Peer = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(_dice.OneOf(30, 120, 120)) } } },
-            Log = new LogSettings { MaxUnconfirmed = _dice.OneOf<int?>(1, 8, null, null) },
+            PeerSettings = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(_dice.OneOf(30, 120, 120)) } } },
+            LogSettings = new LogSettings { MaxUnconfirmed = _dice.OneOf<int?>(1, 8, null, null) },
             LinkTimeout = TimeSpan.FromSeconds(40),
             IsSelective = _dice.Chance(30),
         };
 
-        _topic = _dice.Chance(85) ? Service.Topic : "";
+        _topic = _dice.Chance(85) ? SimulatedService.Topic : "";
         var (isCluster, filePercent) = (_dice.Chance(75), _dice.OneOf(0, 40, 100));
         for (var nodes = 2 + _dice.Random.Next(4); nodes > 0; nodes--)
-            Service.Add(isCluster, hasFile: _dice.Chance(filePercent) || (!isCluster && nodes == 1));
+            Service.AddNode(isCluster, hasFile: _dice.Chance(filePercent) || (!isCluster && nodes == 1));
 
         _faults = new RandomFaults(Service, _dice, Publish);
         _handlers = new RandomHandlers(Service, _dice);
     }
 
-    public Service Service { get; }
+    public SimulatedService Service { get; }
 
     private IEnumerable<ServiceNode> NotBegun => Service.Nodes.Where(node => node.Subscribers.Any(subscriber => !subscriber.HasBegun));
 
@@ -63,11 +63,11 @@ internal sealed class RandomService
         Service.RunFor(_dice.UpTo(_dice.OneOf(3, 30, 30)));
         for (var faults = 2 + _dice.Random.Next(6); faults > 0; faults--)
         {
-            _faults.Begin();
+            _faults.InjectFault();
             Service.RunFor(_dice.UpTo(_dice.OneOf(2, 15, 40)));
         }
 
-        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreFixed) = (false, true));
+        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.HaveStoppedFailing) = (false, true));
         while (_isPublishing || Service.Now < _faults.EndAt + (3 * Step)
             || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, LastProgressAt) + StallTimeout))
             Service.RunFor(Step);
@@ -89,12 +89,12 @@ internal sealed class RandomService
     private void Subscribe()
     {
         var groupPercent = _topic.Length == 0 ? 0 : _dice.OneOf(0, 60, 100);
-        var ofGroup = _handlers.Draw();
+        var ofGroup = _handlers.Generate();
         foreach (var node in Service.Nodes)
         {
             var ago = _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue);
             if (node == Service.Nodes[^1] || _dice.Chance(50))
-                node.Subscribe(SubscriptionKind.Named, _topic, ago, _handlers.Draw()).HandlingTime = DrawHandlingTime();
+                node.Subscribe(SubscriptionKind.Named, _topic, ago, _handlers.Generate()).HandlingTime = DrawHandlingTime();
             if (_dice.Chance(groupPercent))
                 node.Subscribe(SubscriptionKind.Group, _topic, handler: ofGroup).HandlingTime = DrawHandlingTime();
             if (_topic.Length > 0 && _dice.Chance(30))

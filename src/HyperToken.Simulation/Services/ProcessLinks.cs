@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>The links of one <see cref="SimulatedProcess"/>. Every frame is encoded and decoded.</summary>
-internal sealed class ProcessLinks(Service service, SimulatedProcess process)
+internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess process)
 {
     /// <summary>The time until a dial to a node that does not answer fails.</summary>
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
@@ -36,7 +36,7 @@ internal sealed class ProcessLinks(Service service, SimulatedProcess process)
             return true;
 
         process.DoAfter(DialTimeout < service.LinkTimeout ? DialTimeout : service.LinkTimeout,
-            () => process.Peer.Handle(new SendFailed(to, frame), process.Clock));
+            () => process.Peer.Handle(new SendFailed(to, frame), process.LocalNow));
         return false;
     }
 
@@ -72,8 +72,8 @@ internal sealed class ProcessLinks(Service service, SimulatedProcess process)
             return;
 
         _open.Add(other);
-        process.Parts.OnLinked(other);
-        process.Peer.Handle(new LinkOpened(other.Contact), process.Clock);
+        process.Components.OnLinked(other);
+        process.Peer.Handle(new LinkOpened(other.Contact), process.LocalNow);
     }
 
     private void CloseIfBroken(SimulatedProcess other)
@@ -95,8 +95,8 @@ internal sealed class ProcessLinks(Service service, SimulatedProcess process)
         if (!_open.Remove(other))
             return;
 
-        process.Parts.OnUnlinked(other);
-        process.Peer.Handle(new LinkClosed(other.Contact, Lost: true), process.Clock);
+        process.Components.OnUnlinked(other);
+        process.Peer.Handle(new LinkClosed(other.Contact, Lost: true), process.LocalNow);
     }
 
     private void OnFrame(SimulatedProcess from, EncodedFrame encoded)
@@ -104,9 +104,9 @@ internal sealed class ProcessLinks(Service service, SimulatedProcess process)
         Add(from);
         var error = FrameCodec.TryDecode(encoded, FrameCodec.DefaultMaxFrameBytes, out var frame);
         if (frame is LogFrame or SessionFrame)
-            process.Parts.OnFrame(from.Contact.Id, frame, encoded.Length);
+            process.Components.OnFrame(from.Contact.Id, frame, encoded.Length);
         else if (frame is not null)
-            process.Peer.Receive(from.Contact, frame, process.Clock);
+            process.Peer.Receive(from.Contact, frame, process.LocalNow);
         else if (from.Node.Tamper is null)
             service.RecordViolation("every frame can be read", $"{error} from {from.Node}");
     }

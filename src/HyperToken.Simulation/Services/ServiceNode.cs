@@ -5,9 +5,9 @@ using HyperToken.Simulation.Checking;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>
-/// A node of a <see cref="Service"/>: the address, the file and the application that outlast its restarts, and its faults.
+/// A node of a <see cref="SimulatedService"/>: the address, the file and the application that outlast its restarts, and its faults.
 /// </summary>
-internal sealed class ServiceNode(Service service, string label, bool isMember, bool hasFile)
+internal sealed class ServiceNode(SimulatedService service, string label, bool isMember, bool hasFile)
 {
     private readonly List<SimulatedSubscriber> _subscribers = [];
     private (Instant Until, int Side, CutDirection Direction) _cut;
@@ -82,7 +82,7 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     public void Pause(TimeSpan length) => Process.Pause(length);
 
     /// <summary>Drops the frames between this node and the nodes on other sides of the partition.</summary>
-    public void Cut(TimeSpan length, int side = 1, CutDirection direction = CutDirection.Both)
+    public void CutOff(TimeSpan length, int side = 1, CutDirection direction = CutDirection.Both)
     {
         _cut = (service.Now + length, side, direction);
         Process.History.Outages.Add((service.Now, _cut.Until));

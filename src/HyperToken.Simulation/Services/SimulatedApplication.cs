@@ -11,7 +11,7 @@ namespace HyperToken.Simulation.Services;
 /// <summary>
 /// The program in one <see cref="SimulatedProcess"/>. It publishes, hands messages to its subscribers, and stops as a live node does.
 /// </summary>
-internal sealed class SimulatedApplication(Service service, SimulatedProcess process) : ITopicOutput
+internal sealed class SimulatedApplication(SimulatedService service, SimulatedProcess process) : ITopicOutput
 {
     private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LeaveWait = new PublishSettings().LeaveWait;
@@ -30,7 +30,7 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
 
     public Instant NextDeadline => _departure.NextDeadline;
 
-    private SimulatedParts Parts => process.Parts;
+    private SimulatedComponents Components => process.Components;
 
     /// <summary>Broadcasts a message directly through the peer, without a topic.</summary>
     /// <param name="bytes">The length of the payload.</param>
@@ -39,61 +39,61 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
         RecordAndPublish(topic: "", bytes, message => Send(message, "event", new byte[bytes], copies));
 
     /// <summary>Publishes an object to the topic.</summary>
-    public void Publish(int bytes) => RecordAndPublish(Service.Topic, bytes, message =>
+    public void Publish(int bytes) => RecordAndPublish(SimulatedService.Topic, bytes, message =>
     {
-        Parts.StartTopics();
+        Components.StartTopics();
         if (service.IsSelective)
         {
             _selective.Enqueue(message);
-            Parts.Signal(new StartRouter());
+            Components.Signal(new StartRouter());
             return;
         }
 
         Send(message, TopicMessage.MessageType, PayloadOf(message), copies: 0);
-        Parts.Signal(new OwnObjectBroadcast(message.Topic, new HostRef(message)));
+        Components.Signal(new OwnObjectBroadcast(message.Topic, new HostHandle(message)));
     });
 
     /// <summary>Returns the publication that one of its broadcasts carries, if any.</summary>
-    public Publication? BroadcastOf(EnvelopeBody body) => _broadcasts.GetValueOrDefault(body.Sequence);
+    public Publication? PublicationOf(EnvelopeBody body) => _broadcasts.GetValueOrDefault(body.Sequence);
 
     /// <summary>Stops the subscriptions, then the topics, and then the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.</summary>
     public void Leave()
     {
-        var open = (Parts.Log is null ? 0 : 1) + (Parts.Topics is null ? 0 : 1);
-        var stopped = Then(() =>
+        var open = (Components.Log is null ? 0 : 1) + (Components.Topics is null ? 0 : 1);
+        var stopped = Callback(() =>
         {
             if (--open == 0)
                 LeaveTopics();
         });
-        if (Parts.Log is not null)
-            Parts.Signal(new LogRequest(new StopSubscriptions(Key: null) { Caller = stopped }));
-        if (Parts.Topics is not null)
-            Parts.Signal(new LeaveGroups { Caller = stopped });
+        if (Components.Log is not null)
+            Components.Signal(new LogRequest(new StopSubscriptions(Key: null) { Caller = stopped }));
+        if (Components.Topics is not null)
+            Components.Signal(new LeaveGroups { Caller = stopped });
         if (open == 0)
             LeaveTopics();
     }
 
     /// <summary>Resumes pending publications and a pending shutdown. Call this after each input.</summary>
-    public void Continue()
+    public void ResumePending()
     {
-        while (Parts.Topics is { KnowsListeners: true, HasCapacity: true, HasLeft: false } topics && _selective.TryDequeue(out var message))
+        while (Components.Topics is { CanRoute: true, HasCapacity: true, HasLeft: false } topics && _selective.TryDequeue(out var message))
         {
             var routed = new RoutedObject(
-                TopicRoute.Topic, message.Topic, PayloadOf(message), new HostRef(message), IsBroadcastAnyway: false);
-            if (topics.Route(routed, process.Clock).Broadcast is { } broadcast)
-                Parts.Signal(broadcast);
+                TopicRoute.Topic, message.Topic, PayloadOf(message), new HostHandle(message), IsBroadcastAnyway: false);
+            if (topics.Route(routed, process.LocalNow).Broadcast is { } broadcast)
+                Components.Signal(broadcast);
             else
                 message.IsAccepted = true;
         }
 
-        Parts.Topics?.HasPendingObjects = _selective.Count > 0;
+        Components.Topics?.HasPendingObjects = _selective.Count > 0;
         var peer = process.Peer.Peer;
-        if (_departure.TryBeginHandOver(hasLog: Parts.Log is not null, isAllSent: peer.Unsent == 0, process.Clock))
-            Parts.Signal(new LogRequest(new HandOverLog()));
-        if (!_departure.IsDue(peer.IsAllAcknowledged, process.Clock))
+        if (_departure.TryBeginHandOver(hasLog: Components.Log is not null, isAllSent: peer.Unsent == 0, process.LocalNow))
+            Components.Signal(new LogRequest(new HandOverLog()));
+        if (!_departure.TryFinish(peer.IsAllAcknowledged, process.LocalNow))
             return;
 
-        Parts.Log?.Close();
+        Components.Log?.Close();
         process.End(isGraceful: true);
     }
 
@@ -113,7 +113,7 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
             case BroadcastObject broadcast:
                 Send(Read(TopicMessage.TryRead(broadcast.Payload.Span)!), TopicMessage.MessageType, broadcast.Payload, copies: 0);
                 if (broadcast.Receipt is not null)
-                    Parts.Signal(broadcast.Receipt);
+                    Components.Signal(broadcast.Receipt);
 
                 break;
             case DiskWaitEnded ended when _broadcasts.TryGetValue(ended.Wait.Number, out var message):
@@ -135,36 +135,37 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
     }
 
     /// <summary>Wraps an action as the <c>Caller</c> of a request, so that the action runs when the response arrives.</summary>
-    public static HostRef Then(Action action) => new(action);
+    public static HostHandle Callback(Action action) => new(action);
 
     public Publication? Read(TopicMessage message) =>
         message.Content.IsEmpty
             ? null
             : (Publication)service.History.Messages[BinaryPrimitives.ReadInt32LittleEndian(message.Content.Span)];
 
-    void ITopicOutput.Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers) => Deliver(Read(message)!, receivers);
+    void ITopicOutput.Deliver(TopicMessage message, ReadOnlySpan<HostHandle> receivers) => Deliver(Read(message)!, receivers);
 
-    void ITopicOutput.DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers) => Deliver((Publication)message.Target!, receivers);
+    void ITopicOutput.DeliverOwn(HostHandle message, ReadOnlySpan<HostHandle> receivers) =>
+        Deliver((Publication)message.Target!, receivers);
 
     void ITopicOutput.Deliver(TopicMessage message, OpenTask task) => SubscriberOf(task.Subscriber).Receive(Read(message)!, task);
 
-    void ITopicOutput.Withdraw(OpenTask task) => SubscriberOf(task.Subscriber).Do(worker => worker.Withdraw(new HostRef(task)));
+    void ITopicOutput.Withdraw(OpenTask task) => SubscriberOf(task.Subscriber).WithWorker(worker => worker.Withdraw(new HostHandle(task)));
 
-    object? ITopicOutput.KeyOf(TopicMessage message, HostRef member) => SubscriberOf(member).KeyOf(Read(message)!);
+    object? ITopicOutput.KeyOf(TopicMessage message, HostHandle member) => SubscriberOf(member).KeyOf(Read(message)!);
 
-    void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostRef member)
+    void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostHandle member)
     {
         SubscriberOf(member).Receive(gap);
-        Parts.Signal(new GapDelivered(group, gap));
+        Components.Signal(new GapDelivered(group, gap));
     }
 
-    void ITopicOutput.StopMember(HostRef member) => SubscriberOf(member).Do(worker => worker.Stop());
+    void ITopicOutput.StopMember(HostHandle member) => SubscriberOf(member).WithWorker(worker => worker.Stop());
 
-    void ITopicOutput.CloseMember(HostRef member) => SubscriberOf(member).Do(worker => worker.Close());
+    void ITopicOutput.CloseMember(HostHandle member) => SubscriberOf(member).WithWorker(worker => worker.Close());
 
-    private static SubscriberInstance SubscriberOf(HostRef subscriber) => (SubscriberInstance)subscriber.Target!;
+    private static SubscriberInstance SubscriberOf(HostHandle subscriber) => (SubscriberInstance)subscriber.Target!;
 
-    private static void Deliver(Publication message, ReadOnlySpan<HostRef> receivers)
+    private static void Deliver(Publication message, ReadOnlySpan<HostHandle> receivers)
     {
         foreach (var receiver in receivers)
             SubscriberOf(receiver).Receive(message);
@@ -193,25 +194,25 @@ internal sealed class SimulatedApplication(Service service, SimulatedProcess pro
 
     private void Send(Publication? message, string type, ReadOnlyMemory<byte> payload, int copies)
     {
-        var sequence = process.Peer.BroadcastPacked(type, payload, process.Clock).Sequence;
+        var sequence = process.Peer.BroadcastPacked(type, payload, process.LocalNow).Sequence;
         if (message is null)
             return;
 
         (_broadcasts[sequence], message.Sequence) = (message, sequence);
         if (copies > 0 || process.History.File is not null)
-            Parts.StartLog().AwaitDisk(new DiskWait(process.Stream, sequence, Math.Max(1, copies), DiskTimeout));
+            Components.StartLog().AwaitDisk(new DiskWait(process.Stream, sequence, Math.Max(1, copies), DiskTimeout));
         else
             message.IsAccepted = true;
     }
 
     private void LeaveTopics()
     {
-        var (began, deadline) = (process.Clock, process.Clock + LeaveWait);
-        var left = () => _departure.Begin(process.Clock + PeerDeparture.TimeLeft(LeaveWait, process.Clock - began));
-        if (Parts.Topics is null)
+        var (began, deadline) = (process.LocalNow, process.LocalNow + LeaveWait);
+        var left = () => _departure.Begin(process.LocalNow + PeerDeparture.TimeLeft(LeaveWait, process.LocalNow - began));
+        if (Components.Topics is null)
             left();
         else
-            Parts.Signal(new LeaveTopics(deadline) { Caller = Then(left) });
+            Components.Signal(new LeaveTopics(deadline) { Caller = Callback(left) });
     }
 }
 

@@ -3,7 +3,7 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>Stands in for the membership of Akka.Cluster and its default split-brain resolver, which keeps the majority.</summary>
-internal sealed class SimulatedCluster(Service service)
+internal sealed class SimulatedCluster(SimulatedService service)
 {
     /// <summary>Akka.Cluster removes an unreachable member after about this time.</summary>
     private static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(25);

@@ -17,7 +17,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     private const int MaxTicksAtOnce = 1000;
     private static readonly TimeSpan RejoinInterval = TimeSpan.FromSeconds(2);
 
-    private readonly Service _service;
+    private readonly SimulatedService _service;
     private Queue<Action>? _paused;
     private Instant _pausedUntil;
     private Instant _armed = Instant.Never;
@@ -25,18 +25,18 @@ internal sealed class SimulatedProcess : IPeerOutput
     private string[]? _members;
     private int _joiningOutageIndex = -1;
 
-    public SimulatedProcess(Service service, ServiceNode node, ProcessHistory history)
+    public SimulatedProcess(SimulatedService service, ServiceNode node, ProcessHistory history)
     {
         (_service, Node, History, Address) = (service, node, history, node.Address);
-        var keys = service.Signs ? KeyPair.Generate() : null;
+        var keys = service.UsesSignatures ? KeyPair.Generate() : null;
         Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
         Stream = StreamId.Of(Contact.Id, Incarnation);
-        var settings = service.Peer with { DelaysAcks = node.IsMember, HasLogFile = node.Store is not null };
+        var settings = service.PeerSettings with { DelaysAcks = node.IsMember, HasLogFile = node.Store is not null };
         var memory = new MessageMemory(settings.Broadcast.Repair);
-        memory.Begin(Clock);
-        Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), Clock, this, memory: memory, keys: keys);
+        memory.Begin(LocalNow);
+        Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), LocalNow, this, memory: memory, keys: keys);
         Links = new ProcessLinks(service, this);
-        Parts = new SimulatedParts(service, this, memory);
+        Components = new SimulatedComponents(service, this, memory);
         Application = new SimulatedApplication(service, this);
     }
 
@@ -54,12 +54,12 @@ internal sealed class SimulatedProcess : IPeerOutput
 
     public ProcessLinks Links { get; }
 
-    public SimulatedParts Parts { get; }
+    public SimulatedComponents Components { get; }
 
     public SimulatedApplication Application { get; }
 
     /// <summary>The peer's clock. It begins with the process, as a live one does.</summary>
-    public Instant Clock => Instant.Zero + (_service.Now - History.StartedAt);
+    public Instant LocalNow => Instant.Zero + (_service.Now - History.StartedAt);
 
     public bool HasEnded => History.EndedAt != Instant.Never;
 
@@ -79,7 +79,7 @@ internal sealed class SimulatedProcess : IPeerOutput
 
         _service.WriteTrace(History, "starts");
         if (Node.Store is not null)
-            Do(() => Parts.StartLog());
+            Do(() => Components.StartLog());
 
         KeepJoined();
     }
@@ -127,7 +127,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         if (_members is null)
             History.Outages[_joiningOutageIndex] = (History.StartedAt, _service.Now);
         if (_members?.SequenceEqual(others) != true)
-            Do(() => Parts.Signal(new MembersChanged(others)));
+            Do(() => Components.Signal(new ClusterMembersChanged(others)));
 
         _members = others;
     }
@@ -140,10 +140,10 @@ internal sealed class SimulatedProcess : IPeerOutput
             return;
 
         input();
-        Parts.EndTurn();
-        var due = Instant.Max(Clock, Instant.EarliestOf(Peer.NextDeadline, Parts.NextDeadline, Application.NextDeadline));
+        Components.EndTurn();
+        var due = Instant.Max(LocalNow, Instant.EarliestOf(Peer.NextDeadline, Components.NextDeadline, Application.NextDeadline));
         if (due < _armed)
-            _service.After((_armed = due) - Clock, () => Do(() => OnTick(due)));
+            _service.After((_armed = due) - LocalNow, () => Do(() => OnTick(due)));
     }
 
     public void DoAfter(TimeSpan delay, Action input) => _service.After(delay, () => Do(input));
@@ -155,13 +155,13 @@ internal sealed class SimulatedProcess : IPeerOutput
         if (signal is LinkWanted wanted)
             Links.TryDial(wanted.Contact, frame: null);
         else if (signal is LookupCompleted { Purpose: LookupPurpose.Application } found)
-            Parts.Signal(new DirectoryFound(found.Result.Closest));
+            Components.Signal(new DirectoryFound(found.Result.Closest));
     }
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops)
     {
-        _service.Processes[body.Origin].Application.BroadcastOf(body)?.Holders.Add((History, _service.Now));
-        Parts.OnBroadcast(body);
+        _service.Processes[body.Origin].Application.PublicationOf(body)?.Holders.Add((History, _service.Now));
+        Components.OnBroadcast(body);
     }
 
     /// <summary>
@@ -170,8 +170,8 @@ internal sealed class SimulatedProcess : IPeerOutput
     private void KeepJoined() => Do(() =>
     {
         var others = _service.Nodes.Where(node => node != Node && node.IsRunning).Take(5).Select(node => node.Process).ToArray();
-        if (Clock == Instant.Zero || others.Any(other => !Links.Open.Contains(other) && Links.TryLink(other)))
-            Peer.Join([.. others.Select(other => other.Contact)], Clock);
+        if (LocalNow == Instant.Zero || others.Any(other => !Links.Open.Contains(other) && Links.TryLink(other)))
+            Peer.Join([.. others.Select(other => other.Contact)], LocalNow);
 
         _service.After(RejoinInterval, KeepJoined);
     });
@@ -182,7 +182,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         if (_armed != due)
             return;
 
-        _ticks = (Clock, _ticks.At == Clock ? _ticks.Count + 1 : 1);
+        _ticks = (LocalNow, _ticks.At == LocalNow ? _ticks.Count + 1 : 1);
         if (_ticks.Count > MaxTicksAtOnce)
         {
             _service.RecordViolation("no deadline stays due", $"{History} is busy");
@@ -190,9 +190,9 @@ internal sealed class SimulatedProcess : IPeerOutput
         }
 
         _armed = Instant.Never;
-        if (Peer.NextDeadline <= Clock)
-            Peer.Advance(Clock);
+        if (Peer.NextDeadline <= LocalNow)
+            Peer.Advance(LocalNow);
 
-        Parts.Advance();
+        Components.Advance();
     }
 }

@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Services;
 
 /// <summary>A subscriber of a node, across all restarts of the node.</summary>
 internal sealed class SimulatedSubscriber(
-    Service service, ServiceNode node, SubscriptionKind kind, string topic, TimeSpan ago, SimulatedHandler handler)
+    SimulatedService service, ServiceNode node, SubscriptionKind kind, string topic, TimeSpan ago, SimulatedHandler handler)
 {
     public const string Name = "checked";
 
@@ -34,9 +34,9 @@ internal sealed class SimulatedSubscriber(
     {
         _checker = kind switch
         {
-            SubscriptionKind.Group => service.Group,
-            SubscriptionKind.Plain => service.History.Add(kind, $"the plain subscription of {process.History}", topic),
-            _ => _checker ?? service.History.Add(kind, $"the named subscription of {node}", topic),
+            SubscriptionKind.Group => service.GroupChecker,
+            SubscriptionKind.Plain => service.History.AddSubscription(kind, $"the plain subscription of {process.History}", topic),
+            _ => _checker ?? service.History.AddSubscription(kind, $"the named subscription of {node}", topic),
         };
         _checker.KeyOf = Handler.KeyOf;
         _instance = new SubscriberInstance(service, process, this, _checker);
@@ -60,11 +60,11 @@ internal sealed record SimulatedHandler
 }
 
 /// <summary>How and when a simulated handler ends an attempt.</summary>
-/// <param name="End">The outcome of the attempt.</param>
+/// <param name="Outcome">The outcome of the attempt.</param>
 /// <param name="Duration">The duration of the attempt, or null for the subscriber's usual handling time.</param>
-internal readonly record struct Reaction(HandlerEnd End, TimeSpan? Duration = null);
+internal readonly record struct Reaction(AttemptOutcome Outcome, TimeSpan? Duration = null);
 
-internal enum HandlerEnd
+internal enum AttemptOutcome
 {
     Confirms,
     Throws,

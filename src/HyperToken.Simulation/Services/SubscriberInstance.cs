@@ -10,7 +10,7 @@ namespace HyperToken.Simulation.Services;
 /// <summary>A subscriber in one process. Its handlers take their messages from a <see cref="Worker"/>, as live ones do.</summary>
 internal sealed class SubscriberInstance : IWorkerOutput
 {
-    private readonly Service _service;
+    private readonly SimulatedService _service;
     private readonly SimulatedProcess _process;
     private readonly SimulatedSubscriber _subscriber;
     private readonly SubscriptionChecker _checker;
@@ -19,10 +19,11 @@ internal sealed class SubscriberInstance : IWorkerOutput
     private Instant _subscribedAt;
     private Instant _armed = Instant.Never;
 
-    public SubscriberInstance(Service service, SimulatedProcess process, SimulatedSubscriber subscriber, SubscriptionChecker checker)
+    public SubscriberInstance(
+        SimulatedService service, SimulatedProcess process, SimulatedSubscriber subscriber, SubscriptionChecker checker)
     {
         (_service, _process, _subscriber, _checker) = (service, process, subscriber, checker);
-        _worker = new Worker(subscriber.Handler.Rules ?? HandlerRules.OfActor(service.Log), this);
+        _worker = new Worker(subscriber.Handler.Rules ?? HandlerRules.OfActor(service.LogSettings), this);
         _registration = checker.Kind switch
         {
             SubscriptionKind.Plain => new Registration(RegistrationKind.Topic, Key.Topic),
@@ -40,17 +41,21 @@ internal sealed class SubscriberInstance : IWorkerOutput
     public void Subscribe(TimeSpan ago)
     {
         _subscribedAt = _service.Now;
-        var self = new HostRef(this);
+        var self = new HostHandle(this);
         if (Key.Topic.Length > 0)
         {
-            _process.Parts.StartTopics();
-            var begun = _checker.Kind == SubscriptionKind.Named ? HostRef.None : SimulatedApplication.Then(() => OnBegun(_service.Now));
-            _process.Parts.Signal(new AddSubscriber(_registration, self) { Caller = begun, IsOrdered = Handler.KeyOf is not null });
+            _process.Components.StartTopics();
+            var begun = _checker.Kind == SubscriptionKind.Named
+                ? HostHandle.None
+                : SimulatedApplication.Callback(() => OnBegun(_service.Now));
+            _process.Components.Signal(
+                new AddSubscriber(_registration, self) { Caller = begun, HasOrderingKeys = Handler.KeyOf is not null });
         }
 
         if (_checker.Kind == SubscriptionKind.Named)
-            _process.Parts.Signal(
-                new LogRequest(new StartSubscription(Key, self, _process.Clock, ago) { Window = _service.Log.SubscriberWindow }));
+            _process.Components.Signal(
+                new LogRequest(
+                    new StartSubscription(Key, self, _process.LocalNow, ago) { Window = _service.LogSettings.SubscriberWindow }));
         if (_checker.Kind != SubscriptionKind.Plain)
             _process.Application.Subscribers[Key] = this;
     }
@@ -63,16 +68,16 @@ internal sealed class SubscriberInstance : IWorkerOutput
                 OnBegun(_subscribedAt);
                 break;
             case MessageDelivered delivered:
-                _worker.Add(JobOf(delivered), _process.Clock);
+                _worker.Add(JobOf(delivered), _process.LocalNow);
                 break;
             case GapFound found:
-                _worker.Add(new Job(NamedJobs.IdOf(found.Gap), new HostRef(found.Gap)) { IsNotice = true }, _process.Clock);
+                _worker.Add(new Job(SubscriptionJobs.IdOf(found.Gap), new HostHandle(found.Gap)) { IsNotice = true }, _process.LocalNow);
                 break;
             case DeliveryWithdrawn withdrawn:
-                _worker.Withdraw(new HostRef(withdrawn.Delivery));
+                _worker.Withdraw(new HostHandle(withdrawn.DeliveryNumber));
                 break;
             case RetryRequested retry:
-                _worker.RetryNow(new HostRef(retry.Delivery));
+                _worker.RetryNow(new HostHandle(retry.DeliveryNumber));
                 break;
             case SubscriptionStopping:
                 _worker.Stop();
@@ -100,9 +105,9 @@ internal sealed class SubscriberInstance : IWorkerOutput
     {
         _registration = task.Member;
         if (Handler.CanRead(message, _process))
-            Do(worker => worker.Add(task.ToJob(new HostRef(message)), _process.Clock));
+            WithWorker(worker => worker.Add(task.ToJob(new HostHandle(message)), _process.LocalNow));
         else
-            _process.Parts.Signal(new SettleTask(task, Outcome.Unreadable));
+            _process.Components.Signal(new SettleTask(task, Outcome.Unreadable));
     }
 
     public void Receive(LogGap gap)
@@ -110,7 +115,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
         _subscriber.Gaps.Add(gap);
         var publisher = gap.Publisher is { } id ? _service.Processes.GetValueOrDefault(id) : null;
         _service.WriteTrace(_process.History, $"{_checker.Kind} hears of {gap with { Message = null }} of {publisher?.History}");
-        var reported = new GapHistory(publisher?.History, gap.Count) { First = publisher is null ? 0 : gap.First };
+        var reported = new ReportedGap(publisher?.History, gap.Count) { FirstSequence = publisher is null ? 0 : gap.First };
         if (gap.IsUnreadable)
             _checker.OnUnreadable(reported, _service.Now);
         else
@@ -120,7 +125,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
     /// <inheritdoc cref="ITopicOutput.KeyOf"/>
     public object? KeyOf(Publication message) => Handler.CanRead(message, _process) ? Handler.KeyOf?.Invoke(message) : QueuedJob.UnknownKey;
 
-    public void Do(Action<Worker> change)
+    public void WithWorker(Action<Worker> change)
     {
         change(_worker);
         RunPendingJobs();
@@ -130,8 +135,8 @@ internal sealed class SubscriberInstance : IWorkerOutput
     {
         if (job.Content.Target is Publication message && outcome.Kind == OutcomeKind.Parked)
             _checker.OnParked(message);
-        if ((job.Id.Target is OpenTask task ? new SettleTask(task, outcome) : NamedJobs.SignalOf(Key, job, outcome)) is { } signal)
-            _process.Parts.Signal(signal);
+        if ((job.Id.Target is OpenTask task ? new SettleTask(task, outcome) : SubscriptionJobs.SignalOf(Key, job, outcome)) is { } signal)
+            _process.Components.Signal(signal);
     }
 
     /// <summary>Ignores the cancellation, to simulate the worst case.</summary>
@@ -142,20 +147,20 @@ internal sealed class SubscriberInstance : IWorkerOutput
     void IWorkerOutput.OnCapacityChanged(int capacity)
     {
         if (Key.IsGroup)
-            _process.Parts.Signal(new SetCapacity(_registration, capacity));
+            _process.Components.Signal(new SetCapacity(_registration, capacity));
     }
 
     private Job JobOf(MessageDelivered delivered)
     {
         var body = delivered.Message;
-        var message = _service.Processes[body.Origin].Application.BroadcastOf(body)!;
+        var message = _service.Processes[body.Origin].Application.PublicationOf(body)!;
         if (body.Payload.Length < message.Bytes)
             _service.RecordViolation("a subscriber gets whole messages", $"{_process.History} gets {message}");
 
         var gap = new LogGap(body.Origin, body.Sequence, body.Sequence, IsUnreadable: true);
         return Handler.CanRead(message, _process)
-            ? NamedJobs.Of(delivered, new HostRef(message), KeyOf(message), _process.Clock)
-            : new Job(new HostRef(delivered.Delivery), new HostRef(gap)) { IsNotice = true };
+            ? SubscriptionJobs.Of(delivered, new HostHandle(message), KeyOf(message), _process.LocalNow)
+            : new Job(new HostHandle(delivered.DeliveryNumber), new HostHandle(gap)) { IsNotice = true };
     }
 
     private void OnBegun(Instant since)
@@ -174,7 +179,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
 
     private void RunPendingJobs()
     {
-        while (_worker.Take(_process.Clock) is { } attempt)
+        while (_worker.Take(_process.LocalNow) is { } attempt)
         {
             if (attempt.Job.Content.Target is Publication message)
                 Begin(attempt, message);
@@ -186,39 +191,39 @@ internal sealed class SubscriberInstance : IWorkerOutput
             return;
 
         var due = _armed = _worker.NextDeadline;
-        _process.DoAfter(Instant.Max(due, _process.Clock) - _process.Clock, () => Do(worker =>
+        _process.DoAfter(Instant.Max(due, _process.LocalNow) - _process.LocalNow, () => WithWorker(worker =>
         {
             _armed = _armed == due ? Instant.Never : _armed;
-            worker.Advance(_process.Clock);
+            worker.Advance(_process.LocalNow);
         }));
     }
 
     private void Begin(Attempt attempt, Publication message)
     {
-        OnReceived(message, attempt.MayBeRepeated || (attempt.Job.Id.Target as OpenTask)?.MayBeRepeatedAt(_process.Clock) == true);
+        OnReceived(message, attempt.MayBeRepeated || (attempt.Job.Id.Target as OpenTask)?.MayBeRepeatedAt(_process.LocalNow) == true);
         var reaction = Handler.React(message, attempt.Number);
         if (reaction != default)
             _checker.OnFailedOrSlow(message);
 
-        _process.DoAfter(reaction.Duration ?? _subscriber.HandlingTime, () => Do(worker =>
+        _process.DoAfter(reaction.Duration ?? _subscriber.HandlingTime, () => WithWorker(worker =>
         {
-            _service.WriteTrace(_process.History, $"{_checker.Kind} {reaction.End} {message}");
-            switch (reaction.End)
+            _service.WriteTrace(_process.History, $"{_checker.Kind} {reaction.Outcome} {message}");
+            switch (reaction.Outcome)
             {
-                case HandlerEnd.Confirms:
+                case AttemptOutcome.Confirms:
                     _subscriber.Confirmed.Add(message);
                     _checker.OnConfirmed(_process.History, message, _service.Now);
-                    worker.Confirm(attempt, _process.Clock);
+                    worker.Confirm(attempt, _process.LocalNow);
                     break;
-                case HandlerEnd.Throws:
-                    worker.Fail(attempt, "The handler has thrown.", retryDelay: null, _process.Clock);
+                case AttemptOutcome.Throws:
+                    worker.Fail(attempt, "The handler has thrown.", retryDelay: null, _process.LocalNow);
                     break;
-                case HandlerEnd.Parks:
-                    worker.Park(attempt, "The handler has parked it.", _process.Clock);
+                case AttemptOutcome.Parks:
+                    worker.Park(attempt, "The handler has parked it.", _process.LocalNow);
                     break;
             }
 
-            worker.MoveOn(attempt, _process.Clock);
+            worker.OnSubscriberMovedOn(attempt, _process.LocalNow);
         }));
     }
 }

@@ -3,7 +3,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Simulation.Warm;
 
 /// <summary>
-/// The peers that joined a network first, sorted by id. The peers that share an id prefix, a <see cref="Branch"/>, form a contiguous range.
+/// The peers that joined a network first, sorted by id. The peers that share an id prefix, a <see cref="PrefixRange"/>, form a contiguous
+/// range.
 /// </summary>
 internal sealed class Generation
 {
@@ -25,7 +26,7 @@ internal sealed class Generation
     }
 
     /// <summary>The range of all peers.</summary>
-    public Branch Root => new(0, _peers.Length);
+    public PrefixRange Root => new(0, _peers.Length);
 
     /// <summary>Returns the index of the peer at a position.</summary>
     public int this[int place] => _peers[place];
@@ -34,13 +35,13 @@ internal sealed class Generation
     public ulong PrefixAt(int place) => _prefixes[place];
 
     /// <summary>Divides a branch by its next bit into the half that contains the given id and the other half.</summary>
-    public (Branch Own, Branch Other) Split(Branch branch, ulong prefix, int depth)
+    public (PrefixRange Own, PrefixRange Other) Split(PrefixRange branch, ulong prefix, int depth)
     {
         var bit = 1UL << (63 - depth);
         var boundary = (prefix & ~(bit - 1)) | bit;
         var middle = branch.First + CountBelow(_prefixes.AsSpan(branch.First, branch.Count), boundary);
-        var low = new Branch(branch.First, middle - branch.First);
-        var high = new Branch(middle, branch.First + branch.Count - middle);
+        var low = new PrefixRange(branch.First, middle - branch.First);
+        var high = new PrefixRange(middle, branch.First + branch.Count - middle);
         return (prefix & bit) == 0 ? (low, high) : (high, low);
     }
 

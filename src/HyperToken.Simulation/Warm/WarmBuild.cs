@@ -17,7 +17,8 @@ internal static class WarmBuild
         world.Loop.StartAt(Begin);
         var now = world.Loop.Now;
         var total = world.Peers.Length;
-        var tables = new WarmTables(world, now).Draw(done => progress.Report(SimulationPhase.Building, (double)done / total), stop);
+        var tables = new WarmTableGenerator(world, now)
+            .Generate(done => progress.Report(SimulationPhase.Building, (double)done / total), stop);
         for (var i = 0; i < total; i++)
         {
             if (tables[i] is not { } table)
@@ -34,7 +35,9 @@ internal static class WarmBuild
     public static Instant RandomStartTime(SimulationWorld world, int peer, Instant now)
     {
         var interval = (int)(world.Settings.Kademlia.ProbeInterval.Ticks / TimeSpan.TicksPerMicrosecond);
-        return now + TimeSpan.FromMicroseconds(-Draw.Below(Draw.Bits(world.Options.Seed ^ Draw.Salt("age"), (ulong)peer, 0), interval));
+        return now
+            + TimeSpan.FromMicroseconds(
+                -StatelessRandom.Below(StatelessRandom.Bits(world.Options.Seed ^ StatelessRandom.Salt("age"), (ulong)peer, 0), interval));
     }
 }
 
@@ -42,7 +45,7 @@ internal static class WarmBuild
 /// Removes entries from the lowest used buckets of routing tables. These hold a peer's nearest neighbours, which broadcasts reach through
 /// only a few entries.
 /// </summary>
-internal static class Holes
+internal static class RoutingTableHoles
 {
     /// <summary>The number of buckets that get holes, lowest first.</summary>
     private const int LowBuckets = 10;
@@ -53,7 +56,7 @@ internal static class Holes
     /// <param name="random">Selects the entries.</param>
     public static void Punch<TEntry>(List<TEntry[]> buckets, double share, RandomSource random)
     {
-        var below = Draw.Threshold(share);
+        var below = StatelessRandom.Threshold(share);
         if (below == 0)
             return;
 
@@ -67,7 +70,7 @@ internal static class Holes
         var now = world.Loop.Now;
         foreach (var peer in world.Alive.ToArray())
         {
-            var random = new RandomSource(Draw.Bits(world.Options.Seed ^ Draw.Salt("holes"), (ulong)peer.Index, 0));
+            var random = new RandomSource(StatelessRandom.Bits(world.Options.Seed ^ StatelessRandom.Salt("holes"), (ulong)peer.Index, 0));
             var table = peer.Local!.Peer.Neighbours.Table;
             var buckets = new List<TableEntry[]>();
             for (var index = PeerId.Bits - 1; index >= table.LowestBucket; index--)
@@ -75,7 +78,8 @@ internal static class Holes
 
             Punch(buckets, world.Options.Holes, random);
             var punched = NeighbourSnapshot.Of(peer.Contact.Id, world.Options.K, [.. buckets]);
-            world.Commands.Add(peer.Index, now, new PeerCommand.Reload(punched, WarmBuild.RandomStartTime(world, peer.Index, now)));
+            world.Commands.Add(
+                peer.Index, now, new PeerCommand.ReplaceRoutingTable(punched, WarmBuild.RandomStartTime(world, peer.Index, now)));
         }
     }
 }

@@ -20,22 +20,22 @@ internal sealed class WarmTable : IBucketSource
     /// <param name="buckets">The peers in each bucket, farthest bucket first.</param>
     public WarmTable(Network network, int owner, List<int[]> buckets)
     {
-        (_network, _owner, Depths) = (network, owner, buckets.Count);
-        _data = new UInt24[Depths + 1 + buckets.Sum(bucket => bucket.Length)];
-        var place = Depths + 1;
-        for (var depth = 0; depth < Depths; depth++)
+        (_network, _owner, DepthCount) = (network, owner, buckets.Count);
+        _data = new UInt24[DepthCount + 1 + buckets.Sum(bucket => bucket.Length)];
+        var place = DepthCount + 1;
+        for (var depth = 0; depth < DepthCount; depth++)
         {
             _data[depth] = new UInt24(place);
             foreach (var peer in buckets[depth])
                 _data[place++] = new UInt24(peer);
         }
 
-        _data[Depths] = new UInt24(place);
+        _data[DepthCount] = new UInt24(place);
     }
 
-    public int Depths { get; }
+    public int DepthCount { get; }
 
-    public int SizeAt(int depth) => depth < Depths ? _data[depth + 1].Value - _data[depth].Value : 0;
+    public int SizeAt(int depth) => depth < DepthCount ? _data[depth + 1].Value - _data[depth].Value : 0;
 
     public int PeerAt(int depth, int position) => _data[_data[depth].Value + position].Value;
 

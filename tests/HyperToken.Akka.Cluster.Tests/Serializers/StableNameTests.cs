@@ -19,9 +19,9 @@ public sealed class StableNameTests
         var names = new StableNames([Define("A", "Order, Shop"), Define("B", "Order, Shop"), Define("C", "Refund, Shop")]);
 
         Assert.StartsWith("The types 'A, Emitted' and 'B, Emitted' both claim the name 'Order, Shop'.", names.Problem);
-        Assert.Equal(names.Problem, Assert.Throws<SerializationException>(() => names.ToStable("A, Emitted")).Message);
-        Assert.Equal(names.Problem, Assert.Throws<SerializationException>(() => names.ToCurrent("Order[], Shop")).Message);
-        Assert.Equal("C, Emitted", names.ToCurrent("Refund, Shop"));
+        Assert.Equal(names.Problem, Assert.Throws<SerializationException>(() => names.ToStableName("A, Emitted")).Message);
+        Assert.Equal(names.Problem, Assert.Throws<SerializationException>(() => names.ToClrName("Order[], Shop")).Message);
+        Assert.Equal("C, Emitted", names.ToClrName("Refund, Shop"));
     }
 
     [Theory]
@@ -31,7 +31,7 @@ public sealed class StableNameTests
     public void A_malformed_name_should_be_refused(string name)
     {
         var names = new StableNames([Define("A", name)]);
-        Assert.Contains("must have the form", Assert.Throws<SerializationException>(() => names.ToStable("A, Emitted")).Message);
+        Assert.Contains("must have the form", Assert.Throws<SerializationException>(() => names.ToStableName("A, Emitted")).Message);
     }
 
     [Fact]
@@ -50,11 +50,11 @@ public sealed class StableNameTests
         // A loaded file cannot be deleted on Windows, so it stays with the build's output.
         var file = Path.Combine(AppContext.BaseDirectory, "Contracts.emitted");
         assembly.Save(file);
-        Assert.Equal("Coupon, Till", StableNameSearch.Names.ToCurrent("Coupon, Till"));
+        Assert.Equal("Coupon, Till", StableNameSearch.Names.ToClrName("Coupon, Till"));
 
         var noAssembly = Path.Combine(AppContext.BaseDirectory, "PublicApi.HyperToken.Akka.Cluster.txt");
         StableNameSearch.LoadAssembliesWithAttribute([$"{file}.missing", noAssembly, file]);
-        Assert.Equal("Contracts.Voucher, Contracts", StableNameSearch.Names.ToCurrent("Coupon, Till"));
+        Assert.Equal("Contracts.Voucher, Contracts", StableNameSearch.Names.ToClrName("Coupon, Till"));
     }
 
     private Type Define(string name, string stableName)

@@ -6,7 +6,7 @@ namespace HyperToken.Sqlite.Tests;
 public sealed class AddedTablesTests : LogFileTest
 {
     private static readonly MemberCursorKey Member = new("node-2", "orders", "billing");
-    private static readonly StreamHead Head = new(Alice, null, Last: 9, Second(1), Second(2), Second(3), Filled: 4, false, false);
+    private static readonly StreamHead Head = new(Alice, null, Last: 9, Second(1), Second(2), Second(3), FileCompleteUpTo: 4, false, false);
 
     [Fact]
     public void A_head_should_keep_its_latest_end()
@@ -29,7 +29,7 @@ public sealed class AddedTablesTests : LogFileTest
             var ended = Head with { End = StreamEnd.Complete };
             log.Write(Nothing with { Heads = [ended, ended with { Stream = Bob }] }, Second(1));
             using var sql = new Statements(log.Connection);
-            var heads = new HeadTable(sql, Warnings.Add);
+            var heads = new StreamHeadTable(sql, Warnings.Add);
             heads.Save(Head with { Last = 10 });
             heads.Remove(Bob);
         }

@@ -77,7 +77,7 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
     protected async Task<List<string>> KeptInAsync(string file)
     {
         var texts = new List<string>();
-        await new LogFileView(PathOf(file), DateTimeOffset.UnixEpoch, (message, _) => texts.Add(TextOf(message)), Warnings.Add)
+        await new LogFileReader(PathOf(file), DateTimeOffset.UnixEpoch, (message, _) => texts.Add(TextOf(message)), Warnings.Add)
             .ReadAsync(follows: false, default);
         return texts;
     }

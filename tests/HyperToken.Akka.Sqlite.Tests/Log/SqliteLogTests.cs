@@ -9,8 +9,8 @@ public sealed class SqliteLogTests : LogFileTest
 {
     private static readonly StreamHead[] Heads =
     [
-        new(Alice, PeerId.Derive(1, 1), Last: 9, Second(1), Second(2), Second(3), Filled: 4, IsOwn: true, IsSigned: true),
-        new(Bob, Publisher: null, Last: 5, Instant.Never, Second(6), Second(7), Filled: 0, IsOwn: false, IsSigned: false),
+        new(Alice, PeerId.Derive(1, 1), Last: 9, Second(1), Second(2), Second(3), FileCompleteUpTo: 4, IsOwn: true, IsSigned: true),
+        new(Bob, Publisher: null, Last: 5, Instant.Never, Second(6), Second(7), FileCompleteUpTo: 0, IsOwn: false, IsSigned: false),
     ];
 
     private static readonly LogBatch Sample = new(

@@ -34,7 +34,7 @@ internal sealed partial class ShopChecker
     public ShopChecker(ShopLogs logs, Instant until)
     {
         _logs = logs;
-        _billing = History.Add(SubscriptionKind.Group, "billing", Topic);
+        _billing = History.AddSubscription(SubscriptionKind.Group, "billing", Topic);
         _billing.KeyOf = order => _customers[order];
 
         var lines = AddProcesses();
@@ -182,7 +182,7 @@ internal sealed partial class ShopChecker
     }
 
     private SubscriptionChecker JournalOf(ProcessHistory process) => _journals.GetValueOrDefault(process.Node)
-        ?? (_journals[process.Node] = History.Add(SubscriptionKind.Named, $"the journal of {process.Node}", Topic));
+        ?? (_journals[process.Node] = History.AddSubscription(SubscriptionKind.Named, $"the journal of {process.Node}", Topic));
 
     private sealed record Order(string Id, string Customer, string TakenBy);
 }

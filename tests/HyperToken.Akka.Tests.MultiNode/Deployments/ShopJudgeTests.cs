@@ -16,7 +16,7 @@ public sealed class ShopJudgeTests
     [InlineData(null, Bill, MarkedBill, Record)]
     [InlineData(SubscriptionChecker.NoSilentLoss, Bill)]
     [InlineData(SubscriptionChecker.NoSilentLoss, Record)]
-    [InlineData(SubscriptionChecker.Marks, Bill, Bill, Record)]
+    [InlineData(SubscriptionChecker.RedeliveriesMarked, Bill, Bill, Record)]
     [InlineData(ShopChecker.NoGap, Bill, Record, "SubscriptionGap { Topic = orders }")]
     public void An_accepted_order_should_be_billed_and_recorded_once_or_with_a_mark(string? broken, params string[] printed)
     {

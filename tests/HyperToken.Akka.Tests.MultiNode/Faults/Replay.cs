@@ -149,7 +149,7 @@ internal sealed class Replay
                 Subscription(subscriber).Checker.OnConfirmed(process, Message(), at);
                 break;
             case [var subscriber, "gap"] when text.Split(' ') is [.., var count, _, var publisher]:
-                var gap = new GapHistory(_processes.GetValueOrDefault(publisher), long.TryParse(count, out var lost) ? lost : null);
+                var gap = new ReportedGap(_processes.GetValueOrDefault(publisher), long.TryParse(count, out var lost) ? lost : null);
                 Begun(subscriber).OnGap(process, gap, at);
                 break;
             case [("named" or "member" or "plain") and var subscriber, ..]:
@@ -190,7 +190,7 @@ internal sealed class Replay
 
         var delivered = _reports.Where(report => report.Kind == subscriber || report.Kind == $"{subscriber}-marked")
             .Where(report => kind == SubscriptionKind.Group || report.Node == process.Node).Select(report => Number.Parse(report.Text));
-        return _subscriptions[name] = new ReplayedSubscription(History.Add(kind, name, ServiceProgram.Topic), delivered);
+        return _subscriptions[name] = new ReplayedSubscription(History.AddSubscription(kind, name, ServiceProgram.Topic), delivered);
     }
 
     /// <summary>Returns the time of the next report of a kind from the same process, or never.</summary>

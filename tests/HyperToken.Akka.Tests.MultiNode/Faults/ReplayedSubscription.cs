@@ -40,12 +40,12 @@ internal sealed class ReplayedSubscription(SubscriptionChecker checker, IEnumera
     /// A <see cref="SubscriptionGap"/> has no position, but the checker needs one to find a false gap. So a gap counts as beginning after
     /// the latest message of its publisher, if none of that range is ever delivered.
     /// </summary>
-    public void OnGap(ProcessHistory process, GapHistory gap, Instant at)
+    public void OnGap(ProcessHistory process, ReportedGap gap, Instant at)
     {
         if (gap is { Publisher: { } publisher, Count: { } count } && _positions.TryGetValue(publisher, out var position)
             && !_delivered.Any(each => each.Number > position && each.Number <= position + (ulong)count && each.Process == $"{publisher}"))
         {
-            (gap, _positions[publisher]) = (gap with { First = position + 1 }, position + (ulong)count);
+            (gap, _positions[publisher]) = (gap with { FirstSequence = position + 1 }, position + (ulong)count);
         }
 
         checker.OnGap(process, gap, at);

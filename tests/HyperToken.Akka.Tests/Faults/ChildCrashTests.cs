@@ -74,7 +74,7 @@ public sealed class ChildCrashTests : FaultTestKit
         var memory = new PeerMemory(
             self, settings, new NodeParts(Extension, new HyperToken.Log.LogHandle(Extension, self, keys: null, settings, cluster: null)));
         var blueprint = new PeerBlueprint(
-            self, null, [], settings, 1, null, Extension.Network, new PeerClock(), Sys.Materializer(), memory);
+            self, null, [], settings, 1, null, Extension.InProcessNetwork, new PeerClock(), Sys.Materializer(), memory);
         var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));
         parent.Tell(new SignalMessage(new ContactSeen(Silent)));
         await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, WaitTimeout);

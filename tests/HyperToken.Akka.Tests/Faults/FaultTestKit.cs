@@ -28,8 +28,8 @@ public abstract class FaultTestKit : LiveTestKit
     /// <summary>Opens a link to a peer as the silent peer. The test actor receives the replies.</summary>
     private protected ILink Dial(HyperTokenPeer peer)
     {
-        Assert.True(Extension.Network.TryDial(
-            Extension.Network.Listen(Silent, TestActor), peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
+        Assert.True(Extension.InProcessNetwork.TryDial(
+            Extension.InProcessNetwork.Listen(Silent, TestActor), peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         return link;
     }
 

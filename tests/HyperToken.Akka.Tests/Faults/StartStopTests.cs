@@ -27,7 +27,7 @@ public sealed class StartStopTests : LiveTestKit
         for (var round = 1; round <= Rounds; round++)
         {
             await StartAndStopAsync(round, observers);
-            Assert.Equal(0, Extension.Network.Count);
+            Assert.Equal(0, Extension.InProcessNetwork.Count);
             if (round == 2)
                 (memory, threads, timers) = (GC.GetTotalMemory(forceFullCollection: true), Threads(), Timer.ActiveCount);
         }

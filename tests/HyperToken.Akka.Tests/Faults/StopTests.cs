@@ -25,12 +25,12 @@ public sealed class StopTests : FaultTestKit
             await WatchChildAsync(peers[2], "transport"),
             await WatchChildAsync(peers[2], $"lookup-{number}"),
         ];
-        var ids = Extension.Network.Count;
+        var ids = Extension.InProcessNetwork.Count;
         await (leaves ? peers[2].LeaveAsync() : peers[2].KillAsync());
 
         await FishForTerminatedAsync(actors);
         await Assert.ThrowsAsync<PeerUnavailableException>(() => lookup);
-        Assert.Equal(ids - 1, Extension.Network.Count);
+        Assert.Equal(ids - 1, Extension.InProcessNetwork.Count);
         Assert.False(link.IsOpen);
         await AwaitAssertAsync(
             async () =>
@@ -76,7 +76,7 @@ public sealed class StopTests : FaultTestKit
     public async Task Peers_should_be_gone_when_their_actor_system_has_terminated()
     {
         var peers = await StartNetworkAsync(10);
-        var network = Extension.Network;
+        var network = Extension.InProcessNetwork;
         await Sys.Terminate().WaitAsync(WaitTimeout);
         Assert.Equal(0, network.Count);
         await Assert.ThrowsAsync<PeerUnavailableException>(() => peers[3].InspectAsync().WaitAsync(WaitTimeout));
@@ -105,16 +105,16 @@ public sealed class StopTests : FaultTestKit
     [Fact]
     public void A_peer_that_has_gone_should_take_no_new_link()
     {
-        var (dialler, gone) = (new InProcessEndpoint(Silent, TestActor), Extension.Network.Listen(Silent, TestActor));
+        var (dialler, gone) = (new InProcessEndpoint(Silent, TestActor), Extension.InProcessNetwork.Listen(Silent, TestActor));
         gone.Close();
-        Assert.False(Extension.Network.TryDial(
+        Assert.False(Extension.InProcessNetwork.TryDial(
             dialler, Silent.Id, Extension.Settings.Link, FrameCodec.Encode(new PongFrame(1)), Instant.Zero, out _));
-        Assert.False(Extension.Network.TryDial(gone, Silent.Id, Extension.Settings.Link, null, Instant.Zero, out _));
+        Assert.False(Extension.InProcessNetwork.TryDial(gone, Silent.Id, Extension.Settings.Link, null, Instant.Zero, out _));
     }
 
     private async Task<ILink> OpenUnheardOfAsync(HyperTokenPeer peer)
     {
-        Assert.True(Extension.Network.TryFind(peer.Id, out var endpoint));
+        Assert.True(Extension.InProcessNetwork.TryFind(peer.Id, out var endpoint));
         Assert.True(InProcessLink.TryOpen(new InProcessEndpoint(Silent, TestActor), endpoint, Extension.Settings.Link, out var near));
         near.TrySend(FrameCodec.Encode(new PongFrame(1)), Instant.Zero);
         await AwaitAssertAsync(async () => Assert.Single((await peer.InspectAsync()).Links), WaitTimeout);

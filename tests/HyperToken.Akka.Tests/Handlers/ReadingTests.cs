@@ -106,7 +106,7 @@ public sealed class ReadingTests : HandlerTestKit
         var topics = (await StartTopicsAsync(1))[0];
         await using var loop = topics.ReadAsync<int>(Orders, new() { BufferSize = 10, OnGap = _gaps.Enqueue }).GetAsyncEnumerator();
         await PublishAsync(topics, 0, 25);
-        await UntilAsync(async () => Assert.Equal(15, (await topics.Peer.InspectAsync()).Topics.DroppedByReaders));
+        await UntilAsync(async () => Assert.Equal(15, (await topics.Peer.InspectAsync()).Topics.DroppedBySlowSubscribers));
         for (var number = 0; number < 10; number++)
             Assert.Equal((true, number), (await loop.MoveNextAsync(), loop.Current.Message));
 

@@ -35,10 +35,10 @@ public sealed class FailedMessageViewTests
         FailedDelivery[] all = [Failed, Failed with { Id = "ab10000000000002" }];
         var billing = SubscriptionId.Group("orders", "billing");
 
-        Assert.Same(all[1], SubscriptionChoice.Choose(all, billing, "AB1"));
-        Assert.Same(all[0], SubscriptionChoice.Choose(all, billing, "01"));
+        Assert.Same(all[1], SubscriptionSelector.Choose(all, billing, "AB1"));
+        Assert.Same(all[0], SubscriptionSelector.Choose(all, billing, "01"));
         Assert.Equal(
             "2 ids begin or end with ab; add more digits: ab00000000000001, ab10000000000002.",
-            Assert.Throws<InspectionException>(() => SubscriptionChoice.Choose(all, billing, "ab")).Message);
+            Assert.Throws<InspectionException>(() => SubscriptionSelector.Choose(all, billing, "ab")).Message);
     }
 }

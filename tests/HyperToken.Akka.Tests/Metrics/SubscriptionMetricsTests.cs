@@ -50,7 +50,7 @@ public sealed class SubscriptionMetricsTests : LiveTestKit
         report = report with
         {
             Log = report.Log with { Subscriptions = [billing], Unattended = [audit] },
-            Topics = report.Topics with { LongMailboxes = [new("prices", 700)], DroppedByReaders = 8 },
+            Topics = report.Topics with { LongMailboxes = [new("prices", 700)], DroppedBySlowSubscribers = 8 },
         };
 
         Assert.Equal("5 billing orders", Read("subscription.failures"));

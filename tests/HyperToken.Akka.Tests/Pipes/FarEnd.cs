@@ -36,7 +36,7 @@ internal sealed class FarEnd
     /// <summary>As when the process at the other end dies.</summary>
     public void Crash() => _channel.Close(LinkCloseReason.Gone);
 
-    public async Task<FrameRead> ReadAsync() => await _reader.NextAsync().AsTask().WaitAsync(WaitTimeout);
+    public async Task<FrameReadResult> ReadAsync() => await _reader.NextAsync().AsTask().WaitAsync(WaitTimeout);
 
     /// <summary>Reads frames until one of this kind comes.</summary>
     public async Task<TFrame> ReadAsync<TFrame>()

@@ -41,7 +41,7 @@ public sealed class IdleLinkTests : PipeTestKit
     {
         var peer = await StartPeerAsync(
             0, settings: PipeSettings(Quiet + "hypertoken.link { idle-timeout = 100 ms, handshake-timeout = 2 s }"));
-        Extension.Network.Listen(FarEnd.Self, TestActor);
+        Extension.InProcessNetwork.Listen(FarEnd.Self, TestActor);
         var joining = peer.JoinAsync(FarEnd.Self);
         var dialled = await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout);
         var far = new FarEnd(Assert.IsType<PipeChannel>(dialled.Channel));

@@ -104,7 +104,7 @@ public sealed class LinkChoiceTests : PipeTestKit
     /// <summary>Makes the peer dial, for a frame that it never sends by itself in these tests.</summary>
     private async Task<FarEnd> LetDialAsync(HyperTokenPeer peer, Contact other)
     {
-        Extension.Network.Listen(other, TestActor);
+        Extension.InProcessNetwork.Listen(other, TestActor);
         peer.Actor.Tell(new PeerActor.SendFrame(other, new ConfirmFrame(true)));
         return new FarEnd((PipeChannel)(await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout)).Channel);
     }

@@ -32,14 +32,14 @@ public sealed class PipeStopTests : PipeTestKit
         for (var i = 0; i < 20; i++)
             await peer.BroadcastAsync("line", new byte[1000]);
 
-        Assert.True(Extension.Network.TryFind(peer.Id, out var endpoint));
-        var link = Assert.IsType<StreamLink>(Assert.Single(endpoint.Open));
+        Assert.True(Extension.InProcessNetwork.TryFind(peer.Id, out var endpoint));
+        var link = Assert.IsType<StreamLink>(Assert.Single(endpoint.OpenConnections));
         var actor = Watch(await LinkActorAsync(peer, FarEnd.Self.Id));
         await peer.KillAsync();
 
         await ExpectTerminatedAsync(actor, WaitTimeout);
         Assert.True(link.IsEnded);
-        Assert.Empty(endpoint.Open);
+        Assert.Empty(endpoint.OpenConnections);
         Assert.Equal(LinkCloseReason.Gone, (await far.ReadToEndAsync()).Reason);
         await link.Stopped.WaitAsync(WaitTimeout);
     }
@@ -127,8 +127,8 @@ public sealed class PipeStopTests : PipeTestKit
     [MethodImpl(MethodImplOptions.NoInlining)]
     private async Task<WeakReference[]> StopOneAsync(HyperTokenPeer[] peers)
     {
-        Assert.True(Extension.Network.TryFind(peers[3].Id, out var endpoint));
-        var links = endpoint.Open.Select(link => new WeakReference(link)).ToArray();
+        Assert.True(Extension.InProcessNetwork.TryFind(peers[3].Id, out var endpoint));
+        var links = endpoint.OpenConnections.Select(link => new WeakReference(link)).ToArray();
         Assert.Equal(7, links.Length);
         await peers[3].KillAsync();
         await AwaitAssertAsync(
@@ -138,7 +138,7 @@ public sealed class PipeStopTests : PipeTestKit
                     Assert.DoesNotContain((await peer.InspectAsync()).LinkReports, link => link.Contact.Id == peers[3].Id);
             },
             WaitTimeout);
-        Assert.Empty(endpoint.Open);
+        Assert.Empty(endpoint.OpenConnections);
         return links;
     }
 }

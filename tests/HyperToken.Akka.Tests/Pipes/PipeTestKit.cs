@@ -29,8 +29,8 @@ public abstract class PipeTestKit : LiveTestKit
     /// <summary>Connects to a peer without sending a hello.</summary>
     private protected FarEnd Connect(HyperTokenPeer peer)
     {
-        var endpoint = Extension.Network.Listen(FarEnd.Self, TestActor);
-        Assert.True(Extension.Network.TryConnect(endpoint, peer.Id, Extension.Settings.Link, out var channel));
+        var endpoint = Extension.InProcessNetwork.Listen(FarEnd.Self, TestActor);
+        Assert.True(Extension.InProcessNetwork.TryConnect(endpoint, peer.Id, Extension.Settings.Link, out var channel));
         return new FarEnd(channel);
     }
 
@@ -58,8 +58,8 @@ public abstract class PipeTestKit : LiveTestKit
     protected Task HasNoLinkAsync(HyperTokenPeer peer) => AwaitAssertAsync(
         async () =>
         {
-            Assert.True(Extension.Network.TryFind(peer.Id, out var endpoint));
-            Assert.Empty(endpoint.Open);
+            Assert.True(Extension.InProcessNetwork.TryFind(peer.Id, out var endpoint));
+            Assert.Empty(endpoint.OpenConnections);
             Assert.Empty((await peer.InspectAsync()).LinkReports);
         },
         WaitTimeout);

@@ -147,7 +147,7 @@ public sealed class StreamLinkTests : PipeTestKit
     [InlineData(true)]
     public async Task A_dialled_peer_that_answers_wrongly_or_not_at_all_should_count_as_not_there(bool answersAsAnother)
     {
-        Extension.Network.Listen(FarEnd.Self, TestActor);
+        Extension.InProcessNetwork.Listen(FarEnd.Self, TestActor);
         var peer = await StartPeerAsync(0, settings: PipeSettings("hypertoken.maintenance.rejoin-interval = 10 ms"));
         var joining = peer.JoinAsync(FarEnd.Self);
         for (var attempt = 0; attempt < 3; attempt++)
@@ -171,10 +171,10 @@ public sealed class StreamLinkTests : PipeTestKit
     public async Task A_mailbox_that_does_not_drain_should_stop_the_sender()
     {
         var settings = PipeSettings("hypertoken.link { in-flight-frames = 10, queue-frames = 20 }");
-        var near = Extension.Network.Listen(new Contact(PeerId.Derive(9, 1)), CreateTestProbe().Ref);
+        var near = Extension.InProcessNetwork.Listen(new Contact(PeerId.Derive(9, 1)), CreateTestProbe().Ref);
         var stuck = CreateTestProbe();
-        var far = Extension.Network.Listen(new Contact(PeerId.Derive(9, 2)), stuck.Ref);
-        Assert.True(Extension.Network.TryConnect(near, far.Contact.Id, settings.Link, out var channel));
+        var far = Extension.InProcessNetwork.Listen(new Contact(PeerId.Derive(9, 2)), stuck.Ref);
+        Assert.True(Extension.InProcessNetwork.TryConnect(near, far.Contact.Id, settings.Link, out var channel));
         var other = (PipeChannel)(await stuck.ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout)).Channel;
         var sender = StartLink(channel, near, settings, far.Contact);
         var receiver = StartLink(other, far, settings, null);
@@ -215,7 +215,7 @@ public sealed class StreamLinkTests : PipeTestKit
         return link;
     }
 
-    private static Frame Decode(FrameRead read)
+    private static Frame Decode(FrameReadResult read)
     {
         Assert.Equal(FrameError.None, FrameCodec.TryDecode(read.Frame, FrameCodec.DefaultMaxFrameBytes, out var frame));
         return frame!;

@@ -38,7 +38,7 @@ internal sealed class FakeLink(int number) : ILink
 
     public bool IsFaulty => false;
 
-    public bool IsDialled { get; init; }
+    public bool IsOutbound { get; init; }
 
     public Instant LastUsed { get; private set; }
 
@@ -63,7 +63,7 @@ internal sealed class FakeLink(int number) : ILink
 
     public void OnConsumed(in EncodedFrame frame, Instant now) => MarkUsed(now);
 
-    public void RemoteChanged(Contact contact) => throw new NotSupportedException();
+    public void OnRemoteContactChanged(Contact contact) => throw new NotSupportedException();
 
     public LinkReport Report() => new(Remote, default, 0, 0);
 

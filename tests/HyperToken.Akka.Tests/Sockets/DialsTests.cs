@@ -15,7 +15,7 @@ public sealed class DialsTests
     {
         Assert.Equal(Dials.Verdict.Begin, Add(1));
         Assert.Equal(Dials.Verdict.Wait, Add(1));
-        Assert.Equal(2, _dials.End(Peer(1), isReached: true, Instant.Zero)!.Count);
+        Assert.Equal(2, _dials.CompleteDial(Peer(1), isReached: true, Instant.Zero)!.Count);
         Assert.Equal(Dials.Verdict.Begin, Add(1));
     }
 
@@ -25,7 +25,7 @@ public sealed class DialsTests
         Assert.Equal(
             [Dials.Verdict.Begin, Dials.Verdict.Begin, Dials.Verdict.Wait, Dials.Verdict.Refuse], [Add(1), Add(2), Add(3), Add(4)]);
         Assert.Null(_dials.Next());
-        _dials.End(Peer(1), isReached: true, Instant.Zero);
+        _dials.CompleteDial(Peer(1), isReached: true, Instant.Zero);
         Assert.Equal(Peer(3).Id, _dials.Next()!.Id);
         Assert.Null(_dials.Next());
     }
@@ -39,7 +39,7 @@ public sealed class DialsTests
             if (_dials.Add(peer, Ping, now) != Dials.Verdict.Begin)
                 continue;
 
-            _dials.End(peer, isReached: true, now);
+            _dials.CompleteDial(peer, isReached: true, now);
             _dials.OnShortLivedLink(peer.Address, now);
             dials++;
         }
@@ -54,7 +54,7 @@ public sealed class DialsTests
     public void An_unreachable_address_should_be_dialled_again_only_after_a_backoff()
     {
         Add(1);
-        _dials.End(Peer(1), isReached: false, Instant.Zero);
+        _dials.CompleteDial(Peer(1), isReached: false, Instant.Zero);
         Assert.Equal(Dials.Verdict.Refuse, Add(1));
         Assert.Equal(Dials.Verdict.Begin, _dials.Add(Peer(1), Ping, Instant.Zero + TimeSpan.FromSeconds(2)));
     }
@@ -62,7 +62,7 @@ public sealed class DialsTests
     [Fact]
     public void A_dial_from_before_a_restart_should_count_for_nothing()
     {
-        Assert.Null(_dials.End(Peer(9), isReached: true, Instant.Zero));
+        Assert.Null(_dials.CompleteDial(Peer(9), isReached: true, Instant.Zero));
         Assert.Equal([Dials.Verdict.Begin, Dials.Verdict.Begin, Dials.Verdict.Wait], [Add(1), Add(2), Add(3)]);
     }
 

@@ -24,7 +24,8 @@ public sealed class OwnCertificateTests : LiveTestKit
     [Fact]
     public void A_user_without_a_profile_should_get_the_key_store_of_the_machine() => Assert.Equal(
         X509KeyStorageFlags.MachineKeySet,
-        PeerCertificate.InAnyKeyStore(store => store == X509KeyStorageFlags.MachineKeySet ? store : throw new CryptographicException()));
+        PeerCertificate.LoadIntoAnyKeyStore(store =>
+            store == X509KeyStorageFlags.MachineKeySet ? store : throw new CryptographicException()));
 
     [Fact]
     public void A_refusal_of_the_system_should_be_reported_and_not_be_final()

@@ -85,7 +85,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
         Assert.True(_disk.IsClosed);
     }
 
-    private static StoredKey Keeps(string key, params byte[] values) => new(
+    private static KeyClaims Keeps(string key, params byte[] values) => new(
         Peer,
         Claim.KeyOf(key),
         [.. values.Select(value => Claim.Sign(Alice, Claim.KeyOf(key), [value], DateTimeOffset.UtcNow.AddDays(1)))]);
@@ -101,7 +101,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
 
         public IReadOnlyList<byte[]> Read(PeerId peer) => [];
 
-        public void Write(IReadOnlyCollection<StoredKey> keys)
+        public void Write(IReadOnlyCollection<KeyClaims> keys)
         {
             var batch = new Batch(keys);
             _batches.Add(batch);
@@ -111,11 +111,11 @@ public sealed class ClaimFileActorTests : LiveTestKit
         public void Dispose() => IsClosed = true;
     }
 
-    private sealed class Batch(IReadOnlyCollection<StoredKey> keys)
+    private sealed class Batch(IReadOnlyCollection<KeyClaims> keys)
     {
         private readonly TaskCompletionSource _end = new();
 
-        public IReadOnlyCollection<StoredKey> Keys { get; } = keys;
+        public IReadOnlyCollection<KeyClaims> Keys { get; } = keys;
 
         public void Succeed() => _end.SetResult();
 

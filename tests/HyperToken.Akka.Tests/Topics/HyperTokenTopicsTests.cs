@@ -53,7 +53,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
     {
         var topics = Assert.Single(await StartTopicsAsync(1));
         await topics.SubscribeAsync("prices", TestActor);
-        await Extension.Running.Single().KillAsync();
+        await Extension.RunningPeers.Single().KillAsync();
         await topics.UnsubscribeAsync("prices", TestActor).WaitAsync(WaitTimeout);
         await Assert.ThrowsAsync<PeerUnavailableException>(() => topics.SubscribeAsync("prices", TestActor).WaitAsync(WaitTimeout));
     }
@@ -130,7 +130,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
             var payload = new Overlay.Topics.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
             var body = new EnvelopeBody(
                 PeerId.Derive(1, 9), Incarnation: 1, sequence, PublisherAge, Overlay.Topics.TopicMessage.MessageType, payload);
-            topics.Actor.Tell(new NodeMessage(new BroadcastsReceived([body])));
+            topics.Actor.Tell(new ExternalSignal(new BroadcastsReceived([body])));
         }
     }
 

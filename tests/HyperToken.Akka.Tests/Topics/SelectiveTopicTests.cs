@@ -93,7 +93,7 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
     [Fact]
     public async Task Subscriptions_should_survive_a_crash_of_the_topics_actor()
     {
-        var misaddressed = new NodeMessage(new Warning("no signal", "for the topics"));
+        var misaddressed = new ExternalSignal(new Warning("no signal", "for the topics"));
         var topics = await StartTopicsAsync(2);
         await topics[1].SubscribeAsync("orders", TestActor);
         foreach (var node in topics)

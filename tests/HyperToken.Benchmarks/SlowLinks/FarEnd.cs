@@ -21,8 +21,8 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
     /// <summary>Connects and sends a hello and an unsolicited pong, so that the publisher adds this end as a contact.</summary>
     public async Task<PipeChannel> ConnectAsync()
     {
-        var endpoint = extension.Network.Listen(Self, ActorRefs.Nobody);
-        if (!extension.Network.TryConnect(endpoint, remote, extension.Settings.Link, out var channel))
+        var endpoint = extension.InProcessNetwork.Listen(Self, ActorRefs.Nobody);
+        if (!extension.InProcessNetwork.TryConnect(endpoint, remote, extension.Settings.Link, out var channel))
             throw new InvalidOperationException("The publisher is not there.");
 
         await new FrameWriter(channel.Output, 1 << 20)
@@ -52,7 +52,7 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
             // A truncated frame: the length prefix announces more bytes than follow.
             await channel.Output.WriteAsync(new byte[] { 0, 0, 1, 0, 1, 6, 2, 3 }, CancellationToken.None);
             channel.Close(LinkCloseReason.Gone);
-            extension.Network.Release(Self.Id);
+            extension.InProcessNetwork.Release(Self.Id);
             Cuts++;
             channel = await ConnectAsync();
         }

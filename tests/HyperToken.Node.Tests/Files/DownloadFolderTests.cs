@@ -39,7 +39,8 @@ public sealed class DownloadFolderTests : IDisposable
     [InlineData(1_000_000_000_000, 1_000_000_000)]
     public void The_end_of_the_disk_should_stay_free(long total, long reserve)
     {
-        var folder = new DownloadFolder(_temporary.Path, new FolderQuota(_temporary.Path, null) { Disk = _ => (total, reserve + 5000) });
+        var folder = new DownloadFolder(
+            _temporary.Path, new FolderQuota(_temporary.Path, null) { GetDiskSpace = _ => (total, reserve + 5000) });
 
         Assert.Contains("would stay free", Assert.Throws<IOException>(() => folder.Save("large", new byte[5001])).Message);
         folder.Save("fits", new byte[5000]);

@@ -11,5 +11,6 @@ public sealed class QueryAloneTests
     [InlineData("north", null, "north", null)]
     public async Task A_query_alone_should_go_to_the_default_address_unless_a_host_has_its_name(
         string first, string? second, string url, string? query) =>
-        Assert.Equal((url, query), await InspectSettings.CompleteAsync(first, second, name => Task.FromResult(name == "relay")));
+        Assert.Equal(
+            (url, query), await AdminRequestSettings.ResolveUrlAndQueryAsync(first, second, name => Task.FromResult(name == "relay")));
 }

@@ -131,7 +131,8 @@ public sealed class SearchTests
             },
         };
 
-        var (exitCode, output, error) = Run(search, new SearchSettings { Seeds = 10, FirstSeed = 1, Threads = 1, Json = json }, stop.Token);
+        var (exitCode, output, error) = Run(
+            search, new SearchSettings { SeedCount = 10, FirstSeed = 1, Threads = 1, Json = json }, stop.Token);
 
         Assert.Equal(130, exitCode);
         Assert.Contains("nothing is delivered twice", output);
@@ -145,7 +146,7 @@ public sealed class SearchTests
         using var stop = new CancellationTokenSource();
         var search = new FakeSearch { After = _ => stop.Cancel() };
 
-        var (exitCode, _, error) = Run(search, new SearchSettings { Seeds = 1, FirstSeed = 1, Threads = 1, Json = true }, stop.Token);
+        var (exitCode, _, error) = Run(search, new SearchSettings { SeedCount = 1, FirstSeed = 1, Threads = 1, Json = true }, stop.Token);
 
         Assert.Equal((0, ""), (exitCode, error));
     }

@@ -61,7 +61,7 @@ public sealed class LineQueueTests
         Assert.Null(queue.Drain(WaitTimeout));
     }
 
-    private LineQueue Queue(int maxBytes) => new(new OutputStream(Write), maxBytes, gap => $"[{gap}]") { OnGap = _gaps.Add };
+    private LineQueue Queue(int maxBytes) => new(new OutputStream(Write), maxBytes, gap => $"[{gap}]") { OnDropping = _gaps.Add };
 
     private string Written() => _written.ToString().ReplaceLineEndings("|");
 

@@ -23,7 +23,7 @@ public sealed class BroadcastRouterTests
     {
         _router = new BroadcastRouter(Settings, _memory, new RandomSource(1), _counters);
         foreach (var contact in Linked)
-            _neighbours.Opened(contact);
+            _neighbours.OnLinkOpened(contact);
     }
 
     [Fact]

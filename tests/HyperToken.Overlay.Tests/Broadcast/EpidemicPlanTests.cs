@@ -84,7 +84,7 @@ public sealed class EpidemicPlanTests
     private static List<Contact> Choose(NeighbourSnapshot snapshot, int fanOut, PeerId origin, Contact? from, RandomSource random)
     {
         var chosen = new List<Contact>();
-        new EpidemicPlan(fanOut).Choose(new PeerNeighbours(snapshot), origin, from, random, chosen);
+        new EpidemicPlan(fanOut).ChooseNextHops(new PeerNeighbours(snapshot), origin, from, random, chosen);
         return chosen;
     }
 

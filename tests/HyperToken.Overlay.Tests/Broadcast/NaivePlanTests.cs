@@ -12,7 +12,7 @@ public sealed class NaivePlanTests
     public NaivePlanTests()
     {
         foreach (var contact in Ids.Peers(5)[1..])
-            _neighbours.Opened(contact);
+            _neighbours.OnLinkOpened(contact);
     }
 
     [Fact]
@@ -28,14 +28,14 @@ public sealed class NaivePlanTests
     [Fact]
     public void A_closed_link_should_be_chosen_no_more()
     {
-        _neighbours.Closed(Ids.Of(4));
+        _neighbours.OnLinkClosed(Ids.Of(4));
         AssertChosen(Ids.Of(0), null, 1, 2, 3);
     }
 
     private void AssertChosen(PeerId origin, Contact? from, params int[] expected)
     {
         var chosen = new List<Contact>();
-        new NaivePlan().Choose(_neighbours, origin, from, new RandomSource(1), chosen);
+        new NaivePlan().ChooseNextHops(_neighbours, origin, from, new RandomSource(1), chosen);
         Assert.Equal(expected.Select(Ids.Of).Order(), chosen.Select(contact => contact.Id).Order());
     }
 }

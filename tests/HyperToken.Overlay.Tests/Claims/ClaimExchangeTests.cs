@@ -238,9 +238,9 @@ public sealed class ClaimExchangeTests
     {
         _peer.FindClaims(Key, default, _output);
         var lookup = Assert.Single(_output.Take<LookupRequested>());
-        var found = new LookupResult(Key, [], Queries: 30, Rounds: 1, Failures: 8, Exhausted: false) { Repeated = 8 };
+        var found = new LookupResult(Key, [], Queries: 30, Rounds: 1, Failures: 8, Exhausted: false) { RetriedQueries = 8 };
         _peer.Handle(new LookupCompleted(lookup.Number, LookupPurpose.Claim, found), default, _output);
-        Assert.Equal(22, Assert.Single(_output.Take<ClaimCompleted>()).Result.Contacts);
+        Assert.Equal(22, Assert.Single(_output.Take<ClaimCompleted>()).Result.PeersQueried);
     }
 
     [Fact]
@@ -308,11 +308,11 @@ public sealed class ClaimExchangeTests
 
         // Each response allows one more request. A claim that has arrived from elsewhere is not requested.
         Answer(new KeepClaimFrame(5, listed[8]));
-        Reply(1, ClaimFetcher.Request, listed[0]);
+        Reply(1, ClaimFetcher.RequestNumber, listed[0]);
         Assert.Equal(listed[9].Key, Assert.Single(_output.TakeSent<FindClaimsFrame>()).Frame.Key);
 
         _peer.Advance(Make.At(3), _output);
-        Reply(1, ClaimFetcher.Request, listed[1]);
+        Reply(1, ClaimFetcher.RequestNumber, listed[1]);
         Assert.Empty(_output.TakeSent<FindClaimsFrame>());
         Assert.Equal((2, 1L, 1L), (_peer.ClaimKeysKept, _peer.Counters.UnmatchedReplies, _peer.Counters.ClaimDigestsDropped));
     }
@@ -424,7 +424,7 @@ public sealed class ClaimExchangeTests
 
     private void Hear(PeerComponent peer, params Claim[] claims)
     {
-        var body = new EnvelopeBody(Ids.Of(1), 1, ++_sequence, 0, ClaimConflict.MessageType, Contradiction.Write(claims));
+        var body = new EnvelopeBody(Ids.Of(1), 1, ++_sequence, 0, ClaimConflict.MessageType, ConflictCodec.Write(claims));
         var frame = new BroadcastFrame(new HopHeader { Id = body.Id, Plan = BroadcastPlan.Repair }, Envelope.Seal(body));
         Assert.Equal(FrameVerdict.NewPayload, peer.Receive(Ids.Peer(1), frame, default, _output));
     }

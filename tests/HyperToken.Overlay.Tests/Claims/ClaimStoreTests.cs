@@ -35,7 +35,7 @@ public sealed class ClaimStoreTests
         Put(store, Make.Claim(Make.Alice, Keys[0], 1, until: 100));
         Put(store, Make.Claim(Make.Alice, Keys[0], 1, until: 200));
         Put(store, Make.Claim(Make.Alice, Keys[0], 1, until: 50));
-        Assert.Equal(200, Assert.Single(store.Find(Keys[0], Make.Date(0))).UntilSeconds);
+        Assert.Equal(200, Assert.Single(store.Find(Keys[0], Make.Date(0))).UntilUnixSeconds);
     }
 
     [Fact]

@@ -19,5 +19,5 @@ internal static class Make
 
     /// <summary>Creates a claim with a signature that does not belong to it.</summary>
     public static Claim Forged(Claim claim) =>
-        Overlay.Claims.Claim.FromWire(claim.Key, claim.UntilSeconds + 1, claim.Value, claim.PublicKey, claim.Signature);
+        Overlay.Claims.Claim.FromWire(claim.Key, claim.UntilUnixSeconds + 1, claim.Value, claim.PublicKey, claim.Signature);
 }

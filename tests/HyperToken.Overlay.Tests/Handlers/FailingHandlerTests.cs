@@ -13,7 +13,7 @@ public sealed class FailingHandlerTests : HandlerTest
     public void A_message_that_always_fails_should_come_with_back_off_be_reported_and_hold_up_no_other(bool isGroup)
     {
         var node = Member();
-        var subscriber = Handle(node, isGroup, FailingAt(HandlerEnd.Throws, 2));
+        var subscriber = Handle(node, isGroup, FailingAt(AttemptOutcome.Throws, 2));
         PublishObjects(node, 300);
         Run(65);
 
@@ -30,7 +30,7 @@ public sealed class FailingHandlerTests : HandlerTest
     public void A_restart_should_bring_only_the_failed_message_again_however_old_it_is(bool isGroup, bool crashes)
     {
         var (publisher, node) = (Member(), Member());
-        var subscriber = Handle(node, isGroup, FailingAt(HandlerEnd.Throws, 2));
+        var subscriber = Handle(node, isGroup, FailingAt(AttemptOutcome.Throws, 2));
         for (var minutes = 0; minutes < 5; minutes++)
         {
             PublishObjects(publisher, 20);
@@ -53,7 +53,8 @@ public sealed class FailingHandlerTests : HandlerTest
     public void A_strict_order_should_stall_behind_a_failed_message_and_say_so()
     {
         var node = Member();
-        var subscriber = Handle(node, isGroup: false, FailingAt(HandlerEnd.Throws, 2) with { Rules = new HandlerRules(), KeyOf = _ => 0 });
+        var subscriber = Handle(
+            node, isGroup: false, FailingAt(AttemptOutcome.Throws, 2) with { Rules = new HandlerRules(), KeyOf = _ => 0 });
         PublishObjects(node, 5);
         Run(20);
 
@@ -70,7 +71,7 @@ public sealed class FailingHandlerTests : HandlerTest
     [InlineData(false, 1)]
     public void Jobs_that_end_a_little_after_their_time_out_should_run_once(bool isGroup, int nodes)
     {
-        Service.Log = new() { ConfirmTimeout = TimeSpan.FromSeconds(3) };
+        Service.LogSettings = new() { ConfirmTimeout = TimeSpan.FromSeconds(3) };
         var subscribers = Enumerable.Range(0, nodes).Select(_ => Handle(Member(), isGroup, work: 3.6)).ToArray();
         PublishObjects(Service.Nodes[0], 20);
         Run(120);
@@ -82,7 +83,8 @@ public sealed class FailingHandlerTests : HandlerTest
     {
         var hangs = new SimulatedHandler
         {
-            React = (message, attempt) => (message.Number, attempt) == (1, 1) ? new(HandlerEnd.Throws, TimeSpan.FromSeconds(40)) : default,
+            React = (message, attempt) =>
+                (message.Number, attempt) == (1, 1) ? new(AttemptOutcome.Throws, TimeSpan.FromSeconds(40)) : default,
         };
         var (first, second) = (Handle(Member(), isGroup: true, hangs, work: 0.1), Handle(Member(), isGroup: true, hangs, work: 0.1));
         PublishObjects(Service.Nodes[0], 50);
@@ -109,10 +111,10 @@ public sealed class FailingHandlerTests : HandlerTest
     [Fact]
     public void Four_members_should_stay_busy_beside_a_job_of_a_minute()
     {
-        Service.Log = new() { ConfirmTimeout = TimeSpan.FromMinutes(2) };
+        Service.LogSettings = new() { ConfirmTimeout = TimeSpan.FromMinutes(2) };
         var handler = new SimulatedHandler
         {
-            React = (message, _) => message.Number == 500 ? new(HandlerEnd.Confirms, TimeSpan.FromMinutes(1)) : default,
+            React = (message, _) => message.Number == 500 ? new(AttemptOutcome.Confirms, TimeSpan.FromMinutes(1)) : default,
         };
         var members = Enumerable.Range(0, 4).Select(_ => Handle(Member(), isGroup: true, handler, work: 0.01)).ToArray();
         PublishObjects(Service.Nodes[0], 5000);
@@ -155,7 +157,8 @@ public sealed class FailingHandlerTests : HandlerTest
         {
             Rules = new() { NeedsOrder = true, Timeout = TimeSpan.FromSeconds(1) },
             KeyOf = message => (int)message.Number % 2,
-            React = (message, attempt) => (message.Number, attempt) == (1, 1) ? new(HandlerEnd.Forgets, TimeSpan.FromSeconds(20)) : default,
+            React = (message, attempt) =>
+                (message.Number, attempt) == (1, 1) ? new(AttemptOutcome.Forgets, TimeSpan.FromSeconds(20)) : default,
         };
         SimulatedSubscriber[] members = [Handle(Member(), isGroup: true, keyed), Handle(Member(), isGroup: true, keyed)];
         PublishObjects(Service.Nodes[0], 6);
@@ -212,7 +215,7 @@ public sealed class FailingHandlerTests : HandlerTest
     public void A_subscription_should_stop_and_say_so_when_too_many_messages_are_parked()
     {
         var node = Member(hasFile: true);
-        var subscriber = Handle(node, isGroup: false, new SimulatedHandler { React = (_, _) => new Reaction(HandlerEnd.Parks) });
+        var subscriber = Handle(node, isGroup: false, new SimulatedHandler { React = (_, _) => new Reaction(AttemptOutcome.Parks) });
         PublishObjects(node, 1500);
         Run(10);
         Assert.InRange(subscriber.Deliveries.Count, DeliveryWindow.MaxParked, DeliveryWindow.MaxParked + 64);
@@ -220,8 +223,8 @@ public sealed class FailingHandlerTests : HandlerTest
 
         subscriber.Handler = new SimulatedHandler();
         Restart(node);
-        Ask(node, new SteerMessages(NameOf(node, isGroup: false), Id: null, IsRetry: true));
-        Ask(node, new SteerMessages(NameOf(node, isGroup: false), Id: null, IsRetry: true));
+        Ask(node, new RetryOrSkipMessages(NameOf(node, isGroup: false), Id: null, IsRetry: true));
+        Ask(node, new RetryOrSkipMessages(NameOf(node, isGroup: false), Id: null, IsRetry: true));
         Assert.Equal(Enumerable.Range(1, 1500), ConfirmedBy(subscriber));
     }
 

@@ -14,15 +14,16 @@ public abstract class HandlerTest : ServiceTest
         subscribers.SelectMany(each => each.Confirmed).Select(message => (int)message.Number).Order();
 
     /// <summary>Returns a handler that ends each attempt at some messages in the same way.</summary>
-    private protected static SimulatedHandler FailingAt(HandlerEnd end, params int[] numbers) =>
+    private protected static SimulatedHandler FailingAt(AttemptOutcome end, params int[] numbers) =>
         new() { React = (message, _) => numbers.Contains((int)message.Number) ? new Reaction(end) : default };
 
     private protected static CursorName NameOf(ServiceNode node, bool isGroup) =>
-        new() { Node = isGroup ? "" : node.Name, Topic = Service.Topic, Name = SimulatedSubscriber.Name, IsGroup = isGroup };
+        new() { Node = isGroup ? "" : node.Name, Topic = SimulatedService.Topic, Name = SimulatedSubscriber.Name, IsGroup = isGroup };
 
     private protected SimulatedSubscriber Handle(ServiceNode node, bool isGroup, SimulatedHandler? handler = null, double work = 0)
     {
-        var subscriber = node.Subscribe(isGroup ? SubscriptionKind.Group : SubscriptionKind.Named, Service.Topic, handler: handler);
+        var subscriber = node.Subscribe(
+            isGroup ? SubscriptionKind.Group : SubscriptionKind.Named, SimulatedService.Topic, handler: handler);
         subscriber.HandlingTime = TimeSpan.FromSeconds(work);
         Run(1);
         return subscriber;
@@ -50,7 +51,7 @@ public abstract class HandlerTest : ServiceTest
     {
         List<object?> answers = [];
         node.Process.Do(() =>
-            node.Process.Parts.Signal(new LogRequest(request with { Caller = new HostRef((Action<object?>)answers.Add) })));
+            node.Process.Components.Signal(new LogRequest(request with { Caller = new HostHandle((Action<object?>)answers.Add) })));
         Run(10);
         return Assert.Single(answers);
     }

@@ -19,7 +19,7 @@ public sealed class JobQueueTests
             switch (random.Next(5))
             {
                 case 0:
-                    unfinished.Add(new Item { Key = keys[random.Next(keys.Length)] });
+                    unfinished.Add(new Item { OrderingKey = keys[random.Next(keys.Length)] });
                     queue.Add(unfinished[^1]);
                     break;
                 case 1 when some is not null:
@@ -45,6 +45,8 @@ public sealed class JobQueueTests
     {
         public bool IsTaken { get; set; }
 
-        public bool WaitsFor(Item earlier) => Key == UnknownKey || earlier.Key == UnknownKey || (Key is not null && Key == earlier.Key);
+        public bool WaitsFor(Item earlier) => OrderingKey == UnknownKey
+            || earlier.OrderingKey == UnknownKey
+            || (OrderingKey is not null && OrderingKey == earlier.OrderingKey);
     }
 }

@@ -13,7 +13,7 @@ public sealed class SteeringTests : HandlerTest
     public void Parked_messages_should_outlast_restarts_and_the_retention_until_they_are_retried_or_skipped(bool isGroup)
     {
         var (other, node) = (Member(), Member());
-        var subscriber = Handle(node, isGroup, FailingAt(HandlerEnd.Parks, 2, 4));
+        var subscriber = Handle(node, isGroup, FailingAt(AttemptOutcome.Parks, 2, 4));
         PublishObjects(other, 5);
         Run(600);
         subscriber.Handler = new SimulatedHandler();
@@ -23,8 +23,8 @@ public sealed class SteeringTests : HandlerTest
         var name = NameOf(node, isGroup);
         var parked = Assert.IsType<FailedMessage[]>(Ask(other, new ListFailedMessages(name)));
         Assert.All(parked, each => Assert.Equal((true, "The handler has parked it.", 10), (each.IsParked, each.Cause, each.ContentBytes)));
-        Assert.Equal(1, Ask(other, new SteerMessages(name, parked[0].Id, IsRetry: false)));
-        Assert.Equal(1, Ask(other, new SteerMessages(name, parked[1].Id, IsRetry: true)));
+        Assert.Equal(1, Ask(other, new RetryOrSkipMessages(name, parked[0].Id, IsRetry: false)));
+        Assert.Equal(1, Ask(other, new RetryOrSkipMessages(name, parked[1].Id, IsRetry: true)));
         Restart(node);
         Assert.Equal([1, 3, 4, 5], ConfirmedBy(subscriber));
         Assert.Empty(Assert.IsType<FailedMessage[]>(Ask(other, new ListFailedMessages(name))));
@@ -36,14 +36,14 @@ public sealed class SteeringTests : HandlerTest
     public void Retrying_should_end_a_pause_and_skipping_should_end_a_stall(bool isGroup)
     {
         var (other, node) = (Member(), Member());
-        var strict = FailingAt(HandlerEnd.Throws, 1) with { Rules = new() { Backoff = TimeSpan.FromHours(1) }, KeyOf = _ => 0 };
+        var strict = FailingAt(AttemptOutcome.Throws, 1) with { Rules = new() { Backoff = TimeSpan.FromHours(1) }, KeyOf = _ => 0 };
         var (subscriber, name) = (Handle(node, isGroup, strict), NameOf(node, isGroup));
         PublishObjects(other, 3);
         Run(1);
         var failed = Assert.Single(Assert.IsType<FailedMessage[]>(Ask(other, new ListFailedMessages(name))));
 
-        Ask(other, new SteerMessages(name, failed.Id, IsRetry: true));
-        Ask(other, new SteerMessages(name, failed.Id, IsRetry: false));
+        Ask(other, new RetryOrSkipMessages(name, failed.Id, IsRetry: true));
+        Ask(other, new RetryOrSkipMessages(name, failed.Id, IsRetry: false));
         Assert.Equal([1, 1, 2, 3], NumbersOf(subscriber));
     }
 
@@ -54,7 +54,7 @@ public sealed class SteeringTests : HandlerTest
     [InlineData(false, false)]
     public void A_rewind_should_bring_the_messages_since_its_time_again_with_marks(bool isGroup, bool isRunning)
     {
-        var (other, node) = (Member(), Service.Add(isMember: true, hasFile: true));
+        var (other, node) = (Member(), Service.AddNode(isMember: true, hasFile: true));
         node.ClockOffset = other.ClockOffset;
         var subscriber = Handle(Start(node), isGroup);
         PublishObjects(other, 3);
@@ -80,7 +80,7 @@ public sealed class SteeringTests : HandlerTest
     public void A_rewind_should_refuse_to_drop_a_parked_message()
     {
         var node = Member();
-        Handle(node, isGroup: true, FailingAt(HandlerEnd.Parks, 1));
+        Handle(node, isGroup: true, FailingAt(AttemptOutcome.Parks, 1));
         PublishObjects(node, 1);
         Run(5);
         Assert.Contains("1 parked",
@@ -116,14 +116,14 @@ public sealed class SteeringTests : HandlerTest
         Service.RunFor(TimeSpan.FromSeconds(10));
         Assert.Equal([8], NumbersOf(subscriber));
 
-        IEnumerable<SubscriptionReport> Unattended() => others.SelectMany(other => other.Process.Parts.Log?.Report().Unattended ?? []);
+        IEnumerable<SubscriptionReport> Unattended() => others.SelectMany(other => other.Process.Components.Log?.Report().Unattended ?? []);
     }
 
     [Fact]
     public void A_parked_message_should_be_reported_while_its_group_has_no_member()
     {
         var (other, node) = (Member(), Member());
-        Handle(node, isGroup: true, FailingAt(HandlerEnd.Parks, 1));
+        Handle(node, isGroup: true, FailingAt(AttemptOutcome.Parks, 1));
         PublishObjects(other, 2);
         Run(1);
         Stop(node);
@@ -135,7 +135,7 @@ public sealed class SteeringTests : HandlerTest
     public void A_peer_outside_the_cluster_should_neither_see_nor_skip_the_messages_of_a_member()
     {
         var (node, stranger) = (Member(), FreePeer());
-        var subscriber = Handle(node, isGroup: false, FailingAt(HandlerEnd.Parks, 1));
+        var subscriber = Handle(node, isGroup: false, FailingAt(AttemptOutcome.Parks, 1));
         PublishObjects(node, 1);
         Run(1);
 

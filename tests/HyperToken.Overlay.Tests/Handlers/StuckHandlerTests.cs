@@ -13,7 +13,7 @@ public sealed class StuckHandlerTests : HandlerTest
     public void A_handler_should_be_stuck_from_two_time_outs_on_until_it_returns(bool isGroup, bool hasTimeout)
     {
         var node = Member();
-        var rules = new HandlerRules { Timeout = hasTimeout ? Service.Log.ConfirmTimeout : null };
+        var rules = new HandlerRules { Timeout = hasTimeout ? Service.LogSettings.ConfirmTimeout : null };
         Handle(node, isGroup, new SimulatedHandler { Rules = rules }, work: 200);
         PublishObjects(node, 1);
 
@@ -24,7 +24,8 @@ public sealed class StuckHandlerTests : HandlerTest
     public void A_message_that_is_never_confirmed_should_be_found_although_later_ones_are()
     {
         var node = Member();
-        Handle(node, isGroup: false, FailingAt(HandlerEnd.Forgets, 1) with { Rules = new HandlerRules { MaxUnconfirmed = 64 } }, work: 10);
+        Handle(
+            node, isGroup: false, FailingAt(AttemptOutcome.Forgets, 1) with { Rules = new HandlerRules { MaxUnconfirmed = 64 } }, work: 10);
         PublishObjects(node, 20);
 
         Assert.True(IsStuckAfter(70, node));
@@ -44,7 +45,10 @@ public sealed class StuckHandlerTests : HandlerTest
     public void A_message_should_not_be_stuck_in_the_pause_after_a_failure()
     {
         var node = Member();
-        Handle(node, isGroup: false, FailingAt(HandlerEnd.Throws, 1) with { Rules = new HandlerRules { Backoff = TimeSpan.FromHours(1) } });
+        Handle(
+            node,
+            isGroup: false,
+            FailingAt(AttemptOutcome.Throws, 1) with { Rules = new HandlerRules { Backoff = TimeSpan.FromHours(1) } });
         PublishObjects(node, 1);
 
         Assert.False(IsStuckAfter(300, node));

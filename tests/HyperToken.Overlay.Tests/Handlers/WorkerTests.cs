@@ -51,9 +51,9 @@ public sealed class WorkerTests : IWorkerOutput
 
     private Attempt Forward(int number)
     {
-        _worker.Add(new Job(new HostRef(number), HostRef.None), _now);
+        _worker.Add(new Job(new HostHandle(number), HostHandle.None), _now);
         var attempt = _worker.Take(_now)!;
-        _worker.MoveOn(attempt, _now);
+        _worker.OnSubscriberMovedOn(attempt, _now);
         return attempt;
     }
 

@@ -143,7 +143,7 @@ internal sealed class CheckedLookup : VirtualNetwork.IPolled
         var contacts = Answer(from);
         Assert.Equal(Now - _askedAt[from.Id], _lookup.Answered(from.Id, contacts, Now));
         _answered.Add(from.Id);
-        Hear(contacts.Take(_settings.WantedFor(_width)));
+        Hear(contacts.Take(_settings.ResponseSizeFor(_width)));
     }
 
     /// <summary>

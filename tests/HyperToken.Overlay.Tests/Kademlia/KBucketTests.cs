@@ -29,7 +29,7 @@ public sealed class KBucketTests
             Assert.Equal(SeenOutcome.Waiting, See(i, i));
 
         AssertOrder(0, 1, 2, 3);
-        Assert.Equal(Settings.ReplacementCacheSize, _bucket.WaitingCount);
+        Assert.Equal(Settings.ReplacementCacheSize, _bucket.ReplacementCount);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class KBucketTests
         Fill(4);
         See(10, 5);
         Assert.Equal(default, Fail(10));
-        Assert.Equal(0, _bucket.WaitingCount);
+        Assert.Equal(0, _bucket.ReplacementCount);
         Assert.Null(Fail(0, refused: true).Promoted);
     }
 
@@ -105,10 +105,10 @@ public sealed class KBucketTests
         See(10, 5);
         See(11, 6);
         See(10, 7);
-        Assert.Equal(2, _bucket.WaitingCount);
+        Assert.Equal(2, _bucket.ReplacementCount);
 
         Assert.Equal(Peer(10), Fail(0, refused: true).Promoted);
-        Assert.Equal(1, _bucket.WaitingCount);
+        Assert.Equal(1, _bucket.ReplacementCount);
         Assert.Equal(SeenOutcome.Refreshed, See(10, 8));
     }
 
@@ -129,9 +129,9 @@ public sealed class KBucketTests
     {
         var settings = Settings with { ReplacementCacheSize = 0 };
         for (var i = 0; i < 10; i++)
-            _bucket.Seen(Peer(i), settings, At(i));
+            _bucket.RecordSeen(Peer(i), settings, At(i));
 
-        Assert.Equal(0, _bucket.WaitingCount);
+        Assert.Equal(0, _bucket.ReplacementCount);
         Assert.Null(Fail(0, refused: true).Promoted);
     }
 
@@ -139,11 +139,11 @@ public sealed class KBucketTests
     public void A_newer_record_should_replace_an_older_and_never_the_other_way_round()
     {
         var id = Peer(0).Id;
-        _bucket.Seen(new Contact(id, "ws://new:1", sequence: 5), Settings, At(1));
-        _bucket.Seen(new Contact(id, "ws://old:1", sequence: 4), Settings, At(2));
+        _bucket.RecordSeen(new Contact(id, "ws://new:1", sequence: 5), Settings, At(1));
+        _bucket.RecordSeen(new Contact(id, "ws://old:1", sequence: 4), Settings, At(2));
         Assert.Equal("ws://new:1", _bucket.Entries[0].Contact.Address);
 
-        _bucket.Seen(new Contact(id, "ws://newest:1", sequence: 6), Settings, At(3));
+        _bucket.RecordSeen(new Contact(id, "ws://newest:1", sequence: 6), Settings, At(3));
         Assert.Equal("ws://newest:1", _bucket.Entries[0].Contact.Address);
     }
 
@@ -151,14 +151,14 @@ public sealed class KBucketTests
     public void A_view_should_stay_the_same_until_something_changes()
     {
         Fill(3);
-        var view = _bucket.View();
+        var view = _bucket.Snapshot();
         See(1, 9);
         Assert.False(_bucket.HasChanged);
-        Assert.Same(view, _bucket.View());
+        Assert.Same(view, _bucket.Snapshot());
 
         Fail(1);
         Assert.True(_bucket.HasChanged);
-        Assert.NotSame(view, _bucket.View());
+        Assert.NotSame(view, _bucket.Snapshot());
         Assert.Equal(0, view[1].Failures);
         Assert.Equal(3, view.Length);
     }
@@ -170,10 +170,10 @@ public sealed class KBucketTests
 
     private static Instant At(int seconds) => new(seconds * 1_000_000L);
 
-    private SeenOutcome See(int index, int seconds) => _bucket.Seen(Peer(index), Settings, At(seconds));
+    private SeenOutcome See(int index, int seconds) => _bucket.RecordSeen(Peer(index), Settings, At(seconds));
 
     private FailedOutcome Fail(int index, bool refused = false) =>
-        _bucket.Failed(Self, Peer(index).Id, refused, Settings.MaxFailures, At(100));
+        _bucket.RecordFailure(Self, Peer(index).Id, refused, Settings.MaxFailures, At(100));
 
     private void Fill(int count)
     {
@@ -193,11 +193,11 @@ public sealed class KBucketTests
         var bucket = new KBucket();
         var members = Enumerable.Range(0, 5).Select(i => new Contact(Ids.InSubPrefix(Self, Bucket, crowded, i))).ToArray();
         foreach (var member in members[..4])
-            bucket.Seen(member, Settings, At(1));
+            bucket.RecordSeen(member, Settings, At(1));
 
         var newcomer = new Contact(Ids.InSubPrefix(Self, Bucket, thin, 0));
-        bucket.Seen(thinFirst ? newcomer : members[4], Settings, At(2));
-        bucket.Seen(thinFirst ? members[4] : newcomer, Settings, At(3));
-        return bucket.Failed(Self, members[0].Id, refused: true, Settings.MaxFailures, At(4)).Promoted;
+        bucket.RecordSeen(thinFirst ? newcomer : members[4], Settings, At(2));
+        bucket.RecordSeen(thinFirst ? members[4] : newcomer, Settings, At(3));
+        return bucket.RecordFailure(Self, members[0].Id, refused: true, Settings.MaxFailures, At(4)).Promoted;
     }
 }

@@ -93,7 +93,7 @@ public sealed class NetworkLimitsTests
 
         var waiting = new Contact(bucket[20], "ws://203.0.113.2");
         Assert.Equal(_table.Seen(waiting, Instant.Zero), _table.Seen(waiting, Instant.Zero));
-        Assert.False(_table.Snapshot().IsPartial);
+        Assert.False(_table.Snapshot().HasRejectedContacts);
     }
 
     [Fact]

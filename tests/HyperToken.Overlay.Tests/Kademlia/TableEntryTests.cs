@@ -14,11 +14,11 @@ public sealed class TableEntryTests
     {
         var entry = TableEntry.Fresh(Ids.Peer(1), Instant.Zero);
         for (var i = 0; i < 300; i++)
-            entry = entry.Failed();
+            entry = entry.WithFailure();
 
         Assert.Equal(255, entry.Failures);
         Assert.True(entry.IsSuspect);
-        Assert.False(entry.Seen(entry.Contact, Instant.Zero).IsSuspect);
+        Assert.False(entry.WithLastSeen(entry.Contact, Instant.Zero).IsSuspect);
     }
 
     [Fact]
@@ -26,8 +26,8 @@ public sealed class TableEntryTests
     {
         var entry = TableEntry.Fresh(Ids.Peer(1), new Instant(12_345_678));
         Assert.Equal(new Instant(12_300_000), entry.LastSeen);
-        Assert.Equal(new Instant(12_300_000), entry.Seen(entry.Contact, Instant.Zero).LastSeen);
-        Assert.Equal(new Instant(99_900_000), entry.Seen(entry.Contact, new Instant(99_999_999)).LastSeen);
+        Assert.Equal(new Instant(12_300_000), entry.WithLastSeen(entry.Contact, Instant.Zero).LastSeen);
+        Assert.Equal(new Instant(99_900_000), entry.WithLastSeen(entry.Contact, new Instant(99_999_999)).LastSeen);
     }
 
     [Fact]
@@ -43,19 +43,19 @@ public sealed class TableEntryTests
         var entry = TableEntry.Fresh(Ids.Peer(1), Instant.Zero);
         Assert.Null(entry.RoundTrip);
 
-        entry = entry.Measured(TimeSpan.FromMilliseconds(80));
+        entry = entry.WithRoundTrip(TimeSpan.FromMilliseconds(80));
         Assert.Equal(TimeSpan.FromMilliseconds(80), entry.RoundTrip);
 
-        entry = entry.Measured(TimeSpan.FromMilliseconds(160));
+        entry = entry.WithRoundTrip(TimeSpan.FromMilliseconds(160));
         Assert.Equal(TimeSpan.FromMilliseconds(90), entry.RoundTrip);
-        Assert.Equal(TimeSpan.FromMilliseconds(90), entry.Failed().Seen(entry.Contact, Instant.Zero).RoundTrip);
+        Assert.Equal(TimeSpan.FromMilliseconds(90), entry.WithFailure().WithLastSeen(entry.Contact, Instant.Zero).RoundTrip);
     }
 
     [Fact]
     public void The_round_trip_should_be_kept_within_what_it_can_hold()
     {
         var entry = TableEntry.Fresh(Ids.Peer(1), Instant.Zero);
-        Assert.Equal(TimeSpan.FromMilliseconds(0.1), entry.Measured(TimeSpan.Zero).RoundTrip);
-        Assert.Equal(TimeSpan.FromMilliseconds(6553.5), entry.Measured(TimeSpan.FromHours(1)).RoundTrip);
+        Assert.Equal(TimeSpan.FromMilliseconds(0.1), entry.WithRoundTrip(TimeSpan.Zero).RoundTrip);
+        Assert.Equal(TimeSpan.FromMilliseconds(6553.5), entry.WithRoundTrip(TimeSpan.FromHours(1)).RoundTrip);
     }
 }

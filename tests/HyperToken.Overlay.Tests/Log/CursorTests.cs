@@ -31,8 +31,8 @@ public sealed class CursorTests : ServiceTest
         var (keeper, _, node) = (Member(), Member(), Member());
         var subscriber = node.Subscribe(SubscriptionKind.Named, topic: "", handler: new SimulatedHandler
         {
-            Rules = new() { MaxRunning = 10, MaxUnconfirmed = 10 },
-            React = (message, _) => new Reaction(HandlerEnd.Confirms, TimeSpan.FromSeconds(0.28 * message.Number)),
+            Rules = new() { MaxConcurrency = 10, MaxUnconfirmed = 10 },
+            React = (message, _) => new Reaction(AttemptOutcome.Confirms, TimeSpan.FromSeconds(0.28 * message.Number)),
         });
         Run(3);
         Publish(node, 10);
@@ -49,7 +49,7 @@ public sealed class CursorTests : ServiceTest
         var (_, node) = (Member(), Member());
         var subscriber = Subscribe(node);
         Publish(node, 30);
-        node.Cut(TimeSpan.FromSeconds(10));
+        node.CutOff(TimeSpan.FromSeconds(10));
         Publish(node, 90);
 
         Assert.InRange(subscriber.Deliveries.Count, 31, 50);
@@ -180,11 +180,11 @@ public sealed class CursorTests : ServiceTest
         var (_, node) = (Member(), Member(hasFile: true));
         Subscribe(node).HandlingTime = TimeSpan.FromHours(1);
         node.Store!.IsFull = cannotSave;
-        node.Cut(TimeSpan.FromHours(1));
+        node.CutOff(TimeSpan.FromHours(1));
         Publish(node, 100);
-        var before = node.Process.Parts.LogTurns;
+        var before = node.Process.Components.LogTimerRuns;
         Run(10);
 
-        Assert.InRange(node.Process.Parts.LogTurns - before, 10, 150);
+        Assert.InRange(node.Process.Components.LogTimerRuns - before, 10, 150);
     }
 }

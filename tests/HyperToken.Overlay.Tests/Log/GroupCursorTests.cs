@@ -9,7 +9,7 @@ public sealed class GroupCursorTests : ServiceTest
     public void The_next_dispatcher_should_mark_what_one_that_was_cut_off_has_handed_out()
     {
         var (cutOff, next, publisher) = (Member(hasFile: true), Member(), Member());
-        var first = cutOff.Subscribe(SubscriptionKind.Group, Service.Topic);
+        var first = cutOff.Subscribe(SubscriptionKind.Group, SimulatedService.Topic);
         first.HandlingTime = TimeSpan.FromMilliseconds(70);
         Run(3);
         publisher.Process.Application.Publish(10);
@@ -18,11 +18,11 @@ public sealed class GroupCursorTests : ServiceTest
             publisher.Process.Application.Publish(10);
 
         Run(3);
-        cutOff.Cut(TimeSpan.FromMinutes(5));
+        cutOff.CutOff(TimeSpan.FromMinutes(5));
         Run(25);
         cutOff.Crash();
         Run(30);
-        var second = next.Subscribe(SubscriptionKind.Group, Service.Topic);
+        var second = next.Subscribe(SubscriptionKind.Group, SimulatedService.Topic);
         Run(8);
         publisher.Process.Application.Publish(10);
         Run(2);

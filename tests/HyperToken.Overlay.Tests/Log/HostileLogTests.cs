@@ -48,9 +48,9 @@ public sealed class HostileLogTests : ServiceTest
         var (node, sender) = (Member(), isMember ? Member() : FreePeer());
         node.Process.Application.Publish(10);
         Run(3);
-        var member = node.Subscribe(SubscriptionKind.Group, Service.Topic);
+        var member = node.Subscribe(SubscriptionKind.Group, SimulatedService.Topic);
         Run(5);
-        var name = new CursorName { Topic = Service.Topic, Name = SimulatedSubscriber.Name, IsGroup = true };
+        var name = new CursorName { Topic = SimulatedService.Topic, Name = SimulatedSubscriber.Name, IsGroup = true };
         Send(sender, node, new LogMessage { KeepCursor = new Cursor { Name = name, Created = 1, Version = 1, HasStarts = true } });
         Run(5);
 
@@ -72,7 +72,7 @@ public sealed class HostileLogTests : ServiceTest
     [InlineData(true)]
     public void A_forged_page_should_be_refused_and_read_elsewhere(bool isUnsigned)
     {
-        Service.Signs = true;
+        Service.UsesSignatures = true;
         var (liar, publisher) = (FreePeer(hasFile: true), FreePeer());
         Publish(publisher, 3);
         Run(10);
@@ -96,7 +96,7 @@ public sealed class HostileLogTests : ServiceTest
     [InlineData(3)]
     public void Unsigned_broadcasts_should_not_take_the_place_of_a_publisher_that_has_gone(int secondsAfterStart)
     {
-        Service.Signs = true;
+        Service.UsesSignatures = true;
         var (_, publisher, node) = (Member(), Member(), Member());
         var subscriber = Subscribe(node);
         Stop(node);
@@ -116,11 +116,11 @@ public sealed class HostileLogTests : ServiceTest
     [InlineData(true)]
     public void A_wrongly_signed_message_from_a_trusted_link_should_be_neither_stored_nor_passed_on(bool hasFile)
     {
-        Service.Signs = true;
+        Service.UsesSignatures = true;
         var (node, asker) = (FreePeer(hasFile), FreePeer());
         using var keys = KeyPair.Generate();
         EnvelopeBody[] signed = [new(keys.Id, Incarnation: 1, Sequence: 1, CreatedMicros: 0, "event", new byte[1])];
-        var envelope = Envelope.Seal([signed[0] with { Type = "other" }], new MessageSigner(keys).Prove(signed));
+        var envelope = Envelope.Seal([signed[0] with { Type = "other" }], new MessageSigner(keys).SignNow(signed));
         Receive(node, envelope, MessageForm.Unchecked);
         var pages = new List<Page>();
         node.Tamper = message => pages.AddRange(message.Page is null ? [] : [message.Page]);
@@ -223,7 +223,7 @@ public sealed class HostileLogTests : ServiceTest
         ServiceNode[] nodes = [.. Enumerable.Range(0, 3).Select(index => isCluster ? Member(index > 0) : FreePeer(index > 0))];
         foreach (var node in nodes)
         {
-            Subscribe(node).Handler = new SimulatedHandler { React = (message, _) => new Reaction((HandlerEnd)(message.Number % 3)) };
+            Subscribe(node).Handler = new SimulatedHandler { React = (message, _) => new Reaction((AttemptOutcome)(message.Number % 3)) };
             node.Tamper = Distort;
         }
 
@@ -236,15 +236,15 @@ public sealed class HostileLogTests : ServiceTest
             node.Start();
             var name = new CursorName { Node = nodes[(round + 1) % 3].Name, Name = SimulatedSubscriber.Name };
             SteeringRequest request = round % 2 == 0
-                ? new SteerMessages(name, Id: null, IsRetry: true)
+                ? new RetryOrSkipMessages(name, Id: null, IsRetry: true)
                 : new RewindSubscription(name, TimeSpan.MaxValue);
-            node.Process.DoAfter(TimeSpan.FromSeconds(2), () => node.Process.Parts.Signal(new LogRequest(request)));
+            node.Process.DoAfter(TimeSpan.FromSeconds(2), () => node.Process.Components.Signal(new LogRequest(request)));
             Service.RunFor(TimeSpan.FromSeconds(3));
             Assert.All(nodes, each => Assert.Single(ReportOf(each).Subscriptions));
         }
 
         Assert.DoesNotContain("no deadline stays due", Service.History.Violations.Keys);
-        Assert.Contains(Service.Processes.Values, life => life.Parts.Log?.Report().Counters.Refused > 0);
+        Assert.Contains(Service.Processes.Values, life => life.Components.Log?.Report().Counters.Refused > 0);
     }
 
     private static void ReceiveUnsigned(ServiceNode node, PeerId origin, ulong number) =>
@@ -256,9 +256,9 @@ public sealed class HostileLogTests : ServiceTest
     private static void Receive(ServiceNode node, Envelope envelope, MessageForm form)
     {
         var entry = new LogEntry(
-            envelope.Stream, envelope.Sequence, envelope.Sequence, node.Process.Parts.LogTime, envelope.Bytes, IsChunked: false);
-        node.Process.Do(() => node.Process.Parts.StartLog());
-        node.Process.Do(() => node.Process.Parts.Signal(new BroadcastsKept(new LogUpdate([(entry, form)], []), Waits: [], Bytes: 0)));
+            envelope.Stream, envelope.Sequence, envelope.Sequence, node.Process.Components.LogTime, envelope.Bytes, IsChunked: false);
+        node.Process.Do(() => node.Process.Components.StartLog());
+        node.Process.Do(() => node.Process.Components.Signal(new BroadcastsKept(new LogUpdate([(entry, form)], []), Waits: [], Bytes: 0)));
     }
 
     private void Distort(IMessage message)

@@ -6,7 +6,7 @@ public sealed class LogFileTests : ServiceTest
     public void An_accepted_message_should_be_sent_again_after_a_crash()
     {
         var (other, publisher) = (Member(), Member(hasFile: true));
-        publisher.Cut(TimeSpan.FromSeconds(1));
+        publisher.CutOff(TimeSpan.FromSeconds(1));
         Publish(publisher, 1);
         var message = publisher.Process.Application.Published[0];
         publisher.Crash();
@@ -24,7 +24,7 @@ public sealed class LogFileTests : ServiceTest
         var (node, publisher) = (Member(hasFile: true), Member(hasFile: true));
         var subscriber = Subscribe(node);
         Publish(publisher, 1);
-        publisher.Cut(TimeSpan.FromSeconds(1));
+        publisher.CutOff(TimeSpan.FromSeconds(1));
         Publish(publisher, 2);
         publisher.Crash();
         Run(2);
@@ -38,7 +38,7 @@ public sealed class LogFileTests : ServiceTest
     [Fact]
     public void A_full_disk_should_fail_publishers_and_be_filled_afterwards()
     {
-        Service.Peer = new() { Broadcast = new() { Repair = new() { MaxBytes = 100_000 } } };
+        Service.PeerSettings = new() { Broadcast = new() { Repair = new() { MaxBytes = 100_000 } } };
         var (_, node) = (Member(hasFile: true), Member(hasFile: true));
         var subscriber = Subscribe(node);
         node.Store!.IsFull = true;
@@ -57,7 +57,7 @@ public sealed class LogFileTests : ServiceTest
     [Fact]
     public void A_read_that_fails_for_a_moment_should_skip_nothing()
     {
-        Service.Log = new() { MaxUnconfirmed = 1 };
+        Service.LogSettings = new() { MaxUnconfirmed = 1 };
         var node = FreePeer(hasFile: true);
         var subscriber = Subscribe(node);
         subscriber.HandlingTime = TimeSpan.FromSeconds(150);

@@ -65,7 +65,7 @@ public sealed class ReplayTests : ServiceTest
     [InlineData(true)]
     public void The_first_log_among_older_peers_should_begin_with_their_next_messages(bool isCluster)
     {
-        var old = Service.Add(isCluster, hasFile: false);
+        var old = Service.AddNode(isCluster, hasFile: false);
         old.SupportsLog = false;
         Publish(Start(old), 3);
         Run(10);
@@ -178,10 +178,10 @@ public sealed class ReplayTests : ServiceTest
     [InlineData(true)]
     public void The_only_file_should_be_found_among_a_hundred_peers(bool isCluster)
     {
-        Service.Peer = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(10) } } };
+        Service.PeerSettings = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(10) } } };
         for (var i = 0; i < 100; i++)
         {
-            Service.Add(isCluster, hasFile: i == 70).Start();
+            Service.AddNode(isCluster, hasFile: i == 70).Start();
             Run(0.05);
         }
 
@@ -194,7 +194,7 @@ public sealed class ReplayTests : ServiceTest
     [Fact]
     public void Replay_should_keep_to_its_rate()
     {
-        Service.Log = new LogSettings { ReplayBytesPerSecond = 256 << 10 };
+        Service.LogSettings = new LogSettings { ReplayBytesPerSecond = 256 << 10 };
         var publisher = Member();
         Publish(publisher, 2, bytes: 1 << 20);
         Run(10);

@@ -9,26 +9,26 @@ namespace HyperToken.Overlay.Tests.Log;
 /// <summary>A test on the simulator's service. The invariants of the fault search hold in each.</summary>
 public abstract class ServiceTest
 {
-    private protected Service Service { get; } = new() { LinkTimeout = TimeSpan.FromSeconds(1) };
+    private protected SimulatedService Service { get; } = new() { LinkTimeout = TimeSpan.FromSeconds(1) };
 
     private protected static IEnumerable<int> NumbersOf(SimulatedSubscriber subscriber) =>
         subscriber.Deliveries.Select(each => (int)each.Message.Number);
 
     private protected static LogGap GapOf(ServiceNode publisher, ulong first, ulong last) => new(publisher.Process.Contact.Id, first, last);
 
-    private protected static LogReport ReportOf(ServiceNode node) => node.Process.Parts.Log!.Report();
+    private protected static LogReport ReportOf(ServiceNode node) => node.Process.Components.Log!.Report();
 
     private protected static void Send(ServiceNode from, ServiceNode to, LogMessage message) =>
         from.Process.Do(() => from.Process.Links.Send(to.Process.Contact, new LogFrame(message)));
 
     private protected ServiceNode Member(bool hasFile = false, bool knowsLog = true)
     {
-        var node = Service.Add(isMember: true, hasFile);
+        var node = Service.AddNode(isMember: true, hasFile);
         node.SupportsLog = knowsLog;
         return Start(node);
     }
 
-    private protected ServiceNode FreePeer(bool hasFile = false) => Start(Service.Add(isMember: false, hasFile));
+    private protected ServiceNode FreePeer(bool hasFile = false) => Start(Service.AddNode(isMember: false, hasFile));
 
     private protected ServiceNode Start(ServiceNode node)
     {

@@ -12,8 +12,8 @@ public sealed class TwoFaultsTests : ServiceTest
     [InlineData(-10)]
     public void A_group_that_a_node_with_a_wrong_clock_has_created_should_get_everything_of_later_processes(int minutesAhead)
     {
-        var creator = Service.Add(isMember: true, hasFile: false);
-        var (second, third) = (Service.Add(isMember: true, hasFile: false), Service.Add(isMember: true, hasFile: false));
+        var creator = Service.AddNode(isMember: true, hasFile: false);
+        var (second, third) = (Service.AddNode(isMember: true, hasFile: false), Service.AddNode(isMember: true, hasFile: false));
         (second.ClockOffset, third.ClockOffset) = (creator.ClockOffset, creator.ClockOffset);
         creator.ClockOffset += TimeSpan.FromMinutes(minutesAhead);
         Array.ForEach([creator, second, third], node => Start(node));
@@ -34,7 +34,7 @@ public sealed class TwoFaultsTests : ServiceTest
     [Fact]
     public void A_subscription_whose_clock_was_ahead_should_get_everything_after_the_correction()
     {
-        var (publisher, node) = (Member(), Service.Add(isMember: true, hasFile: true));
+        var (publisher, node) = (Member(), Service.AddNode(isMember: true, hasFile: true));
         node.ClockOffset += TimeSpan.FromMinutes(10);
         var subscriber = Subscribe(Start(node));
         node.ClockOffset -= TimeSpan.FromMinutes(10);
@@ -58,7 +58,7 @@ public sealed class TwoFaultsTests : ServiceTest
         SimulatedSubscriber[] members = [Join(first), Join(away)];
         members[1].HandlingTime = TimeSpan.FromMilliseconds(300);
         PublishObjects(publisher, 10);
-        (isPaused ? away.Pause : (Action<TimeSpan>)(length => away.Cut(length)))(TimeSpan.FromSeconds(11));
+        (isPaused ? away.Pause : (Action<TimeSpan>)(length => away.CutOff(length)))(TimeSpan.FromSeconds(11));
         PublishObjects(publisher, 100);
         Run(20);
 
@@ -139,7 +139,7 @@ public sealed class TwoFaultsTests : ServiceTest
         var node = Member(hasFile: true);
         Join(node);
         if (hasKeptOne)
-            node.Subscribe(SubscriptionKind.Named, Service.Topic);
+            node.Subscribe(SubscriptionKind.Named, SimulatedService.Topic);
 
         Run(3);
         Stop(node);
@@ -153,7 +153,7 @@ public sealed class TwoFaultsTests : ServiceTest
     [InlineData(true)]
     public void Only_a_member_with_a_file_should_rule_out_a_lost_cursor(bool hasFile)
     {
-        Service.Log = new() { KeepFor = TimeSpan.FromMinutes(3) };
+        Service.LogSettings = new() { KeepFor = TimeSpan.FromMinutes(3) };
         Member(hasFile);
         Run(200);
         var node = Member();
@@ -182,7 +182,7 @@ public sealed class TwoFaultsTests : ServiceTest
     {
         Service.IsSelective = isSelective;
         var (node, publishers) = (Member(hasFile: true), new[] { Member(), Member() });
-        var subscriber = node.Subscribe(SubscriptionKind.Named, Service.Topic);
+        var subscriber = node.Subscribe(SubscriptionKind.Named, SimulatedService.Topic);
         Run(3);
         Array.ForEach(publishers, publisher => PublishObjects(publisher, 2));
         Run(3);
@@ -206,7 +206,7 @@ public sealed class TwoFaultsTests : ServiceTest
     {
         Service.IsSelective = true;
         var node = Member(hasFile: true);
-        var subscriber = node.Subscribe(SubscriptionKind.Named, Service.Topic);
+        var subscriber = node.Subscribe(SubscriptionKind.Named, SimulatedService.Topic);
         Run(3);
         Stop(node);
         var publisher = Member();
@@ -264,8 +264,8 @@ public sealed class TwoFaultsTests : ServiceTest
     [Fact]
     public void A_backlog_should_cause_a_warning_well_before_it_reaches_the_capacity()
     {
-        Service.Peer = new() { Broadcast = new() { Repair = new() { MaxBytes = 1 << 20 } } };
-        Service.Log = new() { MaxUnconfirmed = 1 };
+        Service.PeerSettings = new() { Broadcast = new() { Repair = new() { MaxBytes = 1 << 20 } } };
+        Service.LogSettings = new() { MaxUnconfirmed = 1 };
         var (publisher, node) = (Member(), Member());
         Subscribe(node).HandlingTime = TimeSpan.FromHours(1);
         Publish(publisher, 20, bytes: 20_000);
@@ -291,7 +291,7 @@ public sealed class TwoFaultsTests : ServiceTest
         var old = new LogGap(publisher.Process.Contact.Id, First: 0, Last: 0);
         if (isCutOff)
         {
-            publisher.Cut(TimeSpan.FromSeconds(30));
+            publisher.CutOff(TimeSpan.FromSeconds(30));
             Publish(publisher, 290);
         }
 
@@ -305,7 +305,7 @@ public sealed class TwoFaultsTests : ServiceTest
 
     private SimulatedSubscriber Join(ServiceNode node)
     {
-        var member = node.Subscribe(SubscriptionKind.Group, Service.Topic);
+        var member = node.Subscribe(SubscriptionKind.Group, SimulatedService.Topic);
         Run(3);
         Assert.True(member.HasBegun);
         return member;

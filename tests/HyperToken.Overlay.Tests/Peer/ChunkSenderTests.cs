@@ -159,7 +159,7 @@ public sealed class ChunkSenderTests
     private MessageId Send(Contact target, int length) => _peer.Send(target.Id, "film", new byte[length], _now, _output);
 
     /// <summary>Returns the number of the message that a chunk belongs to.</summary>
-    private static ulong NumberOf(RouteFrame chunk) => chunk.Envelope.TryOpen(out var body) ? body.Chunk!.Message : 0;
+    private static ulong NumberOf(RouteFrame chunk) => chunk.Envelope.TryOpen(out var body) ? body.Chunk!.MessageSequence : 0;
 
     private List<RouteFrame> Sent() => [.. _output.TakeSent<RouteFrame>().Select(sent => sent.Frame)];
 

@@ -48,7 +48,7 @@ public sealed class DirectRouterTests
     [Fact]
     public void A_linked_target_should_be_sent_to_though_it_is_in_no_table()
     {
-        _neighbours.Opened(new Contact(Target, mode: ContactMode.Leaf));
+        _neighbours.OnLinkOpened(new Contact(Target, mode: ContactMode.Leaf));
         Send();
         Assert.Equal(Target, TakeRoute().To);
     }
@@ -56,7 +56,7 @@ public sealed class DirectRouterTests
     [Fact]
     public void A_linked_contact_should_be_preferred_among_the_closest()
     {
-        _neighbours.Opened(At(30));
+        _neighbours.OnLinkOpened(At(30));
         Send();
         Assert.Equal(Ids.At(30), TakeRoute().To);
     }
@@ -65,7 +65,7 @@ public sealed class DirectRouterTests
     public void Nobody_farther_than_this_peer_should_ever_be_asked()
     {
         _neighbours = Knows(1001, 2000, 3000);
-        _neighbours.Opened(At(2000));
+        _neighbours.OnLinkOpened(At(2000));
         Assert.Equal(new SendCompleted(Send(), SendOutcome.NoRoute), Completed());
         Assert.Empty(_output.Sent);
     }

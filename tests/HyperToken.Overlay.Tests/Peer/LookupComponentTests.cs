@@ -109,7 +109,7 @@ public sealed class LookupComponentTests
     [Fact]
     public void The_answer_to_a_repeated_query_should_count_but_measure_nothing()
     {
-        var pace = new LookupPace(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: 0);
+        var pace = new LookupTiming(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: 0);
         var lookup = Start(pace, 10);
         _output.Sent.Clear();
         lookup.Advance(Millis(100), _output);
@@ -124,7 +124,7 @@ public sealed class LookupComponentTests
     [Fact]
     public void A_lookup_in_a_hurry_should_leave_it_to_the_table_whether_a_silent_contact_has_failed()
     {
-        var lookup = Start(new LookupPace(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: 0), 10);
+        var lookup = Start(new LookupTiming(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: 0), 10);
         lookup.Advance(Millis(100), _output);
         lookup.Advance(Millis(2000), _output);
         Assert.Equal(Ids.At(10), Assert.Single(_output.Take<ContactSuspected>()).Contact.Id);
@@ -135,7 +135,7 @@ public sealed class LookupComponentTests
     [Fact]
     public void A_lookup_that_ends_without_a_silent_contact_should_have_the_table_ping_it()
     {
-        var pace = new LookupPace(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: ulong.MaxValue)
+        var pace = new LookupTiming(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: ulong.MaxValue)
         {
             WaitsForAll = false,
         };
@@ -151,7 +151,7 @@ public sealed class LookupComponentTests
     [Fact]
     public void A_late_answer_to_the_first_query_should_measure_the_whole_time()
     {
-        var lookup = Start(new LookupPace(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: 0), 10);
+        var lookup = Start(new LookupTiming(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300), Radius: 0), 10);
         lookup.Advance(Millis(100), _output);
         lookup.Handle(Answer(10), Millis(130), _output);
         Assert.Equal(TimeSpan.FromMilliseconds(130), Assert.Single(_output.Take<RoundTripMeasured>()).RoundTrip);
@@ -181,9 +181,9 @@ public sealed class LookupComponentTests
 
     private LookupComponent Start(params int[] seeds) => Start(null, seeds);
 
-    private LookupComponent Start(LookupPace? pace, params int[] seeds)
+    private LookupComponent Start(LookupTiming? pace, params int[] seeds)
     {
-        var request = new LookupRequested(Number, LookupPurpose.Application, Target, 4, 2, 20, seeds.Select(At).ToList()) { Pace = pace };
+        var request = new LookupRequested(Number, LookupPurpose.Application, Target, 4, 2, 20, seeds.Select(At).ToList()) { Timing = pace };
         var lookup = new LookupComponent(Self, request, Settings);
         lookup.Start(Instant.Zero, _output);
         return lookup;

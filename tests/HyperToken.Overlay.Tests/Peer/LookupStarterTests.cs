@@ -30,7 +30,7 @@ public sealed class LookupStarterTests
         var output = new RecordingOutput();
         new LookupStarter(new PeerSettings(), new PeerCounters())
             .Start(purpose, Ids.Of(1), 20, new PeerNeighbours(Tables.Snapshot(Ids.Of(0))), output);
-        Assert.Equal(hurries, Assert.Single(output.Take<LookupRequested>()).Pace is not null);
+        Assert.Equal(hurries, Assert.Single(output.Take<LookupRequested>()).Timing is not null);
     }
 
     private static int Wanted(PeerSettings settings, int width)

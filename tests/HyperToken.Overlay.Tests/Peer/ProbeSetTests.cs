@@ -26,7 +26,7 @@ public sealed class ProbeSetTests
         Assert.False(_probes.HasCapacity);
         Assert.Null(Start(4, 0));
 
-        Assert.NotNull(_probes.TryAnswer(Ids.Of(1), first!.Value, At(0)));
+        Assert.NotNull(_probes.TryComplete(Ids.Of(1), first!.Value, At(0)));
         Assert.True(_probes.HasCapacity);
         Assert.NotNull(Start(4, 0));
     }
@@ -35,10 +35,10 @@ public sealed class ProbeSetTests
     public void Only_the_answer_to_the_ping_should_measure()
     {
         var request = Start(1, 0)!.Value;
-        Assert.Null(_probes.TryAnswer(Ids.Of(1), request + 1, At(1)));
-        Assert.Null(_probes.TryAnswer(Ids.Of(2), request, At(1)));
-        Assert.Equal(TimeSpan.FromSeconds(1), _probes.TryAnswer(Ids.Of(1), request, At(1)));
-        Assert.Null(_probes.TryAnswer(Ids.Of(1), request, At(1)));
+        Assert.Null(_probes.TryComplete(Ids.Of(1), request + 1, At(1)));
+        Assert.Null(_probes.TryComplete(Ids.Of(2), request, At(1)));
+        Assert.Equal(TimeSpan.FromSeconds(1), _probes.TryComplete(Ids.Of(1), request, At(1)));
+        Assert.Null(_probes.TryComplete(Ids.Of(1), request, At(1)));
         Assert.Equal(Instant.Never, _probes.NextDeadline);
     }
 
@@ -48,12 +48,12 @@ public sealed class ProbeSetTests
         Start(1, 0);
         Start(2, 1);
         Assert.Equal(At(2), _probes.NextDeadline);
-        Assert.False(_probes.TryTimeOut(At(1), out _));
-        Assert.True(_probes.TryTimeOut(At(3), out var silent));
+        Assert.False(_probes.TryTakeTimedOut(At(1), out _));
+        Assert.True(_probes.TryTakeTimedOut(At(3), out var silent));
         Assert.Equal(Ids.Of(1), silent.Id);
-        Assert.True(_probes.TryTimeOut(At(3), out silent));
+        Assert.True(_probes.TryTakeTimedOut(At(3), out silent));
         Assert.Equal(Ids.Of(2), silent.Id);
-        Assert.False(_probes.TryTimeOut(At(99), out _));
+        Assert.False(_probes.TryTakeTimedOut(At(99), out _));
         Assert.Equal(Instant.Never, _probes.NextDeadline);
     }
 
@@ -61,12 +61,12 @@ public sealed class ProbeSetTests
     public void A_second_ping_should_have_its_own_time_out()
     {
         Start(9, 0);
-        _probes.TryAnswer(Ids.Of(1), Start(1, 0)!.Value, At(1));
+        _probes.TryComplete(Ids.Of(1), Start(1, 0)!.Value, At(1));
         Start(1, 1);
-        Assert.True(_probes.TryTimeOut(At(2), out var silent));
+        Assert.True(_probes.TryTakeTimedOut(At(2), out var silent));
         Assert.Equal(Ids.Of(9), silent.Id);
-        Assert.False(_probes.TryTimeOut(At(2), out _));
-        Assert.True(_probes.TryTimeOut(At(3), out silent));
+        Assert.False(_probes.TryTakeTimedOut(At(2), out _));
+        Assert.True(_probes.TryTakeTimedOut(At(3), out silent));
         Assert.Equal(Ids.Of(1), silent.Id);
     }
 
@@ -76,7 +76,7 @@ public sealed class ProbeSetTests
         Start(1, 0);
         _probes.Forget(Ids.Of(1));
         _probes.Forget(Ids.Of(2));
-        Assert.False(_probes.TryTimeOut(At(99), out _));
+        Assert.False(_probes.TryTakeTimedOut(At(99), out _));
         Assert.False(_probes.Contains(Ids.Of(1)));
     }
 

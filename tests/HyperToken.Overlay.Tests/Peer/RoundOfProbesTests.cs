@@ -18,7 +18,7 @@ public sealed class RoundOfProbesTests
             if (pinged.Count % 3 == 0)
                 round.OnFailure(contact, isGone: true);
             else
-                round.Done(contact.Id);
+                round.MarkDone(contact.Id);
         }
 
         Assert.True(round.IsFinished);
@@ -36,7 +36,7 @@ public sealed class RoundOfProbesTests
         round.OnFailure(Ids.Peer(1), isGone: true);
         round.OnFailure(Ids.Peer(9), isGone: true);
         Assert.False(round.IsFinished);
-        round.Done(Ids.Of(2));
+        round.MarkDone(Ids.Of(2));
         Assert.True(round.IsFinished);
         Assert.Equal(1, round.Failed);
     }

@@ -81,12 +81,13 @@ public sealed class ContactVerifierTests : IDisposable
     [Fact]
     public void Nobody_should_keep_a_peer_busy_with_signatures()
     {
-        var budget = new CheckBudget();
+        var budget = new PeerRateLimiter();
         var (talker, other) = (PeerId.Derive(1, 1), PeerId.Derive(1, 2));
-        Assert.Equal(CheckBudget.Burst, Enumerable.Range(0, 2 * CheckBudget.Burst).Count(_ => budget.TrySpend(talker, Instant.Zero)));
+        Assert.Equal(
+            PeerRateLimiter.Burst, Enumerable.Range(0, 2 * PeerRateLimiter.Burst).Count(_ => budget.TrySpend(talker, Instant.Zero)));
         Assert.True(budget.TrySpend(other, Instant.Zero));
         var later = Instant.Zero + TimeSpan.FromSeconds(1);
-        Assert.Equal(CheckBudget.PerSecond, Enumerable.Range(0, CheckBudget.Burst).Count(_ => budget.TrySpend(talker, later)));
+        Assert.Equal(PeerRateLimiter.PerSecond, Enumerable.Range(0, PeerRateLimiter.Burst).Count(_ => budget.TrySpend(talker, later)));
     }
 
     private static Contact Forged(Contact real, ulong sequence) =>

@@ -85,17 +85,18 @@ public sealed class LeafLocatorTests : IDisposable
         Reply(lookup, 1, null);
         Reply(lookup, 2, null);
         AssertFound(7, [], queries: 4);
-        Assert.Empty(_locator.Known(Leaf, _now)!);
-        Assert.Null(_locator.Known(Leaf, Make.At(2)));
+        Assert.Empty(_locator.KnownSupernodesOf(Leaf, _now)!);
+        Assert.Null(_locator.KnownSupernodesOf(Leaf, Make.At(2)));
     }
 
     [Fact]
     public void A_located_leaf_should_be_cached_for_a_short_time()
     {
-        Assert.Null(_locator.Known(Leaf, _now));
+        Assert.Null(_locator.KnownSupernodesOf(Leaf, _now));
         Find(Signed(5, Supernodes));
-        Assert.Equal(Supernodes.Select(contact => contact.Id), _locator.Known(Leaf, Make.At(29))!.Select(contact => contact.Id));
-        Assert.Null(_locator.Known(Leaf, Make.At(30)));
+        Assert.Equal(
+            Supernodes.Select(contact => contact.Id), _locator.KnownSupernodesOf(Leaf, Make.At(29))!.Select(contact => contact.Id));
+        Assert.Null(_locator.KnownSupernodesOf(Leaf, Make.At(30)));
     }
 
     [Fact]
@@ -103,9 +104,9 @@ public sealed class LeafLocatorTests : IDisposable
     {
         Find(Signed(5, Supernodes));
         _store.Put(Signed(4, Ids.Peer(21)), _now);
-        Assert.Equal(3, _locator.Known(Leaf, _now)!.Count);
+        Assert.Equal(3, _locator.KnownSupernodesOf(Leaf, _now)!.Count);
         _store.Put(Signed(6, Ids.Peer(22)), _now);
-        Assert.Equal(Ids.Of(22), Assert.Single(_locator.Known(Leaf, _now)!).Id);
+        Assert.Equal(Ids.Of(22), Assert.Single(_locator.KnownSupernodesOf(Leaf, _now)!).Id);
     }
 
     [Fact]

@@ -134,7 +134,7 @@ public sealed class ClaimRequestTests : IDisposable
     {
         var (greedy, other) = (Connect(), Connect());
         greedy.Take();
-        for (var i = 0; i <= ClaimAccount.MaxRunning; i++)
+        for (var i = 0; i <= ClientClaimState.MaxRunning; i++)
             Find(greedy);
 
         other.Take();
@@ -143,34 +143,35 @@ public sealed class ClaimRequestTests : IDisposable
         const string refused = """{"type":"relay:find","request":1,"error":"There are too many requests.","retryAfter":1000}""";
         Assert.Equal(refused, greedy.Take()[^1]);
         Assert.Empty(other.Take());
-        Assert.Equal(ClaimAccount.MaxRunning + 1, _relay.AskedKeepers.Count);
+        Assert.Equal(ClientClaimState.MaxRunning + 1, _relay.AskedKeepers.Count);
         Assert.Equal(
-            (ClaimAccount.MaxRunning + 2, 1), (_relay.Component.Counters.ClaimRequests, _relay.Component.Counters.ClaimRequestsRefused));
+            (ClientClaimState.MaxRunning + 2, 1),
+            (_relay.Component.Counters.ClaimRequests, _relay.Component.Counters.ClaimRequestsRefused));
     }
 
     [Fact]
     public void A_client_may_ask_again_after_a_while()
     {
         var client = Connect();
-        for (var i = 0; i < ClaimAccount.Burst + 1; i++)
+        for (var i = 0; i < ClientClaimState.Burst + 1; i++)
         {
             Find(client);
             _relay.Component.ClaimsFailed(_relay.AskedKeepers[^1].Number, "No answer.");
         }
 
-        Assert.Equal(ClaimAccount.Burst, _relay.AskedKeepers.Count);
+        Assert.Equal(ClientClaimState.Burst, _relay.AskedKeepers.Count);
         _network.RunFor(TimeSpan.FromSeconds(1));
         Find(client);
-        Assert.Equal(ClaimAccount.Burst + 1, _relay.AskedKeepers.Count);
+        Assert.Equal(ClientClaimState.Burst + 1, _relay.AskedKeepers.Count);
     }
 
     [Fact]
     public void All_clients_together_leave_room_for_the_application()
     {
-        for (var i = 0; i < (ClaimRequests.MaxRunning / ClaimAccount.MaxRunning) + 1; i++)
+        for (var i = 0; i < (ClaimRequests.MaxRunning / ClientClaimState.MaxRunning) + 1; i++)
         {
             var client = Connect();
-            for (var request = 0; request < ClaimAccount.MaxRunning; request++)
+            for (var request = 0; request < ClientClaimState.MaxRunning; request++)
                 Find(client);
         }
 

@@ -272,11 +272,11 @@ public sealed class FederationTests
         var early = new EarlyLetters();
         early.Add(new Letters { Sequence = 1, Version = 5 }, new Instant(2_000));
         early.Add(new Letters { Sequence = 2, Version = 4 }, new Instant(3_000));
-        Assert.Null(early.Next(version: 4, new Instant(1_999)));
+        Assert.Null(early.DequeueReady(version: 4, new Instant(1_999)));
         Assert.Equal(new Instant(2_000), early.NextDeadline);
 
-        Assert.Equal(1ul, early.Next(version: 4, new Instant(2_000))?.Sequence);
-        Assert.Equal(2ul, early.Next(version: 4, new Instant(2_000))?.Sequence);
+        Assert.Equal(1ul, early.DequeueReady(version: 4, new Instant(2_000))?.Sequence);
+        Assert.Equal(2ul, early.DequeueReady(version: 4, new Instant(2_000))?.Sequence);
         Assert.Equal(Instant.Never, early.NextDeadline);
     }
 

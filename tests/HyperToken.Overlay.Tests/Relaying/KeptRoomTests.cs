@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Tests.Relaying;
 public sealed class KeptRoomTests
 {
     private static readonly RoomJoinOptions Wish = new("ROOM");
-    private static readonly RoomJoinOptions Lasting = Wish with { KeepState = TimeSpan.FromMinutes(1) };
+    private static readonly RoomJoinOptions Lasting = Wish with { StateRetention = TimeSpan.FromMinutes(1) };
     private static readonly RoomPermit NoLobby = new(Room: null, MayEnter: false, MayPublish: false, MayWrite: false);
 
     private VirtualNetwork _network = null!;
@@ -39,7 +39,7 @@ public sealed class KeptRoomTests
     [Fact]
     public void A_busy_room_with_3000_members_at_a_relay_costs_each_under_two_messages_a_second()
     {
-        var pages = Enumerable.Range(0, 3000).Select(_ => new VirtualPage(_network, _x, Wish with { WantsList = false })).ToArray();
+        var pages = Enumerable.Range(0, 3000).Select(_ => new VirtualPage(_network, _x, Wish with { WantsMemberList = false })).ToArray();
         Run(5);
         var received = pages[1].Received;
         for (var i = 0; i < 60; i++)
@@ -110,7 +110,7 @@ public sealed class KeptRoomTests
         first.Connect(_y);
         Run(1);
         Assert.Equal([1], first.PayloadsBySender[second.Id]);
-        Assert.Equal((second.Id, second.Id), (first.View.Host, second.View.Host));
+        Assert.Equal((second.Id, second.Id), (first.View.HostPageId, second.View.HostPageId));
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class KeptRoomTests
     [Fact]
     public void Server_code_hears_nobody_outside_its_room()
     {
-        var server = new VirtualPage(_network, _x, Wish, new ClientTraits { IsServer = true });
+        var server = new VirtualPage(_network, _x, Wish, new ClientTraits { IsInProcess = true });
         var (member, outsider) = (Enter(_y), Enter(_y, new RoomJoinOptions("OTHER")));
         outsider.Client.SendTo(server.Id, "number", "1"u8);
         member.Client.SendTo(server.Id, "number", "2"u8);
@@ -216,7 +216,7 @@ public sealed class KeptRoomTests
     {
         Start(new RoomSettings { MaxMembers = 2, MaxProfileBytes = 10, MaxBytes = 10_000, MaxKeepState = TimeSpan.FromSeconds(1) });
         var page = Enter(_x);
-        Assert.Equal(["refused: The room has no space left for this 'me'"], Enter(_x, Wish with { Me = "12345678901" }).Events);
+        Assert.Equal(["refused: The room has no space left for this 'me'"], Enter(_x, Wish with { ProfileJson = "12345678901" }).Events);
         Assert.Equal(["refused: The relay keeps a room's state for at most 1000 ms"], Enter(_x, Lasting).Events);
 
         page.Write("map", "1");
@@ -341,7 +341,7 @@ public sealed class KeptRoomTests
 
     private VirtualPage EnterAs(string user, RelayMachine relay, RoomPermit permit)
     {
-        var page = new VirtualPage(_network, relay, Wish, new ClientTraits { User = user, Lobby = NoLobby }) { Permit = permit };
+        var page = new VirtualPage(_network, relay, Wish, new ClientTraits { User = user, LobbyPermit = NoLobby }) { Permit = permit };
         Run(1);
         return page;
     }
@@ -367,7 +367,7 @@ public sealed class KeptRoomTests
 
     private sealed class DeafPort(bool isChecked) : IClientPort, IClientTraits
     {
-        public ClientTraits Traits { get; } = new() { Lobby = isChecked ? NoLobby : null };
+        public ClientTraits Traits { get; } = new() { LobbyPermit = isChecked ? NoLobby : null };
 
         public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
         {

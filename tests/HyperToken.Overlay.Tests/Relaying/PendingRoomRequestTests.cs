@@ -13,41 +13,41 @@ public sealed class PendingRoomRequestTests
     [Fact]
     public void Queued_messages_total_at_most_a_mebibyte()
     {
-        Assert.True(_wait.TryAdd(Json(600_000)));
-        Assert.True(_wait.TryAdd(Json(400_000)));
-        Assert.False(_wait.TryAdd(Json(100_000)));
+        Assert.True(_wait.TryQueueMessage(Json(600_000)));
+        Assert.True(_wait.TryQueueMessage(Json(400_000)));
+        Assert.False(_wait.TryQueueMessage(Json(100_000)));
         Assert.Equal(2, _wait.QueuedMessages.Count);
     }
 
     [Fact]
     public void A_single_longer_message_waits_alone()
     {
-        Assert.True(_wait.TryAdd(Json(2_000_000)));
-        Assert.False(_wait.TryAdd(Json(100)));
+        Assert.True(_wait.TryQueueMessage(Json(2_000_000)));
+        Assert.False(_wait.TryQueueMessage(Json(100)));
     }
 
     [Fact]
     public void After_one_that_does_not_fit_no_other_is_taken()
     {
-        Assert.True(_wait.TryAdd(Json(600_000)));
-        Assert.False(_wait.TryAdd(Json(600_000)));
-        Assert.False(_wait.TryAdd(Json(100)));
+        Assert.True(_wait.TryQueueMessage(Json(600_000)));
+        Assert.False(_wait.TryQueueMessage(Json(600_000)));
+        Assert.False(_wait.TryQueueMessage(Json(100)));
     }
 
     [Fact]
     public void No_more_than_a_thousand_wait()
     {
         for (var i = 0; i < 1000; i++)
-            Assert.True(_wait.TryAdd(Json(100)));
+            Assert.True(_wait.TryQueueMessage(Json(100)));
 
-        Assert.False(_wait.TryAdd(Json(100)));
+        Assert.False(_wait.TryQueueMessage(Json(100)));
     }
 
     [Fact]
     public void Compressed_messages_count_with_their_full_length()
     {
-        Assert.True(_wait.TryAdd(Compressed(600_000)));
-        Assert.False(_wait.TryAdd(Compressed(600_000)));
+        Assert.True(_wait.TryQueueMessage(Compressed(600_000)));
+        Assert.False(_wait.TryQueueMessage(Compressed(600_000)));
     }
 
     private static ClientMessage Json(int length) => Read(Encoding.UTF8.GetBytes("""{"type":"chat"}""".PadRight(length)));

@@ -27,7 +27,7 @@ public sealed class RoomFaultTests
                 other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.PayloadsBySender.GetValueOrDefault(other.Id) ?? []));
             Assert.Empty(page.Events);
             Assert.Equal(run.Pages[0].State, page.State);
-            Assert.Equal((run.Pages.Count, run.Host), (page.View.Size, page.View.Host));
+            Assert.Equal((run.Pages.Count, run.Host), (page.View.Size, page.View.HostPageId));
             Assert.Equal(run.Pages.IndexOf(page) % 3 == 2 ? [] : others.Select(other => other.Id).Order(), page.View.Peers.Keys.Order());
         }
 
@@ -49,11 +49,12 @@ public sealed class RoomFaultTests
             RelayMachine[] relays = [Network.Start(_started++), Network.Start(_started++), Network.Start(_started++)];
             Network.RunFor(TimeSpan.FromSeconds(2));
             for (var i = 0; i < members; i++)
-                Pages.Add(new VirtualPage(Network, Any(relays), new RoomJoinOptions(Code) { WantsList = i % 3 != 2, Me = $"{i}" }));
+                Pages.Add(new VirtualPage(
+                    Network, Any(relays), new RoomJoinOptions(Code) { WantsMemberList = i % 3 != 2, ProfileJson = $"{i}" }));
 
             Network.RunFor(TimeSpan.FromSeconds(2));
             Pages.ForEach(page => page.Events.Clear());
-            Host = Pages[0].View.Host;
+            Host = Pages[0].View.HostPageId;
         }
 
         public VirtualNetwork Network { get; }

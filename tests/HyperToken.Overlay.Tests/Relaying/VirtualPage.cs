@@ -67,7 +67,7 @@ internal sealed class VirtualPage : IRoomClientOutput
 
         _connection?.Socket?.Close();
         _connection = null;
-        Client.Disconnect();
+        Client.OnDisconnected();
     }
 
     public void Leave()

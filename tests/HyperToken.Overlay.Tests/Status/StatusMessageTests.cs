@@ -43,10 +43,10 @@ public sealed class StatusMessageTests
             SubscriptionCount = 13,
             Unattended = [Subscription with { Name = "audit" }],
             UnattendedCount = 16,
-            Encryption = [new("tls1.3", 14)],
+            LinksByEncryption = [new("tls1.3", 14)],
             Topics = [new("prices", 15)],
             Troubles = ["The disk is full."],
-            Secrets = ["0a1b2c3d"],
+            SecretFingerprints = ["0a1b2c3d"],
         };
 
         var read = NodeStatus.TryRead(Message(status.ToPayload(question: 99)), out var question);
@@ -57,15 +57,15 @@ public sealed class StatusMessageTests
             Linked = status.Linked,
             Subscriptions = status.Subscriptions,
             Unattended = status.Unattended,
-            Encryption = status.Encryption,
+            LinksByEncryption = status.LinksByEncryption,
             Topics = status.Topics,
             Troubles = status.Troubles,
-            Secrets = status.Secrets,
+            SecretFingerprints = status.SecretFingerprints,
         });
         Assert.Equal(status.Troubles, read.Troubles);
-        Assert.Equal(status.Secrets, read.Secrets);
+        Assert.Equal(status.SecretFingerprints, read.SecretFingerprints);
         Assert.Equal(status.Topics, read.Topics);
-        Assert.Equal(status.Encryption, read.Encryption);
+        Assert.Equal(status.LinksByEncryption, read.LinksByEncryption);
         Assert.Equal(status.Subscriptions, read.Subscriptions);
         Assert.Equal(status.Unattended, read.Unattended);
         Assert.Empty(read.Linked);

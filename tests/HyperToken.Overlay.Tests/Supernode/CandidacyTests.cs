@@ -15,9 +15,9 @@ public sealed class CandidacyTests
         Assert.True(_candidacy.IsConfirmed);
         _candidacy.RecordVote(Ids.Peer(1).Id, isConfirmed: false);
         Assert.False(_candidacy.IsConfirmed);
-        Assert.False(_candidacy.IsAnswered);
+        Assert.False(_candidacy.HasAllVotes);
         _candidacy.RecordVote(Ids.Peer(2).Id, isConfirmed: true);
-        Assert.True(_candidacy is { IsConfirmed: true, IsAnswered: true });
+        Assert.True(_candidacy is { IsConfirmed: true, HasAllVotes: true });
     }
 
     [Fact]

@@ -121,7 +121,7 @@ public sealed class ChosenSupernodesTests
     public void Another_supernode_should_be_asked_if_the_first_is_full()
     {
         Know(5);
-        _attachments.Fill(_directory, Turns.Of(_now, _output));
+        _attachments.RegisterUntilEnough(_directory, Turns.Of(_now, _output));
         var (full, _) = Assert.Single(Asked(), sent => sent.Frame.IsPrimary);
         _directory.Update(new SupernodeLoad(full, Settings.MaxLeaves, 0), 0, 0, _now);
         Answer(full, RegisterOutcome.Full, leaves: Settings.MaxLeaves);
@@ -133,14 +133,14 @@ public sealed class ChosenSupernodesTests
     public void A_full_supernode_should_be_asked_again_because_it_may_be_the_only_one()
     {
         Know(1);
-        _attachments.Fill(_directory, Turns.Of(_now, _output));
+        _attachments.RegisterUntilEnough(_directory, Turns.Of(_now, _output));
         var (full, _) = Assert.Single(Asked());
         _directory.Update(new SupernodeLoad(full, Settings.MaxLeaves, 0), 0, 0, _now);
         Answer(full, RegisterOutcome.Full, leaves: Settings.MaxLeaves);
-        _attachments.Fill(_directory, Turns.Of(_now, _output));
+        _attachments.RegisterUntilEnough(_directory, Turns.Of(_now, _output));
         Assert.Empty(Asked());
         _now += 2 * Settings.HeartbeatInterval;
-        _attachments.Fill(_directory, Turns.Of(_now, _output));
+        _attachments.RegisterUntilEnough(_directory, Turns.Of(_now, _output));
         Assert.Equal(full.Id, Assert.Single(Asked()).To.Id);
     }
 
@@ -214,7 +214,7 @@ public sealed class ChosenSupernodesTests
         int nearMs, int farMs, int leaves, bool isAsked)
     {
         Know(2);
-        _attachments.Fill(_directory, Turns.Of(_now, _output));
+        _attachments.RegisterUntilEnough(_directory, Turns.Of(_now, _output));
         var (far, near) = Asked() is [var first, var second] ? (first.To, second.To) : default;
         _now += TimeSpan.FromMilliseconds(nearMs);
         Answer(near, RegisterOutcome.Standby, leaves);
@@ -232,7 +232,7 @@ public sealed class ChosenSupernodesTests
         var single = new ChosenSupernodes(Settings with { SupernodesPerLeaf = 1 }, new RandomSource(5));
         var turn = Turns.Of(_now, _output);
         Know(3);
-        single.Fill(_directory, turn);
+        single.RegisterUntilEnough(_directory, turn);
         single.OnRegistered(Assert.Single(Asked()).To, new RegisteredFrame(RegisterOutcome.Primary, 10, 20, 0, [], null), _directory, turn);
 
         for (var heartbeat = 0; heartbeat < 200; heartbeat++)
@@ -250,7 +250,7 @@ public sealed class ChosenSupernodesTests
     private void Attach(int known)
     {
         Know(known);
-        _attachments.Fill(_directory, Turns.Of(_now, _output));
+        _attachments.RegisterUntilEnough(_directory, Turns.Of(_now, _output));
         foreach (var (to, register) in Asked())
             Answer(to, register.IsPrimary ? RegisterOutcome.Primary : RegisterOutcome.Standby);
 

@@ -21,7 +21,7 @@ public sealed class LeafSetTests
         Assert.Equal((RegisterOutcome.Standby, true), Register(3, isPrimary: false));
         Assert.Equal((RegisterOutcome.Standby, true), Register(4, isPrimary: false));
         Assert.Equal((RegisterOutcome.Full, false), Register(5, isPrimary: false));
-        Assert.Equal((3, 2), (_leaves.Primary, _leaves.Standby));
+        Assert.Equal((3, 2), (_leaves.PrimaryCount, _leaves.StandbyCount));
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class LeafSetTests
         Register(0, isPrimary: true);
         Assert.Equal((RegisterOutcome.Primary, false), Register(0, isPrimary: true));
         Assert.Equal((RegisterOutcome.Standby, true), Register(0, isPrimary: false));
-        Assert.Equal((0, 1), (_leaves.Primary, _leaves.Standby));
+        Assert.Equal((0, 1), (_leaves.PrimaryCount, _leaves.StandbyCount));
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class LeafSetTests
 
         Register(2, isPrimary: true);
         Assert.Equal((RegisterOutcome.Full, true), Register(2, isPrimary: false));
-        Assert.Equal((0, 2), (_leaves.Primary, _leaves.Standby));
+        Assert.Equal((0, 2), (_leaves.PrimaryCount, _leaves.StandbyCount));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class LeafSetTests
         Register(1, isPrimary: false, seconds: 1);
         Assert.False(_leaves.Expire(At(6)));
         Assert.True(_leaves.Expire(At(6.5)));
-        Assert.Equal((0, 1), (_leaves.Primary, _leaves.Standby));
+        Assert.Equal((0, 1), (_leaves.PrimaryCount, _leaves.StandbyCount));
         Assert.False(_leaves.Remove(Ids.Peer(0).Id));
         Assert.True(_leaves.Remove(Ids.Peer(1).Id));
     }
@@ -71,14 +71,16 @@ public sealed class LeafSetTests
     [Fact]
     public void The_best_primary_leaf_should_be_the_one_to_become_a_supernode_and_of_equals_any()
     {
-        Assert.Null(_leaves.Best(isUrgent: true, region: default, new RandomSource(1)));
+        Assert.Null(_leaves.BestToPromote(isUrgent: true, region: default, new RandomSource(1)));
         Register(0, isPrimary: true, score: 0.9f, isEligible: false);
         Register(1, isPrimary: true, score: 0.8f);
         Register(2, isPrimary: true, score: 0.8f);
         Register(3, isPrimary: false, score: 1);
         var random = new RandomSource(1);
-        Assert.Equal(Ids.Peer(0).Id, _leaves.Best(isUrgent: true, region: default, random)!.Contact.Id);
-        var chosen = Enumerable.Range(0, 100).Select(_ => _leaves.Best(isUrgent: false, region: default, random)!.Contact.Id).ToHashSet();
+        Assert.Equal(Ids.Peer(0).Id, _leaves.BestToPromote(isUrgent: true, region: default, random)!.Contact.Id);
+        var chosen = Enumerable.Range(0, 100)
+            .Select(_ => _leaves.BestToPromote(isUrgent: false, region: default, random)!.Contact.Id)
+            .ToHashSet();
         Assert.Equal([Ids.Peer(1).Id, Ids.Peer(2).Id], chosen.ToHashSet());
     }
 
@@ -87,7 +89,7 @@ public sealed class LeafSetTests
     {
         var undialable = new Contact(Ids.Of(0), Contact.NoAddress, ContactMode.Leaf);
         _leaves.Register(undialable, new RegisterFrame(IsPrimary: true, 1, IsEligible: true), At(0));
-        Assert.Null(_leaves.Best(isUrgent: true, region: default, new RandomSource(1)));
+        Assert.Null(_leaves.BestToPromote(isUrgent: true, region: default, new RandomSource(1)));
     }
 
     private (RegisterOutcome Outcome, bool IsNew) Register(

@@ -31,7 +31,7 @@ public sealed class StepDownRulePropertyTests
                 Assert.True(now - since >= Settings.GracePeriod, $"A supernode for {now - since} only.");
                 changes++;
                 since = now += Settings.EvaluationInterval;
-                surplus.Begin();
+                surplus.Reset();
             }
 
             // A weak supernode among too many does step down, unless noise keeps lifting its score above the threshold.

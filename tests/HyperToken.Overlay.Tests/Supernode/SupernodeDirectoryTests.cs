@@ -16,7 +16,7 @@ public sealed class SupernodeDirectoryTests
             Hear(i, leaves: i);
 
         var named = Enumerable.Range(0, 2_000)
-            .Select(_ => _directory.Draw(_random, _ => true)!.PrimaryLeaves)
+            .Select(_ => _directory.PickLessLoadedOfTwo(_random, _ => true)!.PrimaryLeaves)
             .GroupBy(leaves => leaves)
             .ToDictionary(group => group.Key, group => group.Count());
 
@@ -44,9 +44,9 @@ public sealed class SupernodeDirectoryTests
     {
         Hear(0, leaves: 5);
         _directory.CountReferral(Ids.Peer(0).Id);
-        Assert.Equal(6, _directory.Draw(_random, _ => true)!.PrimaryLeaves);
+        Assert.Equal(6, _directory.PickLessLoadedOfTwo(_random, _ => true)!.PrimaryLeaves);
         Hear(0, leaves: 5);
-        Assert.Equal(5, _directory.Draw(_random, _ => true)!.PrimaryLeaves);
+        Assert.Equal(5, _directory.PickLessLoadedOfTwo(_random, _ => true)!.PrimaryLeaves);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class SupernodeDirectoryTests
     {
         Hear(0, leaves: 0);
         _directory.Distrust(Ids.Peer(0).Id, new Instant(5));
-        Assert.NotNull(_directory.Draw(_random, _ => true));
+        Assert.NotNull(_directory.PickLessLoadedOfTwo(_random, _ => true));
 
         Hear(1, leaves: 100);
         Assert.All(Draws(), leaves => Assert.Equal(100, leaves));
@@ -62,7 +62,8 @@ public sealed class SupernodeDirectoryTests
         _directory.FreshSince = new Instant(6);
         Assert.Contains(0, Draws());
 
-        IEnumerable<int> Draws() => [.. Enumerable.Range(0, 50).Select(_ => _directory.Draw(_random, _ => true)!.PrimaryLeaves)];
+        IEnumerable<int> Draws() =>
+            [.. Enumerable.Range(0, 50).Select(_ => _directory.PickLessLoadedOfTwo(_random, _ => true)!.PrimaryLeaves)];
     }
 
     [Fact]

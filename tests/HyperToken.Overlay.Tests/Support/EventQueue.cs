@@ -9,7 +9,7 @@ internal sealed class EventQueue
 {
     private const long WindowMicros = 1000;
     private readonly ChunkPool _pool = new();
-    private readonly WindowOrder _order = new();
+    private readonly WindowSorter _order = new();
     private readonly EventCalendar _calendar;
     private long _window;
     private int _taken;

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Tests.Topics;
 
 public sealed class GroupTests
 {
-    private static readonly Registration Member = new(RegistrationKind.Member, "orders", "billing", Member: 1);
+    private static readonly Registration Member = new(RegistrationKind.Member, "orders", "billing", MemberNumber: 1);
 
     /// <summary><see cref="RouterNode"/> fails if a subscription starts while another runs.</summary>
     [Theory]
@@ -35,13 +35,13 @@ public sealed class GroupTests
         Join(nodes);
         network.RunUntil(() => nodes[0].Dispatches is not null);
         network.Run(1);
-        nodes[1].Do(router => router.OnMembers(["first"]));
+        nodes[1].Do(router => router.OnClusterMembers(["first"]));
         nodes[0].IsCutOff = true;
         network.Run(60);
         Assert.Null(nodes[1].Dispatches);
 
         network.Nodes.Remove(nodes[0]);
-        nodes[1].Do(router => router.OnMembers([]));
+        nodes[1].Do(router => router.OnClusterMembers([]));
         network.Run(1);
         Assert.NotNull(nodes[1].Dispatches);
     }
@@ -58,7 +58,7 @@ public sealed class GroupTests
         network.Run(1);
         nodes[0].IsCutOff = true;
         var added = network.Add(member: "new");
-        added.Do(router => router.OnMembers(["publisher", "slow"]));
+        added.Do(router => router.OnClusterMembers(["publisher", "slow"]));
         Join([added]);
         network.Run(20);
         Assert.Null(added.Dispatches);
@@ -70,12 +70,12 @@ public sealed class GroupTests
         else
         {
             network.Nodes.Remove(nodes[0]);
-            added.Do(router => router.OnMembers(["publisher"]));
+            added.Do(router => router.OnClusterMembers(["publisher"]));
         }
 
         network.Run(3);
         Assert.Equal(!answers, added.Dispatches is not null);
-        Assert.False(added.Router.Groups.Find(Member.Name, Member.Label)!.IsAboutToBegin);
+        Assert.False(added.Router.Groups.Find(Member.Name, Member.Label)!.IsStartPending);
     }
 
     [Fact]
@@ -83,14 +83,14 @@ public sealed class GroupTests
     {
         var network = new RouterNetwork();
         var dispatcher = network.Add(member: "first");
-        dispatcher.Do(router => router.OnMembers(["second"]));
+        dispatcher.Do(router => router.OnClusterMembers(["second"]));
         var restarted = network.Add(member: "second");
         Join([dispatcher, restarted]);
         network.Run(2);
 
-        dispatcher.Do(router => router.OnMembers([]));
+        dispatcher.Do(router => router.OnClusterMembers([]));
         network.Run(1);
-        dispatcher.Do(router => router.OnMembers(["second"]));
+        dispatcher.Do(router => router.OnClusterMembers(["second"]));
         network.Run(10);
         dispatcher.Dispatch("one");
         dispatcher.Dispatch("two");
@@ -134,7 +134,7 @@ public sealed class GroupTests
         if (fault == "stops")
         {
             nodes[1].Do(router => router.Register(Member, 0));
-            nodes[1].Do(router => router.Members.OnStopped(Member));
+            nodes[1].Do(router => router.Members.OnMemberStopped(Member));
         }
 
         network.Run(notBefore);

@@ -39,8 +39,8 @@ internal sealed class RouterNetwork(ulong seed = 1)
         var self = new TopicNode(id ?? PeerId.Derive(seed, ++_lives), session: null)
         {
             Incarnation = ++_lives << 20,
-            Member = member,
-            HasWorkers = hasWorkers,
+            ClusterAddress = member,
+            SupportsWorkers = hasWorkers,
         };
 
         // No two clocks agree.
@@ -189,7 +189,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     void IRouterOutput.Withdraw(OpenTask task) => Withdrawn.Add(task);
 
-    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostRef member) => null;
+    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostHandle member) => null;
 
     void INodeOutput.Signal(NodeSignal signal)
     {
@@ -208,7 +208,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
                 });
                 break;
             case DeliverySettled { Outcome.Kind: OutcomeKind.Confirmed } settled:
-                Confirmed.Add(settled.Delivery);
+                Confirmed.Add(settled.DeliveryNumber);
                 break;
         }
     }

@@ -72,7 +72,7 @@ public sealed class TopicRouterTests
         var (nodes, sync) = (network.Start(4), 0UL);
         nodes[3].IsCutOff = true;
         nodes[0].Register(Topic, "tea");
-        nodes[0].Do(router => sync = router.Sync());
+        nodes[0].Do(router => sync = router.BeginSync());
         Assert.False(nodes[0].Router.IsSynced(sync));
 
         network.RunUntil(() => nodes[0].Router.IsSynced(sync));
@@ -110,9 +110,9 @@ public sealed class TopicRouterTests
     {
         var network = new RouterNetwork();
         var nodes = network.Start(2);
-        nodes[1].Do(router => router.OnOlderNeighbour(default));
+        nodes[1].Do(router => router.OnLegacyNeighbour(default));
         network.Run(1);
-        nodes[1].Do(router => router.ForgetOlderPeer(default));
+        nodes[1].Do(router => router.ForgetLegacyPeer(default));
         network.Run(100);
         nodes[0].Publish("tea", "still");
         network.Run(30);
@@ -166,7 +166,7 @@ public sealed class TopicRouterTests
         Assert.True(nodes[0].Router.HasCapacity);
 
         nodes[1].IsCutOff = false;
-        network.RunUntil(() => nodes[0].Router.Nodes.Single().Session!.IsIdle);
+        network.RunUntil(() => nodes[0].Router.Nodes.Single().Session!.IsAllAcknowledged);
         Assert.InRange(nodes[1].Received.Count, 10, 25);
         Assert.Equal(40, nodes[1].Received.Count + nodes[0].Context.Counters.Dropped);
     }
@@ -229,8 +229,8 @@ public sealed class TopicRouterTests
         var network = new RouterNetwork();
         var (first, downed) = (network.Add(), network.Add(member: "node"));
         network.Run(1);
-        first.Do(router => router.OnMembers(["node"]));
-        first.Do(router => router.OnMembers([]));
+        first.Do(router => router.OnClusterMembers(["node"]));
+        first.Do(router => router.OnClusterMembers([]));
         downed.Register(Topic, "tea");
         network.Run(20);
 

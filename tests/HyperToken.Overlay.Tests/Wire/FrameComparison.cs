@@ -39,7 +39,7 @@ internal static class FrameComparison
         + $"{Convert.ToHexString(record.PublicKey.Span)} {Convert.ToHexString(record.Signature.Span)}";
 
     private static string Describe(Claim claim) =>
-        $"{claim.Key} {claim.UntilSeconds} {Convert.ToHexString(claim.Value.Span)} {Convert.ToHexString(claim.PublicKey.Span)} "
+        $"{claim.Key} {claim.UntilUnixSeconds} {Convert.ToHexString(claim.Value.Span)} {Convert.ToHexString(claim.PublicKey.Span)} "
         + $"{Convert.ToHexString(claim.Signature.Span)}";
 
     private static string Describe(Contact contact) =>

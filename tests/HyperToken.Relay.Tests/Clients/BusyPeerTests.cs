@@ -24,7 +24,7 @@ public sealed class BusyPeerTests
         await resumed;
 
         await reader.ReadUntilAsync("n699");
-        Assert.Equal(0, relay.Counters.Unpublished);
+        Assert.Equal(0, relay.Counters.ForwardFailures);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class BusyPeerTests
     /// <summary>Uses credit for one message and hands it to the relay, as a client's reader does.</summary>
     private static async Task<ClientConnection> SendFromNewConnectionAsync(ClientRelay relay)
     {
-        var connection = new ClientConnection(relay.Memory, Stream.Null, abort: () => { });
+        var connection = new ClientConnection(relay.Shared, Stream.Null, abort: () => { });
         await connection.Credit.AcquireAsync(1);
         relay.Actor.Tell(new RelayActor.Received(connection, 1, MessageFormat.Json, null, "unreadable"), ActorRefs.NoSender);
         return connection;
@@ -73,7 +73,7 @@ public sealed class BusyPeerTests
     private static Task<T> RunInActorAsync<T>(ClientRelay relay, Func<T> function)
     {
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var lost = new ClientConnection(relay.Memory, Stream.Null, abort: () => result.SetResult(function()));
+        var lost = new ClientConnection(relay.Shared, Stream.Null, abort: () => result.SetResult(function()));
         relay.Actor.Tell(new RelayActor.Disconnected(lost, ReadEnd.Lost, default), ActorRefs.NoSender);
         return result.Task.WaitAsync(Poll.Timeout);
     }

@@ -8,7 +8,7 @@ public sealed class ClientConnectionTests
     public async Task A_reader_that_waits_for_the_relay_should_find_out_that_the_connection_has_ended()
     {
         var isAborted = false;
-        var connection = new ClientConnection(new RelayMemory(null!, new ClientSettings()), Stream.Null, () => isAborted = true);
+        var connection = new ClientConnection(new SharedRelayState(null!, new ClientSettings()), Stream.Null, () => isAborted = true);
         ValueTask taken;
         do
             taken = connection.Credit.AcquireAsync(1000);

@@ -22,7 +22,7 @@ public sealed class ClientLimitTests
         frozen.Dispose();
         await other.ReadUntilAsync("\"n99\"");
         Assert.Equal($"{{\"type\":\"peer:left\",\"peerId\":\"{eager.Id}\"}}", await other.ReadTextAsync());
-        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.RateLimit) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.RateLimit) == 1, "the reason is counted");
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class ClientLimitTests
         using var second = await relay.ConnectAsync();
         using var third = await relay.ConnectAsync();
         Assert.Equal("HTTP/1.1 503 Service Unavailable", third.Status);
-        Assert.Equal(1, relay.Counters.Refused(RefusalReason.Full));
+        Assert.Equal(1, relay.Counters.RefusedCount(RefusalReason.Full));
 
         first.Dispose();
         await Poll.UntilAsync(() => relay.Relay.Clients == 1, "there is room again");
@@ -97,7 +97,7 @@ public sealed class ClientLimitTests
         using var first = await relay.ConnectAsync();
         using var second = await relay.ConnectAsync();
         Assert.Equal("HTTP/1.1 429 Too Many Requests", second.Status);
-        Assert.Equal(1, relay.Counters.Refused(RefusalReason.Address));
+        Assert.Equal(1, relay.Counters.RefusedCount(RefusalReason.Address));
     }
 
     [Theory]
@@ -129,7 +129,7 @@ public sealed class ClientLimitTests
         using var none = await relay.ConnectAsync();
         using var wrong = await relay.ConnectAsync("Authorization: Bearer sixteen-letters+\r\n");
         Assert.Equal(("HTTP/1.1 401 Unauthorized", "HTTP/1.1 401 Unauthorized"), (none.Status, wrong.Status));
-        Assert.Equal(2, relay.Counters.Refused(RefusalReason.Token));
+        Assert.Equal(2, relay.Counters.RefusedCount(RefusalReason.Token));
     }
 
     [Fact]
@@ -142,6 +142,6 @@ public sealed class ClientLimitTests
         Assert.NotEmpty(welcome.Id);
         Assert.Equal("HTTP/1.1 403 Forbidden", stranger.Status);
         Assert.NotEmpty(program.Id);
-        await Poll.UntilAsync(() => relay.Counters.Refused(RefusalReason.Origin) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.RefusedCount(RefusalReason.Origin) == 1, "the reason is counted");
     }
 }

@@ -11,10 +11,10 @@ internal sealed class FrozenClock : TimeProvider, IDisposable
     public FrozenClock(ClientRelay relay)
     {
         _relay = relay;
-        relay.Memory.Clock.Timestamps = this;
+        relay.Shared.Clock.Timestamps = this;
     }
 
     public override long GetTimestamp() => _timestamp;
 
-    public void Dispose() => _relay.Memory.Clock.Timestamps = System;
+    public void Dispose() => _relay.Shared.Clock.Timestamps = System;
 }

@@ -64,7 +64,7 @@ public sealed class RelayServerTests
         using var frozen = new FrozenClock(relay.Relay);
         await client.SendAsync(Opcode.Close, [0x0f, 0xa0, .. "done"u8]);
         Assert.Equal((4000, "done"), await client.ReadCloseAsync());
-        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.Client) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.Client) == 1, "the reason is counted");
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class RelayServerTests
         await client.SendAsync((Opcode)7, [1, 2, 3]);
         var (opcode, content) = await client.ReadAsync();
         Assert.Equal((Opcode.Close, 0x03, 0xea), (opcode, content[0], content[1]));
-        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.Misspoken) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.Misspoken) == 1, "the reason is counted");
     }
 
     [Theory]

@@ -78,7 +78,7 @@ public sealed class SlowClientTests
         for (var i = 0; i < 100; i++)
             await reader.ReadUntilAsync($"n{i}");
 
-        Assert.Equal(0, relay.Counters.Unpublished);
+        Assert.Equal(0, relay.Counters.ForwardFailures);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class SlowClientTests
         // Freeze only now: until here the relay needs its clock to stop waiting for the stuck client.
         using var frozen = new FrozenClock(relay.Relay);
         Assert.Equal((1013, "Too slow"), await stuck.ReadCloseAsync());
-        Assert.Equal(1, relay.Counters.Closed(CloseReason.TooSlow));
+        Assert.Equal(1, relay.Counters.ClosedCount(CloseReason.TooSlow));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class SlowClientTests
             await sender.SendAsync($"{{\"type\":\"n\",\"payload\":\"{Long}\"}}");
 
         await Poll.UntilAsync(() => relay.Relay.Clients < 2, "the stuck reader is let go");
-        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.TooSlow) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.TooSlow) == 1, "the reason is counted");
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class SlowClientTests
     {
         await using var relay = await TestRelay.StartAsync(new ClientSettings { KeepAlive = TimeSpan.FromSeconds(1) });
         using var dead = await relay.ConnectAsync();
-        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.Silent) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.Silent) == 1, "the reason is counted");
     }
 
     [Fact]
@@ -154,7 +154,7 @@ public sealed class SlowClientTests
         }
 
         await Poll.UntilAsync(() => relay.Relay.Clients == 2, "the others are gone");
-        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.Lost) == 100, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.Lost) == 100, "the reason is counted");
         Assert.Equal(102, relay.Counters.Connected);
     }
 

@@ -36,7 +36,7 @@ internal sealed class TestRelay : IAsyncDisposable
 
     public ClientRelay Relay { get; }
 
-    public ClientCounters Counters => Relay.Memory.Counters;
+    public ClientCounters Counters => Relay.Shared.Counters;
 
     public IPEndPoint Endpoint => Server.Endpoint;
 

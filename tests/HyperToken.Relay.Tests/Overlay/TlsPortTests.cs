@@ -57,7 +57,7 @@ public sealed class TlsPortTests
         var channel = Assert.IsType<TlsChannel>(await Neighbour.DialAsync(peer.Peer, peer.Address, keys));
         channel.Close(LinkCloseReason.Gone);
 
-        Assert.Equal((peer.Peer.Id, LinkTrust.Key), (channel.Remote, channel.Trust));
+        Assert.Equal((peer.Peer.Id, LinkTrust.Authenticated), (channel.Remote, channel.Trust));
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class TlsPortTests
             DateTimeOffset.UtcNow.AddDays(1),
             [1]);
         return SslStreamCertificateContext.Create(
-            PeerCertificate.Loadable(signed.CopyWithPrivateKey(key)), additionalCertificates: null, offline: true);
+            PeerCertificate.MakeUsableForTls(signed.CopyWithPrivateKey(key)), additionalCertificates: null, offline: true);
     }
 
     private sealed class Trickle(Socket socket) : NetworkStream(socket)

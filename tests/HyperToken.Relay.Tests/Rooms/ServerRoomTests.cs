@@ -60,7 +60,7 @@ public sealed class ServerRoomTests
         for (var number = 0; number < 2000; number++)
             await speaker.BroadcastAsync("number", number);
 
-        await Poll.UntilAsync(() => relay.Counters.Closed(CloseReason.TooSlow) > 0, "the relay gives up the slow member");
+        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.TooSlow) > 0, "the relay gives up the slow member");
         mayGoOn.SetResult();
 
         await Poll.UntilAsync(() => Numbers.Contains(1999), "it has the last");

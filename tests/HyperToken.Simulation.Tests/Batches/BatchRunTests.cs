@@ -15,14 +15,14 @@ public sealed class BatchRunTests
     [MemberData(nameof(Seeds))]
     public void Runs_of_random_options_that_share_a_network_should_give_what_each_gives_alone(ulong seed)
     {
-        var drawn = RandomScenario.PlainOf(seed);
+        var drawn = RandomScenario.WithLightLoad(seed);
         var first = drawn with { Peers = Math.Min(drawn.Peers, 40), Threads = 2 };
         SimulationOptions[] runs = [first, first with { Size = 2_000, Lookups = 5, Rate = 3, FanOut = 3, TimeToLive = 4, Stale = 0.1 }];
         var batch = new BatchRun(runs, long.MaxValue, progress: null);
 
         var results = batch.Run(CancellationToken.None);
 
-        Assert.Equal(1, batch.Builds);
+        Assert.Equal(1, batch.NetworksBuilt);
         Assert.Equal(FiguresOf(runs.Select(run => new GossipSimulator(run with { Threads = 1 }).Run())), FiguresOf(results));
     }
 
@@ -34,7 +34,7 @@ public sealed class BatchRunTests
 
         batch.Run(CancellationToken.None);
 
-        Assert.Equal((3, 2), (batch.Builds, batch.PeakConcurrency));
+        Assert.Equal((3, 2), (batch.NetworksBuilt, batch.PeakConcurrency));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class BatchRunTests
 
         var results = tight.Run(CancellationToken.None);
 
-        Assert.Equal((3, 1), (tight.Builds, tight.PeakConcurrency));
+        Assert.Equal((3, 1), (tight.NetworksBuilt, tight.PeakConcurrency));
         Assert.Equal(FiguresOf(SimulationBatch.RunSimulationBatch(runs)), FiguresOf(results));
     }
 

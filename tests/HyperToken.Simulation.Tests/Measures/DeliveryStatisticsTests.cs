@@ -52,7 +52,7 @@ public sealed class DeliveryStatisticsTests
         for (var i = 0; i < micros.Length; i++)
             Deliver(i + 1, 0, micros[i]);
 
-        var within = DeliveryStatistics.Of(_world, _world.Peers[..11]).Within;
+        var within = DeliveryStatistics.Of(_world, _world.Peers[..11]).RateWithin;
         Assert.Equal((0.3, 0.5, 0.7), (within["1s"], within["2s"], within["10s"]));
     }
 
@@ -71,7 +71,7 @@ public sealed class DeliveryStatisticsTests
 
         Assert.Equal((20, 1_500), (reach.Latencies!.Max, reach.LargeLatencies!.P50));
         Assert.Equal((2, 4, 1), (reach.Broadcasts, reach.Expected, reach.UnexplainedMisses));
-        Assert.Equal((0.75, 0.5), (reach.Rate, reach.Within["1s"]));
+        Assert.Equal((0.75, 0.5), (reach.Rate, reach.RateWithin["1s"]));
         Assert.Equal(1, reach.LatencyCdf[^1].Share);
     }
 
@@ -84,7 +84,7 @@ public sealed class DeliveryStatisticsTests
         Assert.Equal(0, reach.Expected);
     }
 
-    private void Publish(int number) => _world.Deliveries!.Published(number, origin: 0, Instant.Zero);
+    private void Publish(int number) => _world.Deliveries!.RecordPublished(number, origin: 0, Instant.Zero);
 
-    private void Deliver(int peer, int number, int micros) => _world.Deliveries!.Delivered(peer, number, new Instant(micros));
+    private void Deliver(int peer, int number, int micros) => _world.Deliveries!.RecordDelivery(peer, number, new Instant(micros));
 }

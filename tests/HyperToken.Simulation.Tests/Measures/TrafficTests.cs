@@ -24,11 +24,11 @@ public sealed class TrafficTests
     {
         var payload = Payload(BroadcastPlan.Tree);
         var digest = new DigestFrame([], WantsReply: true);
-        _traffic.Sent(payload);
-        _traffic.Sent(digest);
-        _traffic.Sent(digest);
+        _traffic.CountSent(payload);
+        _traffic.CountSent(digest);
+        _traffic.CountSent(digest);
         foreach (var frame in Control)
-            _traffic.Sent(frame);
+            _traffic.CountSent(frame);
 
         Assert.Equal((1, 7, 2), (_traffic.PayloadsSent, _traffic.ControlSent, _traffic.DigestsSent));
         Assert.Equal(FrameCodec.LengthOf(payload), _traffic.PayloadBytes);
@@ -40,8 +40,8 @@ public sealed class TrafficTests
     [Fact]
     public void A_repair_frame_counts_as_both_a_payload_and_a_repair()
     {
-        _traffic.Sent(Payload(BroadcastPlan.Tree));
-        _traffic.Sent(Payload(BroadcastPlan.Repair));
+        _traffic.CountSent(Payload(BroadcastPlan.Tree));
+        _traffic.CountSent(Payload(BroadcastPlan.Repair));
         _traffic.CountReceived(Payload(BroadcastPlan.Repair));
         _traffic.CountReceived(Ack);
         Assert.Equal((2, 1, 1), (_traffic.PayloadsSent, _traffic.RepairsSent, _traffic.PayloadsReceived));
@@ -56,8 +56,8 @@ public sealed class TrafficTests
             new HelloFrame(new Contact(default)),
         })
         {
-            _traffic.Sent(frame);
-            Assert.False(FrameUses.BelongsToBroadcast(frame.Kind));
+            _traffic.CountSent(frame);
+            Assert.False(FramePurposes.BelongsToBroadcast(frame.Kind));
         }
 
         Assert.Equal((0, 0, 0), (_traffic.PayloadsSent, _traffic.ControlSent, _traffic.DigestsSent));
@@ -66,16 +66,16 @@ public sealed class TrafficTests
     [Fact]
     public void A_broadcast_goes_on_while_payload_or_control_frames_are_under_way_and_digests_do_not_prolong_it()
     {
-        Assert.True(FrameUses.BelongsToBroadcast(FrameKind.Broadcast));
-        Assert.All(Control, frame => Assert.True(FrameUses.BelongsToBroadcast(frame.Kind)));
-        Assert.False(FrameUses.BelongsToBroadcast(FrameKind.Digest));
+        Assert.True(FramePurposes.BelongsToBroadcast(FrameKind.Broadcast));
+        Assert.All(Control, frame => Assert.True(FramePurposes.BelongsToBroadcast(frame.Kind)));
+        Assert.False(FramePurposes.BelongsToBroadcast(FrameKind.Digest));
     }
 
     [Fact]
     public void The_kinds_of_control_frames_are_those_the_result_names()
     {
-        Assert.Equal(Control.Select(frame => frame.Kind), FrameUses.ControlKinds);
-        Assert.Equal(["ack", "offer", "have", "want", "serve", "done", "fetch"], FrameUses.ControlKinds.Select(EnumText.Write));
+        Assert.Equal(Control.Select(frame => frame.Kind), FramePurposes.ControlKinds);
+        Assert.Equal(["ack", "offer", "have", "want", "serve", "done", "fetch"], FramePurposes.ControlKinds.Select(EnumText.Write));
     }
 
     [Fact]
@@ -83,13 +83,13 @@ public sealed class TrafficTests
     {
         var other = new Traffic();
         foreach (var frame in Control)
-            other.Sent(frame);
+            other.CountSent(frame);
 
-        other.Sent(Payload(BroadcastPlan.Repair));
-        other.Delivered(hops: 4, isFirst: true);
-        other.Delivered(hops: 9, isFirst: false);
-        _traffic.Sent(Ack);
-        _traffic.Delivered(hops: 2, isFirst: true);
+        other.CountSent(Payload(BroadcastPlan.Repair));
+        other.CountDelivered(hops: 4, isFirst: true);
+        other.CountDelivered(hops: 9, isFirst: false);
+        _traffic.CountSent(Ack);
+        _traffic.CountDelivered(hops: 2, isFirst: true);
         _traffic.Add(other);
         Assert.Equal((1, 8, 1), (_traffic.PayloadsSent, _traffic.ControlSent, _traffic.RepairsSent));
         Assert.Equal((2, 6, 4, 1), (_traffic.Deliveries, _traffic.HopsSum, _traffic.HopsMax, _traffic.DeliveredTwice));

@@ -78,7 +78,7 @@ public sealed class LinkModelTests
     {
         const int Count = 100_000;
         var model = new LinkModel(Options with { Loss = loss });
-        var lost = Enumerable.Range(0, Count).Count(i => !model.TryTravel(i % 10, 10 + (i % 13), (uint)i, Instant.Zero, out _));
+        var lost = Enumerable.Range(0, Count).Count(i => !model.TryTransmit(i % 10, 10 + (i % 13), (uint)i, Instant.Zero, out _));
         var tolerance = 5 * Math.Sqrt(loss * (1 - loss) / Count);
         Assert.InRange((double)lost / Count, loss - tolerance, loss + tolerance);
     }
@@ -88,7 +88,7 @@ public sealed class LinkModelTests
     {
         var model = new LinkModel(Options with { Loss = 0.5, LatencyScope = LatencyScope.Frame });
         var arrived = Enumerable.Range(0, 20_000)
-            .Where(i => model.TryTravel(1, 2, (uint)i, Instant.Zero, out _))
+            .Where(i => model.TryTransmit(1, 2, (uint)i, Instant.Zero, out _))
             .Average(i => Micros(model, 1, 2, (uint)i));
         Assert.InRange(arrived, 54_000, 56_000);
     }
@@ -100,7 +100,7 @@ public sealed class LinkModelTests
         var model = new LinkModel(options);
         model.Partition!.BeginAt(Instant.Zero);
         model.EndFaults();
-        Assert.All(Enumerable.Range(0, 1_000), i => Assert.True(model.TryTravel(i % 30, 30 + (i % 7), (uint)i, new Instant(1), out _)));
+        Assert.All(Enumerable.Range(0, 1_000), i => Assert.True(model.TryTransmit(i % 30, 30 + (i % 7), (uint)i, new Instant(1), out _)));
     }
 
     [Fact]
@@ -178,5 +178,5 @@ public sealed class LinkModelTests
         }
     }
 
-    private static long Micros(LinkModel model, int sender, int receiver, uint sequence) => model.Travel(sender, receiver, sequence);
+    private static long Micros(LinkModel model, int sender, int receiver, uint sequence) => model.LatencyMicros(sender, receiver, sequence);
 }

@@ -49,7 +49,7 @@ public sealed class QuantilesTests
     public void A_weibull_distribution_has_its_mean(double shape, double tolerance)
     {
         var quantiles = Quantiles.Weibull(30_000_000, shape, 1, 1L << 50);
-        var mean = Enumerable.Range(0, Draws).Average(i => (double)quantiles.At(Draw.Bits(1, 2, (ulong)i)));
+        var mean = Enumerable.Range(0, Draws).Average(i => (double)quantiles.At(StatelessRandom.Bits(1, 2, (ulong)i)));
         Assert.InRange(mean / 30_000_000, 1 - tolerance, 1 + tolerance);
     }
 

@@ -88,7 +88,7 @@ public sealed class CsvFileTests : IDisposable
         run.Run();
 
         var peer = run.World.Peers[1];
-        Assert.Equal(seconds, peer.IsUp ? (peer.UpSince - run.FirstBroadcast).TotalSeconds : null);
+        Assert.Equal(seconds, peer.IsUp ? (peer.UpSince - run.FirstBroadcastAt).TotalSeconds : null);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class CsvFileTests : IDisposable
         run.Run();
 
         Assert.Equal([1, 2], run.World.Peers.Where(peer => !peer.IsUp).Select(peer => peer.Index));
-        Assert.Equal(run.FirstBroadcast + TimeSpan.FromSeconds(0.5), run.World.Peers[3].UpSince);
+        Assert.Equal(run.FirstBroadcastAt + TimeSpan.FromSeconds(0.5), run.World.Peers[3].UpSince);
     }
 
     [Theory]

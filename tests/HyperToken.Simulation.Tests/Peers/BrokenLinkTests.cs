@@ -36,7 +36,7 @@ public sealed class BrokenLinkTests
         Assert.False(world.Peers[0].Local!.Peer.Neighbours.HasLink(world.Contacts[1].Id));
         Assert.Contains(
             world.Workers[0].Pending(),
-            item => item.Content is LinkBreak { Other: 0, IsLost: false } && item.Time == Instant.Zero + LinkBreak.Delay);
+            item => item.Content is LinkBreak { Other: 0, IsLost: false } && item.Time == Instant.Zero + LinkBreak.Timeout);
 
         // The peer retries from time to time, so the link appears and disappears again.
         var gone = false;

@@ -15,17 +15,17 @@ public sealed class PeerLinksTests
     public void Up_to_the_cap_nothing_is_closed()
     {
         Open(8);
-        Assert.Empty(_links.Excess(Contacts[7], 8, NoTable, role: null));
+        Assert.Empty(_links.LinksToEvict(Contacts[7], 8, NoTable, role: null));
     }
 
     [Fact]
     public void Above_the_cap_those_unused_the_longest_go_and_the_newest_stays()
     {
         Open(9);
-        _links.Used(Contacts[0].Id, new Instant(100));
-        var excess = _links.Excess(Contacts[8], 8, NoTable, role: null);
+        _links.MarkUsed(Contacts[0].Id, new Instant(100));
+        var excess = _links.LinksToEvict(Contacts[8], 8, NoTable, role: null);
         Assert.Equal([Contacts[1]], excess);
-        Assert.True(_links.Closed(Contacts[1].Id));
+        Assert.True(_links.Remove(Contacts[1].Id));
         Assert.Equal(8, _links.Count);
     }
 
@@ -34,17 +34,17 @@ public sealed class PeerLinksTests
     {
         Open(20);
         foreach (var contact in Contacts[..19])
-            _links.Used(contact.Id, new Instant(1_000));
+            _links.MarkUsed(contact.Id, new Instant(1_000));
 
-        Assert.DoesNotContain(Contacts[19], _links.Excess(Contacts[19], 8, NoTable, role: null));
+        Assert.DoesNotContain(Contacts[19], _links.LinksToEvict(Contacts[19], 8, NoTable, role: null));
     }
 
     [Fact]
     public void A_link_being_opened_takes_frames_when_it_is_open()
     {
         _links.Opened(Contacts[0], new Instant(10));
-        _links.DialedUntil(Contacts[0].Id, new Instant(500));
-        _links.Used(Contacts[0].Id, new Instant(20));
+        _links.SetOpenAt(Contacts[0].Id, new Instant(500));
+        _links.MarkUsed(Contacts[0].Id, new Instant(20));
         Assert.Equal(new Instant(500), _links.OpenAt(Contacts[0].Id, new Instant(20)));
         Assert.Equal(new Instant(501), _links.OpenAt(Contacts[0].Id, new Instant(501)));
 
@@ -57,9 +57,9 @@ public sealed class PeerLinksTests
     public void A_frame_over_a_closed_link_leaves_nothing_behind()
     {
         Open(1);
-        Assert.True(_links.Closed(Contacts[0].Id));
-        Assert.False(_links.Closed(Contacts[0].Id));
-        _links.Used(Contacts[0].Id, new Instant(9));
+        Assert.True(_links.Remove(Contacts[0].Id));
+        Assert.False(_links.Remove(Contacts[0].Id));
+        _links.MarkUsed(Contacts[0].Id, new Instant(9));
         Assert.Equal(0, _links.Count);
         Assert.False(_links.Has(Contacts[0].Id));
         Assert.Equal(new Instant(9), _links.OpenAt(Contacts[0].Id, new Instant(9)));

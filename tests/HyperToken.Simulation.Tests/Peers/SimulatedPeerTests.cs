@@ -75,7 +75,7 @@ public sealed class SimulatedPeerTests
         var frames = Enumerable.Range(0, 3).Select(Payload).ToArray();
         foreach (var (number, frame) in frames.Index())
         {
-            world.Deliveries.Published(number, origin: 1, published);
+            world.Deliveries.RecordPublished(number, origin: 1, published);
             world.Workers[0].Post(new SimulatedEvent(arrival, 0, 1, 1_000 + (uint)number, frame));
         }
 
@@ -84,7 +84,7 @@ public sealed class SimulatedPeerTests
         // The first frame had the whole bandwidth, so it was not delayed.
         var length = FrameCodec.LengthOf(frames[0]);
         long[] expected = [Latency, Latency + (length * 100L), Latency + (length * 200L)];
-        Assert.Equal(expected, frames.Select((_, number) => (long)world.Deliveries.Micros(0, number)));
+        Assert.Equal(expected, frames.Select((_, number) => (long)world.Deliveries.LatencyMicros(0, number)));
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class SimulatedPeerTests
             Assert.All(world.Peers, peer =>
             {
                 Assert.InRange(peer.Local!.Peer.Neighbours.Linked.Count, 0, 9);
-                Assert.Equal(peer.Local.Peer.Neighbours.Linked.Count, peer.LinksCountedAt(world.Loop.Now));
+                Assert.Equal(peer.Local.Peer.Neighbours.Linked.Count, peer.OpenLinkCount(world.Loop.Now));
             });
             return world.Loop.Now >= end;
         });
@@ -151,7 +151,7 @@ public sealed class SimulatedPeerTests
     private static BroadcastFrame Payload(int number)
     {
         var origin = PeerId.Derive(Options.Seed, 1);
-        var envelope = Envelope.Seal(new EnvelopeBody(origin, 9, (ulong)number + 1, 0, DeliveryLog.TypeOf(number), new byte[1_000]));
+        var envelope = Envelope.Seal(new EnvelopeBody(origin, 9, (ulong)number + 1, 0, DeliveryLog.MessageTypeOf(number), new byte[1_000]));
         return new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Repair, 1, 1), envelope);
     }
 

@@ -15,15 +15,15 @@ public sealed class ArrivalsTests
     public void Arrivals_are_complete_once_all_other_peers_have_every_broadcast()
     {
         var world = Started(Options);
-        var arrivals = new Arrivals(world, Instant.Never);
+        var arrivals = new ExpectedDeliveries(world, Instant.Never);
         Assert.True(arrivals.AreComplete());
 
-        arrivals = new Arrivals(world, Instant.Never);
+        arrivals = new ExpectedDeliveries(world, Instant.Never);
         Publish(world, 0);
         for (var peer = 1; peer < Options.Peers; peer++)
         {
             Assert.False(arrivals.AreComplete());
-            world.Deliveries!.Delivered(peer, 0, world.Loop.Now + TimeSpan.FromMilliseconds(1));
+            world.Deliveries!.RecordDelivery(peer, 0, world.Loop.Now + TimeSpan.FromMilliseconds(1));
         }
 
         Assert.True(arrivals.AreComplete());
@@ -35,9 +35,9 @@ public sealed class ArrivalsTests
         var world = Started(Options);
         Publish(world, 0);
         for (var peer = 3; peer < Options.Peers; peer++)
-            world.Deliveries!.Delivered(peer, 0, world.Loop.Now + TimeSpan.FromMilliseconds(1));
+            world.Deliveries!.RecordDelivery(peer, 0, world.Loop.Now + TimeSpan.FromMilliseconds(1));
 
-        var arrivals = new Arrivals(world, Instant.Never);
+        var arrivals = new ExpectedDeliveries(world, Instant.Never);
         Assert.False(arrivals.AreComplete());
         Order(world, 1, PeerCommand.Crash.Instance);
         Assert.False(arrivals.AreComplete());
@@ -59,10 +59,10 @@ public sealed class ArrivalsTests
         for (var peer = 1; peer < Options.Peers; peer++)
         {
             if (partition.Passes(0, peer, now))
-                world.Deliveries!.Delivered(peer, 0, now + TimeSpan.FromMilliseconds(1));
+                world.Deliveries!.RecordDelivery(peer, 0, now + TimeSpan.FromMilliseconds(1));
         }
 
-        Assert.Equal(isExplained, new Arrivals(world, now + TimeSpan.FromSeconds(100)).AreComplete());
+        Assert.Equal(isExplained, new ExpectedDeliveries(world, now + TimeSpan.FromSeconds(100)).AreComplete());
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class ArrivalsTests
     {
         var run = new SimulationRun(Fault.Quiet with { Duration = TimeSpan.FromMinutes(5) }, null, default);
         Assert.Equal(1, run.Run().DeliveryRate);
-        Assert.InRange((run.World.Loop.Now - run.FirstBroadcast).TotalSeconds, 0.5, 6);
+        Assert.InRange((run.World.Loop.Now - run.FirstBroadcastAt).TotalSeconds, 0.5, 6);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class ArrivalsTests
     {
         var run = new SimulationRun(Fault.Quiet with { Peers = 3, Broadcasts = 3_000, Rate = 200 }, null, default);
         Assert.Equal(3_000, run.Run().Broadcasts);
-        Assert.Equal(TimeSpan.FromMilliseconds(2_999 * 5), run.World.Deliveries!.PublishedAt(2_999) - run.FirstBroadcast);
+        Assert.Equal(TimeSpan.FromMilliseconds(2_999 * 5), run.World.Deliveries!.PublishedAt(2_999) - run.FirstBroadcastAt);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class ArrivalsTests
         var run = new SimulationRun(options, null, default);
         run.Run();
         Assert.Equal(18, run.World.Peers.Count(peer => !peer.IsUp));
-        Assert.InRange((run.World.Loop.Now - run.FirstBroadcast).TotalSeconds, 40, 50);
+        Assert.InRange((run.World.Loop.Now - run.FirstBroadcastAt).TotalSeconds, 40, 50);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class ArrivalsTests
         var options = Fault.Quiet with { Loss = 0.95, Duration = TimeSpan.FromSeconds(2) };
         var run = new SimulationRun(options, null, default);
         Assert.True(run.Run().UnexplainedMisses > 0);
-        Assert.True(run.World.Loop.Now >= run.End);
+        Assert.True(run.World.Loop.Now >= run.LatestEnd);
     }
 
     private static SimulationWorld Started(SimulationOptions options)
@@ -113,7 +113,7 @@ public sealed class ArrivalsTests
         return run.World;
     }
 
-    private static void Publish(SimulationWorld world, int number) => world.Deliveries!.Published(number, origin: 0, world.Loop.Now);
+    private static void Publish(SimulationWorld world, int number) => world.Deliveries!.RecordPublished(number, origin: 0, world.Loop.Now);
 
     private static void Order(SimulationWorld world, int peer, PeerCommand command)
     {

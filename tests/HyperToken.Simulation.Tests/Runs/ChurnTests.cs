@@ -121,7 +121,7 @@ public sealed class ChurnTests
         var run = new SimulationRun(options, null, default);
         var result = run.Run();
         Assert.Equal(30, result.Broadcasts);
-        var returned = run.World.Alive.Where(peer => peer.UpSince > run.FirstBroadcast + TimeSpan.FromSeconds(1)).ToArray();
+        var returned = run.World.Alive.Where(peer => peer.UpSince > run.FirstBroadcastAt + TimeSpan.FromSeconds(1)).ToArray();
         Assert.InRange(returned.Length, 20, 60);
         Assert.True(result.Contacts.Avg > 20);
         Assert.True(result.DeliveryRate > 0.97);
@@ -131,8 +131,9 @@ public sealed class ChurnTests
         // A peer has no valid deliveries from before its return. It may still get later ones from others.
         var log = run.World.Deliveries!;
         Assert.All(returned, peer => Assert.All(
-            Enumerable.Range(0, 30).Where(number => log.Micros(peer.Index, number) != 0),
-            number => Assert.True(log.PublishedAt(number) + TimeSpan.FromMicroseconds(log.Micros(peer.Index, number)) > peer.UpSince)));
+            Enumerable.Range(0, 30).Where(number => log.LatencyMicros(peer.Index, number) != 0),
+            number =>
+                Assert.True(log.PublishedAt(number) + TimeSpan.FromMicroseconds(log.LatencyMicros(peer.Index, number)) > peer.UpSince)));
     }
 
     [Fact]
@@ -153,8 +154,8 @@ public sealed class ChurnTests
         var log = run.World.Deliveries!;
         for (var number = 0; number < 60; number++)
         {
-            var at = run.FirstBroadcast + TimeSpan.FromSeconds(number);
-            var up = Enumerable.Range(0, 8).Where(peer => schedule.IsUp(peer, run.FirstBroadcast, at, TimeSpan.Zero)).ToArray();
+            var at = run.FirstBroadcastAt + TimeSpan.FromSeconds(number);
+            var up = Enumerable.Range(0, 8).Where(peer => schedule.IsUp(peer, run.FirstBroadcastAt, at, TimeSpan.Zero)).ToArray();
             Assert.Equal(up.Length > 0, log.IsPublished(number));
             if (up.Length > 0)
                 Assert.Contains(log.OriginOf(number), up);

@@ -38,7 +38,7 @@ public sealed class FaultTests
         var dead = run.World.Peers.Where(peer => !peer.IsUp).ToArray();
         Assert.Equal(30, dead.Length);
         Assert.All(dead, peer => Assert.Equal(0, peer.PayloadsSent));
-        Assert.All(dead, peer => Assert.Equal(0, run.World.Deliveries!.Micros(peer.Index, 0)));
+        Assert.All(dead, peer => Assert.Equal(0, run.World.Deliveries!.LatencyMicros(peer.Index, 0)));
         Assert.Equal(1, result.Broadcasts);
 
         // The crashes were not announced, so frames went to dead peers. The live ones were reached anyway.
@@ -72,9 +72,9 @@ public sealed class FaultTests
         Assert.Equal(18, dead.Length);
 
         // From 0 to 3 s all peers are up. Messages sent at 6 s or later reach none of these.
-        Assert.All(dead, peer => Assert.All(Enumerable.Range(0, 4), number => Assert.NotEqual(0, log.Micros(peer, number))));
-        Assert.All(dead, peer => Assert.Equal(0, log.Micros(peer, 7)));
-        Assert.InRange(dead.Count(peer => log.Micros(peer, 5) == 0), 1, 17);
+        Assert.All(dead, peer => Assert.All(Enumerable.Range(0, 4), number => Assert.NotEqual(0, log.LatencyMicros(peer, number))));
+        Assert.All(dead, peer => Assert.Equal(0, log.LatencyMicros(peer, 7)));
+        Assert.InRange(dead.Count(peer => log.LatencyMicros(peer, 5) == 0), 1, 17);
     }
 
     [Fact]

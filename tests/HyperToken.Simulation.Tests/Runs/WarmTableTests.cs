@@ -11,9 +11,9 @@ public sealed class WarmTableTests
 
         var table = new WarmTable(network: null!, owner: 1, buckets);
 
-        var read = Enumerable.Range(0, table.Depths).Select(depth =>
+        var read = Enumerable.Range(0, table.DepthCount).Select(depth =>
             Enumerable.Range(0, table.SizeAt(depth)).Select(at => table.PeerAt(depth, at)).ToArray());
         Assert.Equal(buckets, read);
-        Assert.Equal(0, table.SizeAt(table.Depths));
+        Assert.Equal(0, table.SizeAt(table.DepthCount));
     }
 }

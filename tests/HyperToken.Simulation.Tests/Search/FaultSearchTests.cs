@@ -21,7 +21,7 @@ public sealed class FaultSearchTests
     /// </summary>
     [Fact]
     public void A_random_seed_that_once_failed_keeps_every_invariant() =>
-        Assert.Empty(new InvariantRun(RandomScenario.PlainOf(20113), default).Run());
+        Assert.Empty(new InvariantRun(RandomScenario.WithLightLoad(20113), default).Run());
 
     [Fact]
     public void A_seed_really_sends_packs_chunks_and_contradictions()

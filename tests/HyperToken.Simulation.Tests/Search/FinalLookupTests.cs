@@ -33,7 +33,7 @@ public sealed class FinalLookupTests
         _run.LookUp(100);
         Assert.True(World.Lookups!.Figures()!.ClosestFoundRate < 0.99);
 
-        _run.LookUp(100, TableInvariants.Members(World, _ledger));
+        _run.LookUp(100, TableInvariants.JoinedPeers(World, _ledger));
         Assert.Equal(1, World.Lookups.Figures()!.ClosestFoundRate);
     }
 
@@ -42,7 +42,7 @@ public sealed class FinalLookupTests
     {
         Join(Bootstrap, 0);
         Assert.Equal(0, World.Peers[Newcomer].Local!.Peer.Neighbours.Table.Count);
-        Assert.Contains(World.Peers[Newcomer], TableInvariants.Members(World, _ledger));
+        Assert.Contains(World.Peers[Newcomer], TableInvariants.JoinedPeers(World, _ledger));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class FinalLookupTests
     {
         World.Commands.Add(0, World.Loop.Now, PeerCommand.Crash.Instance);
         World.Loop.RunUntil(() => !World.Peers[0].IsUp);
-        Assert.Equal([World.Peers[Newcomer]], World.Alive.Except(TableInvariants.Members(World, _ledger)));
+        Assert.Equal([World.Peers[Newcomer]], World.Alive.Except(TableInvariants.JoinedPeers(World, _ledger)));
     }
 
     private void Join(int peer, params int[] bootstrapPeers)

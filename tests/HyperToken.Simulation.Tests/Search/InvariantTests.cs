@@ -84,12 +84,12 @@ public sealed class InvariantTests
     {
         var run = new SimulationRun(_options with { Claims = 1 }, null, default);
         run.Run();
-        run.World.Claims!.Find(0, run.World.Loop.Now);
+        run.World.Claims!.BeginSearch(0, run.World.Loop.Now);
         run.World.Claims.EndSearches();
         ClaimInvariants.Check(run.World, _findings);
 
         World.Claims = new Simulation.Claims.ClaimLog(_options with { Claims = 1, SecondClaims = 1 });
-        World.Claims.Make(0, isSecond: true, World.Loop.Now);
+        World.Claims.BeginClaim(0, isContradiction: true, World.Loop.Now);
         ClaimInvariants.Check(World, _findings);
 
         Assert.Equal(
@@ -106,7 +106,7 @@ public sealed class InvariantTests
         var log = new Simulation.Claims.ClaimLog(_options with { Claims = 1, SecondClaims = 1 });
         foreach (var (isSecond, keepers) in new[] { (false, keepersOfFirst), (true, keepersOfSecond) })
         {
-            var claim = log.Make(0, isSecond, Instant.Zero);
+            var claim = log.BeginClaim(0, isSecond, Instant.Zero);
             log.Completed(new(claim.Key, [claim], keepers, Answers: keepers), Instant.Zero);
         }
 
@@ -116,7 +116,7 @@ public sealed class InvariantTests
     [Fact]
     public void A_second_delivery_is_found()
     {
-        World.Workers[0].Traffic.Delivered(hops: 1, isFirst: false);
+        World.Workers[0].Traffic.CountDelivered(hops: 1, isFirst: false);
         Assert.Contains("nothing is delivered twice", Found());
     }
 
@@ -220,7 +220,7 @@ public sealed class InvariantTests
         var run = new SimulationRun(options with { Duration = TimeSpan.FromSeconds(1) }, null, default);
         run.Run();
         var findings = new Findings(options);
-        RepairInvariants.Check(run.World, run.FirstBroadcast + TimeSpan.FromSeconds(seconds), findings);
+        RepairInvariants.Check(run.World, run.FirstBroadcastAt + TimeSpan.FromSeconds(seconds), findings);
         Assert.Equal(isFound, findings.All.Any(finding => finding.Invariant == EverybodyHasEverything));
     }
 
@@ -234,7 +234,7 @@ public sealed class InvariantTests
     private BroadcastFrame AnyFrame()
     {
         var origin = World.Deliveries!.OriginOf(0);
-        var body = new Overlay.Broadcast.EnvelopeBody(World.Contacts[origin].Id, 1, 99, 0, DeliveryLog.TypeOf(0), default);
+        var body = new Overlay.Broadcast.EnvelopeBody(World.Contacts[origin].Id, 1, 99, 0, DeliveryLog.MessageTypeOf(0), default);
         return new BroadcastFrame(
             new HopHeader(body.Id, Overlay.Strategy.BroadcastPlan.Naive, 1, 1), Overlay.Broadcast.Envelope.Seal(body));
     }

@@ -9,7 +9,7 @@ public sealed class RandomServiceTests
     [Fact]
     public void Services_keep_every_invariant_through_marks_gaps_and_large_messages()
     {
-        Service[] services = [.. Enumerable.Range(101, 25).Select(Run)];
+        SimulatedService[] services = [.. Enumerable.Range(101, 25).Select(Run)];
         SimulatedSubscriber[] subscribers = [.. services.SelectMany(SubscribersOf)];
 
         Assert.Empty(services.SelectMany(service => service.History.Violations));
@@ -39,9 +39,10 @@ public sealed class RandomServiceTests
         static string DeliveriesOf(int seed) => string.Join(' ', SubscribersOf(Run(seed)).SelectMany(subscriber => subscriber.Deliveries));
     }
 
-    private static IEnumerable<SimulatedSubscriber> SubscribersOf(Service service) => service.Nodes.SelectMany(node => node.Subscribers);
+    private static IEnumerable<SimulatedSubscriber> SubscribersOf(SimulatedService service) =>
+        service.Nodes.SelectMany(node => node.Subscribers);
 
-    private static Service Run(int seed)
+    private static SimulatedService Run(int seed)
     {
         var run = new RandomService((ulong)seed);
         run.Run();

@@ -56,7 +56,7 @@ public sealed class SupernodeTopologyTests
         Assert.Equal((1.0, 1.0, 1.0), (result.DeliveryRate, result.DeliveredWithin!["30s"], result.Roles!.AttachedRate));
         Assert.InRange(result.DeliveredWithin["3s"], 0.965, 1);
         Assert.InRange(result.LatencyMs!.Max, 400, 30_000);
-        Assert.InRange(run.World.Loop.Now - run.FirstBroadcast, TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(41));
+        Assert.InRange(run.World.Loop.Now - run.FirstBroadcastAt, TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(41));
     }
 
     [Fact]

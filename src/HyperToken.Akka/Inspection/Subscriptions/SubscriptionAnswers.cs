@@ -18,8 +18,8 @@ internal sealed record SubscriptionLine(
     string Key, string Name, string Kind, string? Topic, string? Node, string State, long Behind, double DelayMs, int Failing, int Parked)
 {
     public static SubscriptionLine Of(SubscriptionStatus status) => new(
-        SubscriptionChoice.KeyOf(status.Id), status.Id.Name, status.Id.IsGroup ? "group" : "named",
-        status.Id.Topic.Length > 0 ? status.Id.Topic : null, SubscriptionChoice.NodeOf(status),
+        SubscriptionSelector.ShortHashOf(status.Id), status.Id.Name, status.Id.IsGroup ? "group" : "named",
+        status.Id.Topic.Length > 0 ? status.Id.Topic : null, SubscriptionSelector.NodeOf(status),
         !status.HasSubscriber ? "noSubscriber" : status.IsStalled ? "stalled" : status.IsStuck ? "stuck" : "running",
         status.Behind, Math.Round(status.Delay.TotalMilliseconds), status.Failing, status.Parked);
 }

@@ -4,7 +4,7 @@ namespace HyperToken.Inspection;
 
 /// <summary>A subcommand of <c>hypertoken subscriptions</c> with its arguments, as typed. Omitted arguments are empty.</summary>
 /// <param name="Verb">The subcommand, such as <c>retry</c>.</param>
-/// <param name="Name">A subscription's name, or its short hash from <see cref="SubscriptionChoice.KeyOf"/>.</param>
+/// <param name="Name">A subscription's name, or its short hash from <see cref="SubscriptionSelector.ShortHashOf"/>.</param>
 /// <param name="Value">A message id or a time, if the verb takes one: see <see cref="SubscriptionVerb.ValueName"/>.</param>
 /// <param name="Topic">Leaves out the subscriptions of other topics.</param>
 /// <param name="Node">Leaves out the subscriptions of other nodes.</param>
@@ -13,7 +13,7 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
     public const int IdLength = 16;
 
     /// <summary>Whether the command applies to all parked messages.</summary>
-    public bool IsForAll => Verb.IsChange && Value.Equals("all", StringComparison.OrdinalIgnoreCase);
+    public bool IsForAllParked => Verb.IsChange && Value.Equals("all", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Its arguments under the names that they have in a URL.</summary>
     public IEnumerable<(string Name, string Value)> Parameters =>
@@ -30,13 +30,14 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
     public string? FindError(DateTimeOffset now) => Verb.ValueName switch
     {
         _ when Name.Length == 0 && Verb != SubscriptionVerb.List => $"'{Verb.Name}' needs the name of a subscription or a group.",
-        SubscriptionVerb.Id when !IsForAll && (Value.Length is 0 or > IdLength || !Value.All(char.IsAsciiHexDigit)) =>
+        SubscriptionVerb.IdArgument when !IsForAllParked && (Value.Length is 0 or > IdLength || !Value.All(char.IsAsciiHexDigit)) =>
             $"The id is '{Value}'; allowed: a prefix or suffix of its {IdLength} hexadecimal digits" +
             (Verb.IsChange ? ", or 'all' for all parked messages." : "."),
-        SubscriptionVerb.Since when PastTime.TryParse(Value, now) is null => $"The time is '{Value}'; allowed: {PastTime.Allowed}.",
+        SubscriptionVerb.SinceArgument when PastTime.TryParse(Value, now) is null =>
+            $"The time is '{Value}'; allowed: {PastTime.AllowedFormats}.",
 
         // A mistyped year would otherwise drop the whole backlog.
-        SubscriptionVerb.Since when PastTime.TryParse(Value, now) > now =>
+        SubscriptionVerb.SinceArgument when PastTime.TryParse(Value, now) > now =>
             $"The time '{Value}' is in the future; times are in UTC. To drop the backlog, rewind to 0s.",
         _ => null,
     };

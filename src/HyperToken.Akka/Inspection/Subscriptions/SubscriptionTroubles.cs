@@ -53,13 +53,13 @@ internal static partial class SubscriptionTroubles
         }
         else if (report.StuckAt is { } stuck)
         {
-            var id = ObjectStamp.Format(stuck.Id);
+            var id = ObjectStamp.FormatId(stuck.Id);
             yield return $"{subject} has been stuck at message {id} for {Span(stuck.For)}. " + (whyStuck ??
                 "Its handler has not returned, or its actor or stream has not confirmed. Unless it is still working, fix it and restart.");
         }
         else if (report.OldestFailure is { IsParked: false } failure && (report.IsStalled || failure.Attempts >= AttemptsThreshold))
         {
-            var id = ObjectStamp.Format(failure.Id);
+            var id = ObjectStamp.FormatId(failure.Id);
             yield return $"{subject} {(report.IsStalled ? "is stalled behind" : "keeps failing at")} message {id}, " +
                 $"after {Count(failure.Attempts, "attempt")}. See why with 'hypertoken subscriptions failed {name}'. " +
                 $"Fix the handler, or drop the message with 'hypertoken subscriptions skip {name} {id}'.";

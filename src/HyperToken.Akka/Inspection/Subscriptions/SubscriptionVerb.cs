@@ -6,20 +6,23 @@ namespace HyperToken.Inspection;
 internal sealed record SubscriptionVerb(string Name, string Description)
 {
     /// <summary>The names of the values that follow a subscription's name.</summary>
-    public const string Id = "id", Since = "since";
+    public const string IdArgument = "id", SinceArgument = "since";
 
     public static readonly SubscriptionVerb List = new("list", "Lists the named subscriptions and groups of all nodes.");
     public static readonly SubscriptionVerb Failed = new("failed", "Lists the parked and failing messages of a subscription.");
-    public static readonly SubscriptionVerb Show = new("show", "Shows a failed message with its cause and its content.") { ValueName = Id };
+    public static readonly SubscriptionVerb Show = new("show", "Shows a failed message with its cause and its content.")
+    {
+        ValueName = IdArgument,
+    };
 
     public static readonly SubscriptionVerb Retry =
-        new("retry", "Delivers a failed message again now, or all parked ones.") { ValueName = Id, IsChange = true };
+        new("retry", "Delivers a failed message again now, or all parked ones.") { ValueName = IdArgument, IsChange = true };
 
     public static readonly SubscriptionVerb Skip =
-        new("skip", "Drops a failed message, or all parked ones.") { ValueName = Id, IsChange = true };
+        new("skip", "Drops a failed message, or all parked ones.") { ValueName = IdArgument, IsChange = true };
 
     public static readonly SubscriptionVerb Rewind =
-        new("rewind", "Moves a subscription's cursor to a point in time.") { ValueName = Since, IsChange = true };
+        new("rewind", "Moves a subscription's cursor to a point in time.") { ValueName = SinceArgument, IsChange = true };
 
     public static readonly SubscriptionVerb Delete =
         new("delete", "Deletes a subscription that has no subscriber, with its backlog.") { IsChange = true };
@@ -28,7 +31,9 @@ internal sealed record SubscriptionVerb(string Name, string Description)
 
     public static string Names => string.Join(", ", All.Select(verb => verb.Name));
 
-    /// <summary>The argument that follows the subscription's name: <see cref="Id"/>, <see cref="Since"/>, or null for none.</summary>
+    /// <summary>
+    /// The argument that follows the subscription's name: <see cref="IdArgument"/>, <see cref="SinceArgument"/>, or null for none.
+    /// </summary>
     public string? ValueName { get; private init; }
 
     /// <summary>Whether the verb changes state, and so needs the permission for changes.</summary>

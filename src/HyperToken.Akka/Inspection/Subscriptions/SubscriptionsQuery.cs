@@ -37,9 +37,9 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         {
             var (all, silentNodes) = await _admin.ListWithSilentNodesAsync().ConfigureAwait(false);
             if (command.Verb != SubscriptionVerb.List)
-                return await RunOnAsync(SubscriptionChoice.Choose(all, silentNodes, command), command, now, stop).ConfigureAwait(false);
+                return await RunOnAsync(SubscriptionSelector.Choose(all, silentNodes, command), command, now, stop).ConfigureAwait(false);
 
-            var listed = SubscriptionChoice.Filter(all, command);
+            var listed = SubscriptionSelector.Filter(all, command);
             return new SubscriptionsView(
                 peer.Id.ToString(),
                 [.. listed.Take(MaxRows).Select(SubscriptionLine.Of)],
@@ -56,7 +56,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
     private async Task<object> RunOnAsync(
         SubscriptionId subscription, SubscriptionCommand command, DateTimeOffset now, CancellationToken stop)
     {
-        var (verb, name) = (command.Verb, SubscriptionChoice.Describe(subscription));
+        var (verb, name) = (command.Verb, SubscriptionSelector.Describe(subscription));
         stop.ThrowIfCancellationRequested();
         if (verb == SubscriptionVerb.Failed)
             return new FailedView(name, [.. (await _admin.FailedAsync(subscription).ConfigureAwait(false)).Select(FailedLine.Of)]);
@@ -85,7 +85,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         SubscriptionId subscription, SubscriptionCommand command, CancellationToken stop)
     {
         var isRetry = command.Verb == SubscriptionVerb.Retry;
-        if (command.IsForAll)
+        if (command.IsForAllParked)
         {
             var change = isRetry ? _admin.RetryParkedAsync(subscription) : _admin.SkipParkedAsync(subscription);
             return (await change.ConfigureAwait(false), null);
@@ -101,5 +101,5 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
     }
 
     private async Task<FailedDelivery> FindAsync(SubscriptionId subscription, string digits) =>
-        SubscriptionChoice.Choose(await _admin.FailedAsync(subscription).ConfigureAwait(false), subscription, digits);
+        SubscriptionSelector.Choose(await _admin.FailedAsync(subscription).ConfigureAwait(false), subscription, digits);
 }

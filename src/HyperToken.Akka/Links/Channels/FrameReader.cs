@@ -39,12 +39,12 @@ internal sealed class FrameReader
 
     /// <summary>Reads the next frame into a new buffer, or reports the end of the stream.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<FrameRead> NextAsync()
+    public async ValueTask<FrameReadResult> NextAsync()
     {
         while (true)
         {
             if (_isAborted)
-                return new FrameRead(default, StreamEnd.Aborted);
+                return new FrameReadResult(default, StreamEnd.Aborted);
             if (_holdsBuffer)
             {
                 if (TryTake(out var read))
@@ -54,7 +54,7 @@ internal sealed class FrameReader
                 _input.AdvanceTo(_buffer.Start, _buffer.End);
                 _holdsBuffer = false;
                 if (_isInputCompleted)
-                    return new FrameRead(default, StreamEnd.Gone);
+                    return new FrameReadResult(default, StreamEnd.Gone);
             }
 
             var more = await _input.ReadAsync().ConfigureAwait(false);
@@ -74,7 +74,7 @@ internal sealed class FrameReader
     /// <summary>Stops reading permanently, which the writer on the other side notices.</summary>
     public void Complete() => _input.Complete();
 
-    private bool TryTake(out FrameRead read)
+    private bool TryTake(out FrameReadResult read)
     {
         read = default;
         Span<byte> start = stackalloc byte[FrameWriter.LengthBytes];
@@ -88,7 +88,7 @@ internal sealed class FrameReader
 
         if (length < 0 || length > _maxFrameBytes)
         {
-            read = new FrameRead(default, StreamEnd.Faulty(FrameError.Oversized));
+            read = new FrameReadResult(default, StreamEnd.Faulty(FrameError.Oversized));
             return true;
         }
 
@@ -100,18 +100,18 @@ internal sealed class FrameReader
         _buffer = _buffer.Slice(FrameWriter.LengthBytes + length);
         Volatile.Write(ref _frames, _frames + 1);
         Volatile.Write(ref _bytes, _bytes + length);
-        read = new FrameRead(new EncodedFrame(frame, default), null);
+        read = new FrameReadResult(new EncodedFrame(frame, default), null);
         return true;
     }
 
-    private bool TryTakeCloseFrame(out FrameRead read)
+    private bool TryTakeCloseFrame(out FrameReadResult read)
     {
         read = default;
         if (_buffer.Length < CloseFrameBytes)
             return false;
 
         var reason = (LinkCloseReason)_buffer.Slice(FrameWriter.LengthBytes, 1).FirstSpan[0];
-        read = new FrameRead(default, Enum.IsDefined(reason) ? new StreamEnd(reason) : StreamEnd.Faulty(FrameError.Malformed));
+        read = new FrameReadResult(default, Enum.IsDefined(reason) ? new StreamEnd(reason) : StreamEnd.Faulty(FrameError.Malformed));
         return true;
     }
 }

@@ -32,5 +32,5 @@ internal interface IByteChannel : IPeerConnection
     }
 
     /// <summary>Releases the connection after both pipes were completed.</summary>
-    void Finish();
+    void ReleaseConnection();
 }

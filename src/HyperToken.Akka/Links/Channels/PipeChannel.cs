@@ -36,7 +36,7 @@ internal sealed class PipeChannel : IByteChannel
     }
 
     /// <summary>Does nothing: the pipes are the only resource, and they are already completed.</summary>
-    public void Finish()
+    public void ReleaseConnection()
     {
     }
 

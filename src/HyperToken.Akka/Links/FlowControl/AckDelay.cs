@@ -42,12 +42,12 @@ internal sealed class AckDelay : IDisposable
     /// <summary>Wakes the writer if acknowledgements are held back.</summary>
     public void Release()
     {
-        if (TryTakeOver())
+        if (TryEndDelay())
             _wakeWriter();
     }
 
     /// <summary>Ends the delay. Returns true if acknowledgements were held back; the caller must then run the link's writer.</summary>
-    public bool TryTakeOver()
+    public bool TryEndDelay()
     {
         lock (_lock)
         {

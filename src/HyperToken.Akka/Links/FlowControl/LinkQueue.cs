@@ -85,17 +85,17 @@ internal sealed class LinkQueue
             if (_isClosed || _closeReason is not null)
                 return AddResult.Closed;
 
-            if (LinkLoad.IsPayload(frame))
+            if (SendQueuePolicy.IsPayload(frame))
             {
-                while (LinkLoad.Exceeds(Payloads, _payloadBytes, frame.Length, _limits.QueueFrames, _limits.QueueBytes))
+                while (SendQueuePolicy.Exceeds(Payloads, _payloadBytes, frame.Length, _limits.QueueFrames, _limits.QueueBytes))
                     DropOldest();
 
-                (LinkLoad.IsLarge(frame) ? _large : _small).Enqueue(frame);
+                (SendQueuePolicy.IsLarge(frame) ? _large : _small).Enqueue(frame);
                 _payloadBytes += frame.Length;
             }
             else
             {
-                if (LinkLoad.Exceeds(_control.Count, _controlBytes, frame.Length, _limits.ControlFrames, _limits.ControlBytes))
+                if (SendQueuePolicy.Exceeds(_control.Count, _controlBytes, frame.Length, _limits.ControlFrames, _limits.ControlBytes))
                     return AddResult.Overflow;
 
                 _control.Enqueue(frame);
@@ -140,7 +140,7 @@ internal sealed class LinkQueue
     {
         lock (_lock)
         {
-            _isPublisherWaiting = LinkLoad.IsAtHighWatermark(Payloads, _payloadBytes, _limits);
+            _isPublisherWaiting = SendQueuePolicy.IsAtHighWatermark(Payloads, _payloadBytes, _limits);
             return !_isPublisherWaiting;
         }
     }
@@ -166,7 +166,7 @@ internal sealed class LinkQueue
             for (var isFirst = true; (isFirst || bytes < _limits.BatchBytes) && _large.TryDequeue(out var frame); isFirst = false)
                 bytes += TakePayload(frame);
 
-            var freesCapacity = _isPublisherWaiting && LinkLoad.IsAtLowWatermark(Payloads, _payloadBytes, _limits);
+            var freesCapacity = _isPublisherWaiting && SendQueuePolicy.IsAtLowWatermark(Payloads, _payloadBytes, _limits);
             _isPublisherWaiting &= !freesCapacity;
             var isLast = _control.Count + Payloads == 0;
             return new Batch(_batch, isLast ? _closeReason : null, freesCapacity);
@@ -174,7 +174,7 @@ internal sealed class LinkQueue
     }
 
     /// <summary>Called after each batch. Returns true if there is more to write; otherwise the writer sleeps until it is woken.</summary>
-    public bool StaysAwake()
+    public bool ShouldKeepWriting()
     {
         lock (_lock)
             return _isAwake = !_isClosed && (_closeReason is not null || _control.Count + Payloads > 0);
@@ -187,7 +187,7 @@ internal sealed class LinkQueue
         {
             for (var i = from; i < batch.Count; i++)
             {
-                if (LinkLoad.IsPayload(batch[i]))
+                if (SendQueuePolicy.IsPayload(batch[i]))
                     RecordDrop(batch[i]);
             }
         }

@@ -35,7 +35,7 @@ internal sealed class ReadCredit
     {
         lock (_lock)
         {
-            var mustWait = !_isAborted && LinkLoad.Exceeds(_frames, _bytes, bytes, _maxFrames, _maxBytes);
+            var mustWait = !_isAborted && SendQueuePolicy.Exceeds(_frames, _bytes, bytes, _maxFrames, _maxBytes);
             _frames++;
             _bytes += bytes;
             if (!mustWait)

@@ -31,7 +31,7 @@ internal sealed class InProcessEndpoint
     public IPeerObserver? Observer { get; }
 
     /// <summary>A snapshot of the open links and channels.</summary>
-    public IReadOnlyList<IPeerConnection> Open
+    public IReadOnlyList<IPeerConnection> OpenConnections
     {
         get
         {
@@ -41,11 +41,11 @@ internal sealed class InProcessEndpoint
     }
 
     /// <summary>Updates the peer's contact record, for future connections and on every open link.</summary>
-    public void SelfChanged(Contact contact)
+    public void OnOwnContactChanged(Contact contact)
     {
         _contact = contact;
-        foreach (var link in Open)
-            link.SelfChanged();
+        foreach (var link in OpenConnections)
+            link.OnOwnContactChanged();
     }
 
     /// <summary>Registers an open connection. Returns false if the peer has stopped.</summary>
@@ -102,7 +102,7 @@ internal sealed class InProcessEndpoint
 
     private void CloseLinks()
     {
-        foreach (var link in Open)
+        foreach (var link in OpenConnections)
         {
             link.Close(LinkCloseReason.Gone);
             Detach(link);

@@ -37,7 +37,7 @@ internal sealed class InProcessLink : ILink
 
     public Contact Remote => _remote.Contact;
 
-    public bool IsDialled { get; private init; }
+    public bool IsOutbound { get; private init; }
 
     public bool IsOpen => !_connection.IsClosed;
 
@@ -55,7 +55,7 @@ internal sealed class InProcessLink : ILink
     public static bool TryOpen(InProcessEndpoint near, InProcessEndpoint far, LinkSettings limits, out InProcessLink atNear)
     {
         var connection = new Connection();
-        atNear = new InProcessLink(near, far, limits, connection) { IsDialled = true };
+        atNear = new InProcessLink(near, far, limits, connection) { IsOutbound = true };
         var atFar = new InProcessLink(far, near, limits, connection) { _other = atNear };
         atNear._other = atFar;
         if (!near.TryAttach(atNear))
@@ -77,16 +77,16 @@ internal sealed class InProcessLink : ILink
             return false;
 
         MarkUsed(now);
-        if (LinkLoad.IsPayload(frame))
+        if (SendQueuePolicy.IsPayload(frame))
         {
-            if (LinkLoad.Exceeds(QueuedFrames, QueuedBytes, frame.Length, _limits.QueueFrames, _limits.QueueBytes))
+            if (SendQueuePolicy.Exceeds(QueuedFrames, QueuedBytes, frame.Length, _limits.QueueFrames, _limits.QueueBytes))
             {
                 Interlocked.Add(ref _dropped, frame.Envelope?.Count ?? 1);
                 _near.Observer.ReportLost(frame);
                 return true;
             }
         }
-        else if (LinkLoad.Exceeds(
+        else if (SendQueuePolicy.Exceeds(
             QueuedFrames, QueuedBytes, frame.Length, _limits.QueueFrames + _limits.ControlFrames, (long)_limits.QueueBytes
                 + _limits.ControlBytes))
         {
@@ -128,7 +128,7 @@ internal sealed class InProcessLink : ILink
     }
 
     /// <summary>Does nothing, because <see cref="Remote"/> reads the other peer's record directly.</summary>
-    public void RemoteChanged(Contact contact)
+    public void OnRemoteContactChanged(Contact contact)
     {
     }
 
@@ -158,12 +158,12 @@ internal sealed class InProcessLink : ILink
         _remote.Peer.Tell(new PeerActor.LinkDown(_other, reason), ActorRefs.NoSender);
     }
 
-    private bool IsFull => LinkLoad.IsAtHighWatermark(QueuedFrames, QueuedBytes, _limits);
+    private bool IsFull => SendQueuePolicy.IsAtHighWatermark(QueuedFrames, QueuedBytes, _limits);
 
     private void SignalCapacity()
     {
         if (Volatile.Read(ref _onCapacity) is not null
-            && (_connection.IsClosed || LinkLoad.IsAtLowWatermark(QueuedFrames, QueuedBytes, _limits)))
+            && (_connection.IsClosed || SendQueuePolicy.IsAtLowWatermark(QueuedFrames, QueuedBytes, _limits)))
             Interlocked.Exchange(ref _onCapacity, null)?.Invoke();
     }
 

@@ -16,7 +16,7 @@ internal sealed class InProcessNetwork
     private readonly ConcurrentDictionary<PeerId, InProcessEndpoint?> _endpoints = new();
 
     /// <summary>Creates both sides of a connection over byte pipes.</summary>
-    public Func<string, string, int, (PipeChannel AtNear, PipeChannel AtFar)> Pair { get; set; } = PipeChannel.Pair;
+    public Func<string, string, int, (PipeChannel AtNear, PipeChannel AtFar)> CreateChannelPair { get; set; } = PipeChannel.Pair;
 
     /// <summary>The number of ids in use.</summary>
     public int Count => _endpoints.Count;
@@ -77,7 +77,7 @@ internal sealed class InProcessNetwork
         if (!TryFind(to, out var remote))
             return false;
 
-        var (near, far) = Pair(from.Contact.Id.ShortId, remote.Contact.Id.ShortId, limits.PipeBytes);
+        var (near, far) = CreateChannelPair(from.Contact.Id.ShortId, remote.Contact.Id.ShortId, limits.PipeBytes);
         if (!from.TryAttach(near))
             return false;
 

@@ -26,7 +26,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
         if (verdict == Dials.Verdict.Begin)
             Begin(contact);
         else if (verdict == Dials.Verdict.Refuse && dials.IsFull)
-            limits.Warn("hypertoken.link.max-waiting-dials", "frames for peers without a link are not sent");
+            limits.WarnOfLimit("hypertoken.link.max-waiting-dials", "frames for peers without a link are not sent");
 
         return verdict != Dials.Verdict.Refuse;
     }
@@ -56,9 +56,9 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
 
     /// <summary>Completes a successful or failed attempt, and starts the next queued attempts.</summary>
     /// <returns>The frames queued for the connection; null if the attempt started before a restart.</returns>
-    public IReadOnlyList<Frame?>? End(Contact contact, bool isReached, Instant now)
+    public IReadOnlyList<Frame?>? CompleteDial(Contact contact, bool isReached, Instant now)
     {
-        var frames = dials.End(contact, isReached, now);
+        var frames = dials.CompleteDial(contact, isReached, now);
         while (dials.Next() is { } next)
             Begin(next);
 

@@ -29,7 +29,7 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
         _latest.Remove(peer);
 
         // A short life is no reason to back off if this side ended the link, or if another link to the peer is open.
-        if (latest.Link.IsClosedByChoice || now - latest.At >= MinUsefulLifetime || isLinked(peer))
+        if (latest.Link.IsClosedAsUnneeded || now - latest.At >= MinUsefulLifetime || isLinked(peer))
             dials.OnUsefulLink(latest.Address);
         else
             dials.OnShortLivedLink(latest.Address, now);

@@ -85,7 +85,7 @@ internal sealed class Dials
 
     /// <summary>Records the outcome of a connection attempt.</summary>
     /// <returns>The frames queued for the connection; null if the attempt started before a restart.</returns>
-    public IReadOnlyList<Frame?>? End(Contact contact, bool isReached, Instant now)
+    public IReadOnlyList<Frame?>? CompleteDial(Contact contact, bool isReached, Instant now)
     {
         if (isReached)
             _backoff.Succeeded(contact.Address);

@@ -5,7 +5,8 @@ namespace HyperToken.Links.Sockets;
 
 /// <summary>
 /// Moves bytes between a connection and a link. A bounded pipe for each direction makes a fast writer wait for a slow reader. The channel
-/// ends when both directions have ended. After <see cref="Finish"/> it sends what was written, for a few seconds at most, and then ends.
+/// ends when both directions have ended. After <see cref="ReleaseConnection"/> it sends what was written, for a few seconds at most, and
+/// then ends.
 /// </summary>
 internal abstract class SocketChannel : IByteChannel
 {
@@ -45,7 +46,7 @@ internal abstract class SocketChannel : IByteChannel
 
     protected long Received => Volatile.Read(ref _received);
 
-    public void Finish()
+    public void ReleaseConnection()
     {
         _isFinished = true;
         _stop.CancelAfter(_isSent ? TimeSpan.Zero : FlushTimeout);
@@ -56,7 +57,7 @@ internal abstract class SocketChannel : IByteChannel
     {
         Input.Complete();
         Output.Complete();
-        Finish();
+        ReleaseConnection();
     }
 
     /// <summary>Ends both directions immediately. The reader sees the stream end without a close frame.</summary>

@@ -19,7 +19,7 @@ internal static class PeerCertificate
         var secret = keys.ExportPrivateKey();
         KeyImport.ImportPrivate(key, secret);
         CryptographicOperations.ZeroMemory(secret);
-        var certificate = Loadable(
+        var certificate = MakeUsableForTls(
             new CertificateRequest("CN=HyperToken peer", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, Never));
 
         // An explicit trust list keeps .NET from loading the system's certificates.
@@ -34,7 +34,7 @@ internal static class PeerCertificate
     /// Returns a certificate with which TLS can encrypt. Windows refuses keys that come neither from its own store nor from a PFX.
     /// </summary>
     /// <param name="certificate">A certificate with its private key, which this call may dispose.</param>
-    public static X509Certificate2 Loadable(X509Certificate2 certificate)
+    public static X509Certificate2 MakeUsableForTls(X509Certificate2 certificate)
     {
         if (!OperatingSystem.IsWindows())
             return certificate;
@@ -44,7 +44,7 @@ internal static class PeerCertificate
             var pfx = certificate.Export(X509ContentType.Pfx);
             try
             {
-                return InAnyKeyStore(store => X509CertificateLoader.LoadPkcs12(pfx, password: null, store));
+                return LoadIntoAnyKeyStore(store => X509CertificateLoader.LoadPkcs12(pfx, password: null, store));
             }
             finally
             {
@@ -57,7 +57,7 @@ internal static class PeerCertificate
     /// Loads a PFX into the user's key store, or else into the machine's: under IIS and Azure App Service a user may have no profile.
     /// Windows keeps the key there until the certificate is disposed. Other systems ignore the choice.
     /// </summary>
-    public static T InAnyKeyStore<T>(Func<X509KeyStorageFlags, T> load)
+    public static T LoadIntoAnyKeyStore<T>(Func<X509KeyStorageFlags, T> load)
     {
         try
         {

@@ -37,7 +37,7 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
     /// <summary>Whether a member of this node's cluster has announced the other side's key.</summary>
     public bool IsClusterMember { get; set; }
 
-    public LinkTrust Trust => IsClusterMember || _inner?.Trust == LinkTrust.Cluster ? LinkTrust.Cluster : LinkTrust.Key;
+    public LinkTrust Trust => IsClusterMember || _inner?.Trust == LinkTrust.Cluster ? LinkTrust.Cluster : LinkTrust.Authenticated;
 
     /// <summary>
     /// The bytes received, for the link's keep-alive over TCP. Null over WebSockets and Akka.Remote, which have their own.

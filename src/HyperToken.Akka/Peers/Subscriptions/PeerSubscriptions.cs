@@ -28,7 +28,7 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
     {
         ArgumentNullException.ThrowIfNull(handler);
         var subscriber = await peer.Extension.Guardian
-            .Ask<IActorRef>(new HyperTokenGuardian.StartSubscriber(peer.Actor, handler), _askTimeout).ConfigureAwait(false);
+            .Ask<IActorRef>(new HyperTokenGuardian.StartEventSubscriber(peer.Actor, handler), _askTimeout).ConfigureAwait(false);
         await AddAsync(subscriber, new Interest(WantsBatches: true)).ConfigureAwait(false);
         return new Subscription(subscriber, _askTimeout);
     }
@@ -52,7 +52,7 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
         ArgumentNullException.ThrowIfNull(onGap);
         NamedSubscriber.CheckName(name, nameof(name));
         var rules = new HandlerRules { Backoff = TimeSpan.FromMilliseconds(100), MaxBackoff = peer.Log.Settings.ConfirmTimeout };
-        var setup = new SubscriberSetup(rules, peer.Log.Settings.SubscriberWindow) { Start = start, IsStrict = true };
+        var setup = new SubscriberSetup(rules, peer.Log.Settings.SubscriberWindow) { Start = start, IsStrictlyOrdered = true };
         var subscriber = new NamedSubscriber(peer, topics: null, new SubscriptionKey(Topic: "", name), setup);
         return new HandlerRunner<EnvelopeBody>(subscriber, (message, _) => handler(message), onGap).StartAsync();
     }

@@ -10,11 +10,11 @@ namespace HyperToken.Topics;
 /// </summary>
 internal static partial class JsonTypeNames
 {
-    public static byte[] ToStable(byte[] json) =>
-        StableNameSearch.Names is { IsEmpty: false } names ? Replace(json, names.ToStable) : json;
+    public static byte[] ToStableNames(byte[] json) =>
+        StableNameSearch.Names is { IsEmpty: false } names ? Replace(json, names.ToStableName) : json;
 
-    public static byte[] ToCurrent(byte[] json) =>
-        StableNameSearch.Names is { IsEmpty: false } names ? Replace(json, names.ToCurrent) : json;
+    public static byte[] ToClrNames(byte[] json) =>
+        StableNameSearch.Names is { IsEmpty: false } names ? Replace(json, names.ToClrName) : json;
 
     private static byte[] Replace(byte[] json, Func<string, string> translate)
     {

@@ -66,11 +66,11 @@ internal sealed class StableNames
 
     /// <summary>Returns the name to write. It is unchanged if none of its parts has a stable name.</summary>
     /// <exception cref="SerializationException">A stable name is malformed, or two types claim it.</exception>
-    public string ToStable(string name) => _written.TryGetValue(name, out var known) ? known : Translate(name, StableOf, _written);
+    public string ToStableName(string name) => _written.TryGetValue(name, out var known) ? known : Translate(name, StableOf, _written);
 
     /// <summary>Returns the .NET name for a name that was read.</summary>
     /// <exception cref="SerializationException">Two types claim the name.</exception>
-    public string ToCurrent(string name) => _read.TryGetValue(name, out var known) ? known : Translate(name, OwnerOf, _read);
+    public string ToClrName(string name) => _read.TryGetValue(name, out var known) ? known : Translate(name, OwnerOf, _read);
 
     private static CustomAttributeData? AttributeOf(Type type)
     {

@@ -84,9 +84,9 @@ internal sealed class TopicReader(ExtendedActorSystem system)
 
         // Warn of this process's malformed stable type names here too, because it may never publish.
         if (StableNameSearch.Names.Problem is { } problem)
-            HyperTokenExtension.For(system).Limits.WarnOf(nameof(StableNames), problem);
+            HyperTokenExtension.For(system).LimitLog.WarnOf(nameof(StableNames), problem);
 
-        return JsonTypeNames.ToCurrent(ArrayOf(message.Content));
+        return JsonTypeNames.ToClrNames(ArrayOf(message.Content));
     }
 
     private void Report(TopicMessage message, Exception cause)
@@ -94,7 +94,7 @@ internal sealed class TopicReader(ExtendedActorSystem system)
         var name = ObjectTypes.NameOf(message);
         var type = _unreadable.ContainsKey(name) || _unreadable.Count < MaxTypes ? name : "others";
         var count = _unreadable.AddOrUpdate(type, 1, static (_, before) => before + 1);
-        HyperTokenExtension.For(system).Limits.WarnOf(
+        HyperTokenExtension.For(system).LimitLog.WarnOf(
             $"unreadable {type}",
             $"Objects of type {type} cannot be read ({count} so far), and the subscribers of topic '{Shorten(message.Topic)}' here do not "
             + $"get them: {Shorten(cause.Message)}");

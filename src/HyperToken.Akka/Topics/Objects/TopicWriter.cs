@@ -12,7 +12,7 @@ namespace HyperToken.Topics;
 internal sealed class TopicWriter(ExtendedActorSystem system)
 {
     private readonly PeerClock _clock = HyperTokenExtension.For(system).Clock;
-    private readonly SerializerChoice _serializers = new(system);
+    private readonly SerializerSelector _serializers = new(system);
     private ulong _lastId = (ulong)Random.Shared.NextInt64();
 
     /// <summary>Returns a message's id and time of publication, or new ones if its publisher runs an earlier version.</summary>
@@ -30,7 +30,7 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
             var (serializers, topic, message, sender, isSelective, stamp) = state;
             var serializer = serializers.For(message);
             var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
-                ? JsonTypeNames.ToStable(ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message))
+                ? JsonTypeNames.ToStableNames(ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message))
                 : serializer.ToBinary(message);
             var path = sender is null || sender.IsNobody() ? "" : Serialization.SerializedActorPath(sender);
             return new TopicMessage(topic, serializer.Identifier, Serialization.ManifestFor(serializer, message), content, path)

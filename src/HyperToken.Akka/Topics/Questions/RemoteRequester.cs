@@ -44,7 +44,7 @@ internal sealed class RemoteRequester(ExtendedActorSystem system, TopicWriter wr
             reason = $"A {response?.GetType()} cannot be written: {unwritable.Message}";
         }
 
-        extension.Limits.WarnOf(nameof(RemoteRequester), $"An answer to a question of topic '{topic}' is not sent: {reason}");
-        return [ResponseParts.Refusal(reason)];
+        extension.LimitLog.WarnOf(nameof(RemoteRequester), $"An answer to a question of topic '{topic}' is not sent: {reason}");
+        return [ResponseParts.EncodeRefusal(reason)];
     }
 }

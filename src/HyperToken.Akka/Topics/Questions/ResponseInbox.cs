@@ -55,7 +55,7 @@ internal sealed class ResponseInbox(ExtendedActorSystem system, TopicReader read
         {
             // An application's serializer may throw anything, and this runs inside Akka.Remote's reader.
             _lossReason = lost.Message;
-            HyperTokenExtension.For(system).Limits.WarnOf(nameof(ResponseInbox), $"An answer of {sender?.Path} is lost: {lost.Message}");
+            HyperTokenExtension.For(system).LimitLog.WarnOf(nameof(ResponseInbox), $"An answer of {sender?.Path} is lost: {lost.Message}");
         }
     }
 }

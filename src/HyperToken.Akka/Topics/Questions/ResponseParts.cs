@@ -33,7 +33,7 @@ internal sealed class ResponseParts(int maxBytes)
             yield return PartOf(id, response.Length, offset, response.AsSpan(offset, Math.Min(PartBytes, response.Length - offset)));
     }
 
-    public static byte[] Refusal(string reason) =>
+    public static byte[] EncodeRefusal(string reason) =>
         PartOf(id: 0, Refused, offset: 0, Encoding.UTF8.GetBytes(reason[..Math.Min(reason.Length, MaxReasonLength)]));
 
     /// <summary>Returns the response if this is its last part, otherwise null.</summary>

@@ -9,7 +9,9 @@ namespace HyperToken.Node.Peer.FileTransfer;
 internal sealed record FileProgressEvent(string Name, int Sent, int Bytes) : ProgramEvent("fileProgress")
 {
     public override IEnumerable<string> ToLines() =>
-        [Sent == Bytes ? $"sent {Name}, {Figure.Bytes(Bytes)}" : $"sending {Name}: {100L * Sent / Bytes} % of {Figure.Bytes(Bytes)}"];
+        [Sent == Bytes
+            ? $"sent {Name}, {NumberFormatter.Bytes(Bytes)}"
+            : $"sending {Name}: {100L * Sent / Bytes} % of {NumberFormatter.Bytes(Bytes)}"];
 }
 
 /// <summary>Another peer has sent a file.</summary>
@@ -20,5 +22,5 @@ internal sealed record FileReceivedEvent(string From, string Name, int Bytes) : 
     public string? Path { get; init; }
 
     public override IEnumerable<string> ToLines() =>
-        [$"{From[..8]} sent {Name}, {Figure.Bytes(Bytes)}{(Path is null ? "" : $", saved as {Path}")}"];
+        [$"{From[..8]} sent {Name}, {NumberFormatter.Bytes(Bytes)}{(Path is null ? "" : $", saved as {Path}")}"];
 }

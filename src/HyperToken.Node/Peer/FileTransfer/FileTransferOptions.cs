@@ -43,7 +43,7 @@ internal sealed class FileTransferOptions
     /// <param name="parsed">The command line.</param>
     /// <param name="maxBytes">The maximum payload size.</param>
     /// <exception cref="UsageException">A file cannot be sent.</exception>
-    public IReadOnlyList<FileToSend> ReadFiles(ParseResult parsed, int maxBytes) =>
+    public IReadOnlyList<FileToSend> FilesToSend(ParseResult parsed, int maxBytes) =>
         [.. (parsed.GetValue(_send) ?? []).Select(path => FileToSend.Check(path, maxBytes))];
 
     /// <summary>The folder for received files; null if they are not saved.</summary>

@@ -15,19 +15,19 @@ internal sealed class FolderQuota(string path, long? maxBytes)
     private long? _usedBytes;
 
     /// <summary>Returns the total and the free bytes of the disk that holds a folder.</summary>
-    public Func<string, (long Total, long Free)> Disk { get; init; } = DiskOf;
+    public Func<string, (long Total, long Free)> GetDiskSpace { get; init; } = DiskOf;
 
     /// <summary>Reserves space for a file that is about to be saved.</summary>
     /// <exception cref="IOException">There is not enough space for the file.</exception>
     public void Reserve(long bytes)
     {
         bytes = Math.Max(bytes, MinFileBytes);
-        var (total, free) = Disk(path);
+        var (total, free) = GetDiskSpace(path);
         var headroom = Math.Min((long)(total * HeadroomShare), MaxHeadroomBytes);
 
         // A total of 0 means that the disk's size is unknown.
         if (total > 0 && free - bytes < headroom)
-            throw new IOException($"less than {Figure.Bytes(headroom)} of the disk would stay free. Free some disk space.");
+            throw new IOException($"less than {NumberFormatter.Bytes(headroom)} of the disk would stay free. Free some disk space.");
         if (maxBytes is not { } limit)
             return;
 
@@ -35,7 +35,7 @@ internal sealed class FolderQuota(string path, long? maxBytes)
         if (_usedBytes is null || _usedBytes + bytes > limit)
             _usedBytes = new DirectoryInfo(path).EnumerateFiles().Sum(file => file.Exists ? Math.Max(file.Length, MinFileBytes) : 0);
         if (_usedBytes + bytes > limit)
-            throw new IOException($"{path} would hold more than {Figure.Bytes(limit)}. Remove files, or raise --save-limit.");
+            throw new IOException($"{path} would hold more than {NumberFormatter.Bytes(limit)}. Remove files, or raise --save-limit.");
 
         _usedBytes += bytes;
     }

@@ -20,9 +20,9 @@ internal sealed class SearchRun(SearchSettings settings, FaultSearcher search, I
         output.Write(
             settings.Json ? SearchJson.Format(_done, settings.FirstSeed, findings) : SearchText.Format(_done, ScenarioShown, findings));
         output.Flush();
-        if (_done < settings.Seeds)
+        if (_done < settings.SeedCount)
         {
-            error.WriteLine($"hypertoken: stopped; {_done} of {settings.Seeds} seeds were run.");
+            error.WriteLine($"hypertoken: stopped; {_done} of {settings.SeedCount} seeds were run.");
             return ExitCode.Interrupted;
         }
 
@@ -37,14 +37,14 @@ internal sealed class SearchRun(SearchSettings settings, FaultSearcher search, I
     }
 
     /// <summary>The seed whose scenario to print; null for several seeds, because their scenarios would hide the findings.</summary>
-    private ulong? ScenarioShown => settings.Seeds == 1 ? settings.FirstSeed : null;
+    private ulong? ScenarioShown => settings.SeedCount == 1 ? settings.FirstSeed : null;
 
     private IReadOnlyList<FaultFinding> Search(CancellationToken stop)
     {
         _clock.Start();
         try
         {
-            return search(new FaultSearchOptions { Parallelism = settings.Threads }, settings.Seeds, settings.FirstSeed, this, stop);
+            return search(new FaultSearchOptions { Parallelism = settings.Threads }, settings.SeedCount, settings.FirstSeed, this, stop);
         }
         finally
         {

@@ -6,12 +6,12 @@ namespace HyperToken.Node.Simulate.Search;
 internal sealed record SearchSettings
 {
     /// <summary>The maximum number of random seeds. More would take weeks.</summary>
-    public const int MaxSeeds = 1_000_000;
+    public const int MaxSeedCount = 1_000_000;
 
     private static readonly string[] Allowed = ["seed", "threads"];
 
-    /// <summary>The number of random seeds to run, 1 to <see cref="MaxSeeds"/>.</summary>
-    public required int Seeds { get; init; }
+    /// <summary>The number of random seeds to run, 1 to <see cref="MaxSeedCount"/>.</summary>
+    public required int SeedCount { get; init; }
 
     /// <summary>The first random seed; the others follow.</summary>
     public required ulong FirstSeed { get; init; }
@@ -41,6 +41,6 @@ internal sealed record SearchSettings
             throw new UsageException("--search runs one random seed after the other, starting with --seed; give only one.");
 
         var options = runs[0].Options;
-        return new SearchSettings { Seeds = seeds, FirstSeed = options.Seed, Threads = options.Threads, Json = json };
+        return new SearchSettings { SeedCount = seeds, FirstSeed = options.Seed, Threads = options.Threads, Json = json };
     }
 }

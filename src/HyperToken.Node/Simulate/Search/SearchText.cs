@@ -26,7 +26,8 @@ internal static class SearchText
         foreach (var finding in findings)
             text.AppendLine(CultureInfo.InvariantCulture, $"{finding}");
 
-        text.AppendLine(CultureInfo.InvariantCulture, $"{Figure.Count(seeds, "seed")}, {Figure.Count(findings.Count, "finding")}");
+        text.AppendLine(
+            CultureInfo.InvariantCulture, $"{NumberFormatter.Count(seeds, "seed")}, {NumberFormatter.Count(findings.Count, "finding")}");
         return text.ToString();
     }
 

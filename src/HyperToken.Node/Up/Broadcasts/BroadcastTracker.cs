@@ -25,7 +25,7 @@ internal sealed class BroadcastTracker
     public BroadcastTracker(int maxDeliveries = 4_000_000) => _maxDeliveries = maxDeliveries;
 
     /// <summary>How often an application received a message that it already had.</summary>
-    public long DeliveredAgain => Interlocked.Read(ref _deliveredAgain);
+    public long DuplicateDeliveries => Interlocked.Read(ref _deliveredAgain);
 
     /// <summary>Peers killed so far.</summary>
     public int KilledCount
@@ -42,7 +42,7 @@ internal sealed class BroadcastTracker
 
     /// <summary>Creates the observer through which a new peer notifies this tracker.</summary>
     /// <param name="index">The peer's zero-based index, in start order.</param>
-    public IPeerObserver Observe(int index)
+    public IPeerObserver CreateObserver(int index)
     {
         _peers = Math.Max(_peers, index + 1);
         return new PeerProbe(this, index);

@@ -25,14 +25,14 @@ internal sealed class KillCommand : ISlashCommand
         {
             ["supernodes", var share] => (await OfRoleAsync(network, isLeaf: false, stop), share),
             ["leaves", var share] => (await OfRoleAsync(network, isLeaf: true, stop), share),
-            _ => (network.Live.ToArray(), string.Join(' ', words)),
+            _ => (network.LivePeers.ToArray(), string.Join(' ', words)),
         };
         var count = (int)Math.Round(ParseFraction(text) * candidates.Length, MidpointRounding.AwayFromZero);
-        if (count >= network.Live.Count)
-            throw new SlashCommandException($"{argument} of {network.Live.Count} peers would leave none; give a smaller share");
+        if (count >= network.LivePeers.Count)
+            throw new SlashCommandException($"{argument} of {network.LivePeers.Count} peers would leave none; give a smaller share");
 
         var killed = await network.KillAsync(candidates, count, stop);
-        return new KillEvent(killed.Length, network.Live.Count);
+        return new KillEvent(killed.Length, network.LivePeers.Count);
     }
 
     private static string[] Words(string argument) => argument.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
@@ -44,7 +44,7 @@ internal sealed class KillCommand : ISlashCommand
                 "this network has no supernodes and leaves; start it with --strategy supernode, hybrid or auto");
 
         var reports = await network.InspectAsync(stop);
-        return [.. network.Live.Zip(reports).Where(pair => pair.Second.Role?.Snapshot.IsLeaf == isLeaf).Select(pair => pair.First)];
+        return [.. network.LivePeers.Zip(reports).Where(pair => pair.Second.Role?.Snapshot.IsLeaf == isLeaf).Select(pair => pair.First)];
     }
 
     private static double ParseFraction(string text) =>
@@ -62,5 +62,5 @@ internal sealed class KillCommand : ISlashCommand
 /// <param name="Live">How many are left.</param>
 internal sealed record KillEvent(int Killed, int Live) : ProgramEvent("kill")
 {
-    public override IEnumerable<string> ToLines() => [$"killed {Figure.Count(Killed, "peer")}, {Live} live"];
+    public override IEnumerable<string> ToLines() => [$"killed {NumberFormatter.Count(Killed, "peer")}, {Live} live"];
 }

@@ -11,7 +11,7 @@ internal sealed class LinksCommand : ISlashCommand
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
-        var peer = PeerReference.Resolve(argument, context.Network);
+        var peer = PeerResolver.Resolve(argument, context.Network);
         var links = LinksView.Of(await peer.Peer.InspectAsync());
         return new LinksEvent(peer.Index, links.Id, links.WaitingBroadcasts, links.Dropped, links.Links);
     }

@@ -50,7 +50,7 @@ internal sealed class LookupCommand : ISlashCommand
     private static async Task<PeerId[]> RoutablePeersAsync(UpNetwork network, CancellationToken stop)
     {
         if (!network.HasRoles)
-            return [.. network.Live.Select(peer => peer.Id)];
+            return [.. network.LivePeers.Select(peer => peer.Id)];
 
         var reports = await network.InspectAsync(stop);
         return [.. reports.Where(report => report.Self.Mode == ContactMode.Server).Select(report => report.Self.Id)];
@@ -67,7 +67,7 @@ internal sealed class LookupCommand : ISlashCommand
 
     private static async Task<ProgramEvent> LookupIdAsync(string text, UpNetwork network)
     {
-        var target = PeerId.TryParse(text, out var id) ? id : PeerReference.Resolve(text, network).Id;
+        var target = PeerId.TryParse(text, out var id) ? id : PeerResolver.Resolve(text, network).Id;
         var from = network.RandomPeer(except: target);
         var start = Stopwatch.GetTimestamp();
         var lookup = await MeasureAsync(from, target);

@@ -59,7 +59,8 @@ internal sealed record LookupEvent(
     {
         if (Closest is null)
         {
-            yield return $"lookup: found {Found} of {Lookups} ({Figure.Percent(FoundRate)}), recall {Figure.Percent(Recall ?? 1)}, "
+            yield return $"lookup: found {Found} of {Lookups} ({NumberFormatter.Percent(FoundRate)}), recall "
+                + $"{NumberFormatter.Percent(Recall ?? 1)}, "
                 + $"{Queries:0.0} queries, {Rounds:0.0} rounds and "
                 + $"{Failures:0.0} failures each, {LatencyMs}, {Seconds:0.0} s in all";
             yield break;

@@ -12,7 +12,7 @@ internal sealed class MaintainCommand : ISlashCommand
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
         var start = Stopwatch.GetTimestamp();
-        var rounds = await UpNetwork.ForEachAsync(context.Network.Live, peer => peer.Peer.MaintainAsync(), stop);
+        var rounds = await UpNetwork.ForEachAsync(context.Network.LivePeers, peer => peer.Peer.MaintainAsync(), stop);
         return new MaintainEvent(
             rounds.Length,
             rounds.Sum(round => round.Pinged),

@@ -17,11 +17,11 @@ internal sealed record PeersEvent(int Live, int Killed, IReadOnlyList<PeerLine> 
 {
     public static async Task<PeersEvent> OfAsync(UpNetwork network, CancellationToken stop)
     {
-        var live = network.Live;
+        var live = network.LivePeers;
         var reports = await UpNetwork.ForEachAsync(live, peer => peer.Peer.InspectAsync(), stop);
         return new PeersEvent(
             live.Count,
-            network.Started - live.Count,
+            network.StartedCount - live.Count,
             [.. live.Zip(reports, (peer, report) => new PeerLine(peer.Index, peer.Id.ToString(), report.Links.Count, report.Table.Count)
             {
                 Role = report.RoleOf() is { } role ? RoleEvent.NameOf(role) : null,

@@ -18,14 +18,14 @@ internal sealed class RolesCommand : ISlashCommand
         if (!network.HasRoles)
             throw new SlashCommandException("peers have no roles in this network; start it with --strategy supernode, hybrid or auto");
         if (argument.Length == 0)
-            return new RolesEvent(RoleSums.Of(await network.InspectAsync(stop))!);
+            return new RolesEvent(RoleStatistics.Of(await network.InspectAsync(stop))!);
 
-        var peer = PeerReference.Resolve(argument, network);
+        var peer = PeerResolver.Resolve(argument, network);
         return RoleEvent.Of(peer, await peer.Peer.InspectAsync());
     }
 }
 
-internal sealed record RolesEvent(RoleSums Roles) : ProgramEvent("roles")
+internal sealed record RolesEvent(RoleStatistics Roles) : ProgramEvent("roles")
 {
     public override IEnumerable<string> ToLines() =>
     [

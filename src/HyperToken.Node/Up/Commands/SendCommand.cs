@@ -18,7 +18,7 @@ internal sealed class SendCommand : ISlashCommand
         if (end < 0)
             throw new SlashCommandException("name a peer and a text, as in /send 7 hello");
 
-        var to = PeerReference.Resolve(argument[..end], context.Network);
+        var to = PeerResolver.Resolve(argument[..end], context.Network);
         var from = context.Network.RandomPeer(except: to.Id);
         if (from == to)
             throw new SlashCommandException("there is no other peer that could send it");

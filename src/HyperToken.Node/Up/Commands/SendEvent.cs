@@ -30,6 +30,6 @@ internal sealed record SendEvent(
             SendOutcome.TimedOut => "NOT CONFIRMED in time",
             _ => "NOT SENT, too many messages are in flight",
         };
-        return [$"send from {Origin[..8]} to {Target[..8]}: {outcome}, {Figure.Count(Bytes, "byte")}, {Ms:0.0} ms"];
+        return [$"send from {Origin[..8]} to {Target[..8]}: {outcome}, {NumberFormatter.Count(Bytes, "byte")}, {Ms:0.0} ms"];
     }
 }

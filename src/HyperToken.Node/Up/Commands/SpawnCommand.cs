@@ -17,7 +17,7 @@ internal sealed class SpawnCommand : ISlashCommand
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
         var network = context.Network;
-        var maxCount = UpSettings.MaxPeers - network.Live.Count;
+        var maxCount = UpSettings.MaxPeers - network.LivePeers.Count;
         if (TimingOf(argument) == CommandTiming.Concurrent)
             argument = argument[..^Now.Length].TrimEnd();
 
@@ -27,9 +27,9 @@ internal sealed class SpawnCommand : ISlashCommand
         var progress = new StartProgress(count);
         await network.SpawnAsync(progress, stop);
         var took = progress.Elapsed;
-        var reports = await UpNetwork.ForEachAsync([.. network.Live.TakeLast(count)], peer => peer.Peer.InspectAsync(), stop);
+        var reports = await UpNetwork.ForEachAsync([.. network.LivePeers.TakeLast(count)], peer => peer.Peer.InspectAsync(), stop);
         return new SpawnEvent(
-            count, reports.Count(report => report.KnowsOthers()), network.Live.Count, Math.Round(took.TotalSeconds, 3));
+            count, reports.Count(report => report.HasContacts()), network.LivePeers.Count, Math.Round(took.TotalSeconds, 3));
     }
 }
 

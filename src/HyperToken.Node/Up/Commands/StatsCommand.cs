@@ -19,14 +19,14 @@ internal sealed class StatsCommand : ISlashCommand
             reports.Length,
             MinAvgMax.Of([.. reports.Select(report => report.Links.Count)]),
             MinAvgMax.Of([.. reports.Select(report => report.Table.Count)]),
-            BroadcastSums.Of(context.Totals),
+            BroadcastStatistics.Of(context.Totals),
             PeerCounterInstrument.Sum([.. reports.Select(report => report.Counters)]),
             LinkSums.Of(reports),
             reports.Sum(report => report.FrameErrors.Values.Sum()),
             Environment.WorkingSet >> 20,
             Math.Round(GC.GetTotalPauseDuration().TotalSeconds, 3))
         {
-            Roles = RoleSums.Of(reports),
+            Roles = RoleStatistics.Of(reports),
         };
     }
 }
@@ -45,7 +45,7 @@ internal sealed record StatsEvent(
     int Peers,
     MinAvgMax Connections,
     MinAvgMax Contacts,
-    BroadcastSums Broadcasts,
+    BroadcastStatistics Broadcasts,
     IReadOnlyDictionary<string, long> Counters,
     LinkSums Links,
     long FrameErrors,
@@ -54,7 +54,7 @@ internal sealed record StatsEvent(
 {
     /// <summary>The peers' roles, if the strategy has roles.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public RoleSums? Roles { get; init; }
+    public RoleStatistics? Roles { get; init; }
 
     public override IEnumerable<string> ToLines() =>
     [

@@ -12,7 +12,7 @@ internal sealed class TableCommand : ISlashCommand
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
-        var peer = PeerReference.Resolve(argument, context.Network);
+        var peer = PeerResolver.Resolve(argument, context.Network);
         var table = TableView.Of(await peer.Peer.InspectAsync());
         return new TableEvent(peer.Index, table.Id, table.Contacts, table.Connections, table.EstimatedPeers, table.Buckets)
         {
@@ -31,7 +31,7 @@ internal sealed record TableEvent(
     public override IEnumerable<string> ToLines() =>
     [
         $"table of peer {Index} ({Id[..8]}): {Contacts} contacts in {Buckets.Count} buckets, {Connections} connections, "
-            + $"about {Figure.Count(EstimatedPeers, "peer")} in the network",
+            + $"about {NumberFormatter.Count(EstimatedPeers, "peer")} in the network",
         .. Supernodes is null
             ? (string[])[]
             : [$"  a leaf has no table; it is attached to the supernodes {string.Join(' ', Supernodes.Select(id => id[..8]))}; "

@@ -40,7 +40,7 @@ internal sealed record BroadcastEvent(
         Expected == 0
             ? $"\"{Preview}\" from peer {From} reached nobody: there is no other peer"
             : $"{(IsComplete ? "delivered" : "NOT DELIVERED")} \"{Preview}\" from peer {From} to {Delivered} of {Expected} peers, "
-                + $"{Figure.Of(CopiesPerPeer, "0.00")} copies a peer, {LatencyMs}",
+                + $"{NumberFormatter.OrPlaceholder(CopiesPerPeer, "0.00")} copies a peer, {LatencyMs}",
     ];
 
     private static string Abbreviate(string line) =>

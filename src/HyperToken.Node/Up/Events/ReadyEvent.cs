@@ -10,7 +10,7 @@ internal sealed record ReadyEvent(string Engine, int Peers, double JoinSeconds, 
 {
     /// <summary>The peers' roles, if the strategy has roles.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public RoleSums? Roles { get; init; }
+    public RoleStatistics? Roles { get; init; }
 
     /// <summary>How long the peers took to settle into supernodes and leaves.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -21,18 +21,18 @@ internal sealed record ReadyEvent(string Engine, int Peers, double JoinSeconds, 
     public string? Admin { get; init; }
 
     public static ReadyEvent Of(TimeSpan joined, IReadOnlyCollection<PeerReport> reports) => new(
-        Node.Engine.Name,
+        Node.VersionInfo.EngineName,
         reports.Count,
         Math.Round(joined.TotalSeconds, 3),
         MinAvgMax.Of([.. reports.Select(report => report.Links.Count)]),
         MinAvgMax.Of([.. reports.Select(report => report.Table.Count)]))
     {
-        Roles = RoleSums.Of(reports),
+        Roles = RoleStatistics.Of(reports),
     };
 
     public override IEnumerable<string> ToLines() =>
     [
-        $"{Figure.Count(Peers, "peer")} joined in {JoinSeconds:0.0} s",
+        $"{NumberFormatter.Count(Peers, "peer")} joined in {JoinSeconds:0.0} s",
         $"  connections per peer: {Connections}, contacts in its routing table: {Contacts} (min/avg/max); engine {Engine}",
         .. Roles is null ? (string[])[] : [$"  roles: {Roles.ToLine()}; {RoleStart}"],
         .. AdminLine.Of(Admin),

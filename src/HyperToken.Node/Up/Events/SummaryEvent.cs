@@ -9,18 +9,18 @@ internal sealed record SummaryEvent(int Broadcasts, double DeliveryRate, double 
 {
     /// <summary>The peers' roles at the end, if the strategy has roles.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public RoleSums? Roles { get; init; }
+    public RoleStatistics? Roles { get; init; }
 
     /// <summary>How often an application received a broadcast a second time: 0 unless something is wrong.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long DeliveredAgain { get; init; }
 
-    public static SummaryEvent Of(BroadcastSums sums) =>
+    public static SummaryEvent Of(BroadcastStatistics sums) =>
         new(sums.Broadcasts, sums.DeliveryRate, sums.CopiesPerPeer, sums.DeliveriesPerSecond);
 
     public override IEnumerable<string> ToLines() =>
     [
-        $"summary: {new BroadcastSums(Broadcasts, DeliveryRate, CopiesPerPeer, DeliveriesPerSecond)}",
+        $"summary: {new BroadcastStatistics(Broadcasts, DeliveryRate, CopiesPerPeer, DeliveriesPerSecond)}",
         .. DeliveredAgain == 0
             ? (string[])[]
             : [$"  DELIVERED AGAIN: {DeliveredAgain} times an application received a message that it already had"],

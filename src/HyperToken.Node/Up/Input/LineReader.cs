@@ -16,23 +16,23 @@ internal sealed class LineReader : ILineSource
     private const int ReadAheadLines = 64;
     private const int ReadAheadBytes = 16 << 20;
     private readonly Channel<(string? Line, string? Problem)> _lines = Channel.CreateUnbounded<(string?, string?)>();
-    private readonly ReadCredit _readAheadCredit = new(ReadAheadLines, MemoryBudgets.OfProcess.Of(ReadAheadBytes));
+    private readonly ReadCredit _readAheadCredit = new(ReadAheadLines, MemoryBudgets.ProcessShare.Scale(ReadAheadBytes));
     private readonly int _maxBytes;
 
     /// <param name="source">The file or pipe.</param>
     /// <param name="maxBytes">The longest line that can be broadcast. Longer ones are rejected while they are read.</param>
     public LineReader(Stream source, int maxBytes)
-        : this(new TextLines(source, maxBytes), maxBytes)
+        : this(new BoundedLineReader(source, maxBytes), maxBytes)
     {
     }
 
     /// <inheritdoc cref="LineReader(Stream, int)"/>
     internal LineReader(TextReader source, int maxBytes)
-        : this(new TextLines(source, maxBytes), maxBytes)
+        : this(new BoundedLineReader(source, maxBytes), maxBytes)
     {
     }
 
-    private LineReader(TextLines lines, int maxBytes)
+    private LineReader(BoundedLineReader lines, int maxBytes)
     {
         _maxBytes = maxBytes;
         new Thread(() => ReadAll(lines)) { IsBackground = true, Name = "lines" }.Start();
@@ -54,7 +54,7 @@ internal sealed class LineReader : ILineSource
         }
     }
 
-    private void ReadAll(TextLines lines)
+    private void ReadAll(BoundedLineReader lines)
     {
         try
         {
@@ -64,7 +64,7 @@ internal sealed class LineReader : ILineSource
                     continue;
 
                 var problem = ProblemOf(line, lines.IsTruncated);
-                Add(problem is null ? (line, null) : (null, $"line {lines.Number} of the input was not broadcast: {problem}"));
+                Add(problem is null ? (line, null) : (null, $"line {lines.LineNumber} of the input was not broadcast: {problem}"));
             }
         }
         catch (UnauthorizedAccessException)
@@ -77,7 +77,7 @@ internal sealed class LineReader : ILineSource
         }
         catch (IOException unreadable)
         {
-            Add((null, $"the input cannot be read after line {lines.Number}: {unreadable.Message}"));
+            Add((null, $"the input cannot be read after line {lines.LineNumber}: {unreadable.Message}"));
         }
 
         _lines.Writer.Complete();
@@ -94,6 +94,6 @@ internal sealed class LineReader : ILineSource
         if (isTruncated || Encoding.UTF8.GetByteCount(line) > _maxBytes)
             return $"it has more than {_maxBytes} bytes, the limit that hypertoken.broadcast.max-payload sets.";
 
-        return SavedText.ProblemOf(line) is { } problem ? $"it {problem}" : null;
+        return UserTextFile.EncodingProblemOf(line) is { } problem ? $"it {problem}" : null;
     }
 }

@@ -6,11 +6,11 @@ namespace HyperToken.Node.Up.Output;
 /// <summary>The output of <c>hypertoken up</c>. Calls may come from any thread.</summary>
 internal interface IUpOutput : IAsyncDisposable
 {
-    /// <summary>Shows how many peers have joined, at most until <c>Running</c> is called.</summary>
-    void Starting(StartProgress progress);
+    /// <summary>Shows how many peers have joined, at most until <c>ShowStatistics</c> is called.</summary>
+    void ShowStartProgress(StartProgress progress);
 
     /// <summary>Shows the statistics of the running network from now on.</summary>
-    void Running(Func<int> livePeers, BroadcastTotals totals);
+    void ShowStatistics(Func<int> livePeers, BroadcastTotals totals);
 
     /// <summary>Reports an event.</summary>
     void Report(ProgramEvent programEvent);

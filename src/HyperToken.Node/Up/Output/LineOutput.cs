@@ -10,9 +10,9 @@ internal sealed class LineOutput(EventWriter events, TextWriter error) : IUpOutp
 {
     private StartTicker? _ticker;
 
-    public void Starting(StartProgress progress) => Replace(new StartTicker(progress, error));
+    public void ShowStartProgress(StartProgress progress) => Replace(new StartTicker(progress, error));
 
-    public void Running(Func<int> livePeers, BroadcastTotals totals) => Replace(null);
+    public void ShowStatistics(Func<int> livePeers, BroadcastTotals totals) => Replace(null);
 
     public void Report(ProgramEvent programEvent)
     {

@@ -34,9 +34,9 @@ internal sealed class LiveView : IUpOutput
         _drawing = _console.Live(new Rows(Lines())).AutoClear(true).StartAsync(DrawAsync);
     }
 
-    public void Starting(StartProgress progress) => _starting = progress;
+    public void ShowStartProgress(StartProgress progress) => _starting = progress;
 
-    void IUpOutput.Running(Func<int> livePeers, BroadcastTotals totals)
+    void IUpOutput.ShowStatistics(Func<int> livePeers, BroadcastTotals totals)
     {
         _starting = null;
         _running = new Running(livePeers, totals);
@@ -110,11 +110,12 @@ internal sealed class LiveView : IUpOutput
     private string FormatStatistics(int livePeers, BroadcastTotals totals)
     {
         var (broadcasts, delivered) = totals.Broadcasts == 0
-            ? ($"{Figure.None} broadcasts", Figure.None)
-            : (Figure.Count(totals.Broadcasts, "broadcast"), Figure.Percent(totals.DeliveryRate));
-        return $"{Figure.Count(livePeers, "peer")}   {broadcasts}   {delivered} delivered   {Figure.Of(totals.CopiesPerPeer, "0.00")} "
+            ? ($"{NumberFormatter.Placeholder} broadcasts", NumberFormatter.Placeholder)
+            : (NumberFormatter.Count(totals.Broadcasts, "broadcast"), NumberFormatter.Percent(totals.DeliveryRate));
+        return $"{NumberFormatter.Count(livePeers, "peer")}   {broadcasts}   {delivered} delivered   "
+            + $"{NumberFormatter.OrPlaceholder(totals.CopiesPerPeer, "0.00")} "
             + "copies/peer\n"
-            + $"{Figure.Of(_rates.DeliveriesPerSecond, "0")} deliveries/s   latency {_rates.Latency}";
+            + $"{NumberFormatter.OrPlaceholder(_rates.DeliveriesPerSecond, "0")} deliveries/s   latency {_rates.Latency}";
     }
 
     /// <summary>The end of the typed text, shortened to fit on one line.</summary>

@@ -5,13 +5,14 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 /// upload about as much as they download. With a single tree, a few peers would send the whole message many times, and all
 /// others would wait for them.
 /// </summary>
-/// <param name="Message">The number of the large message in its origin's stream.</param>
+/// <param name="MessageSequence">The number of the large message in its origin's stream.</param>
 /// <param name="Index">The position of the chunk, from 0. Parity chunks follow after the last position.</param>
 /// <param name="Count">The number of chunks without parity chunks, at least 2.</param>
-/// <param name="Length">The length of the large message's payload in bytes.</param>
-/// <param name="Root">The root of the <see cref="HashTree"/> over all chunks. It is the same in each of them.</param>
-/// <param name="Path">The hashes that connect this chunk with the root. In a parity chunk, its own hash.</param>
-internal sealed record Chunk(ulong Message, int Index, int Count, int Length, ReadOnlyMemory<byte> Root, ReadOnlyMemory<byte> Path)
+/// <param name="MessageLength">The length of the large message's payload in bytes.</param>
+/// <param name="MerkleRoot">The root of the <see cref="HashTree"/> over all chunks. It is the same in each of them.</param>
+/// <param name="MerklePath">The hashes that connect this chunk with the root. In a parity chunk, its own hash.</param>
+internal sealed record Chunk(
+    ulong MessageSequence, int Index, int Count, int MessageLength, ReadOnlyMemory<byte> MerkleRoot, ReadOnlyMemory<byte> MerklePath)
 {
     /// <summary>
     /// The maximum length of a chunk in bytes. Longer chunks spend more time at every hop, and the headers of shorter ones take
@@ -29,10 +30,10 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
     public bool IsParity => Index >= Count;
 
     /// <summary>The position of the chunk in the payload.</summary>
-    public int Offset => Index * Size;
+    public int Offset => Index * ChunkSize;
 
     /// <summary>The length of every chunk but the last, which may be shorter.</summary>
-    public int Size => DivideUp(Length, Count);
+    public int ChunkSize => DivideUp(MessageLength, Count);
 
     /// <summary>Splits a large message into chunks.</summary>
     /// <param name="whole">The message.</param>
@@ -47,7 +48,7 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
         {
             chunks[i] = whole with
             {
-                Incarnation = OtherStream(whole.Incarnation),
+                Incarnation = PairedIncarnation(whole.Incarnation),
                 Sequence = first + (ulong)i,
                 Payload = whole.Payload.Slice(i * size, Math.Min(size, length - (i * size))),
                 Chunk = new Chunk(whole.Sequence, i, chunks.Length, length, tree.Root, tree.PathOf(i)),
@@ -61,24 +62,28 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
     /// Converts between the incarnation (the number that identifies a stream at its origin) of messages and that of their chunks, in either
     /// direction. Chunks are a stream of their own, so that a gap in the origin's messages always means a missing message.
     /// </summary>
-    public static ulong OtherStream(ulong incarnation) => ~incarnation;
+    public static ulong PairedIncarnation(ulong incarnation) => ~incarnation;
 
     /// <summary>Whether the chunk's fields are consistent, and the bytes match its length and hashes.</summary>
     public bool Matches(ReadOnlySpan<byte> bytes) =>
         Count > 1
-        && Size >= MinBytes
+        && ChunkSize >= MinBytes
         && Index >= 0
-        && Root.Length == HashTree.HashBytes
-        && (long)(Count - 1) * Size < Length
+        && MerkleRoot.Length == HashTree.HashBytes
+        && (long)(Count - 1) * ChunkSize < MessageLength
         && (IsParity
             ? Index < Count + ParityChunks.CountFor(Count)
-                && bytes.Length == Size
-                && HashTree.IsLeaf(bytes, index: 0, count: 1, path: [], Path.Span)
-            : bytes.Length == Math.Min(Size, Length - (Index * Size)) && HashTree.IsLeaf(bytes, Index, Count, Path.Span, Root.Span));
+                && bytes.Length == ChunkSize
+                && HashTree.VerifyPath(bytes, index: 0, count: 1, path: [], MerklePath.Span)
+            : bytes.Length == Math.Min(ChunkSize, MessageLength - (Index * ChunkSize))
+                && HashTree.VerifyPath(bytes, Index, Count, MerklePath.Span, MerkleRoot.Span));
 
     /// <summary>Whether both are chunks of the same large message.</summary>
     public bool IsOfSameMessage(Chunk other) =>
-        Message == other.Message && Count == other.Count && Length == other.Length && Root.Span.SequenceEqual(other.Root.Span);
+        MessageSequence == other.MessageSequence
+        && Count == other.Count
+        && MessageLength == other.MessageLength
+        && MerkleRoot.Span.SequenceEqual(other.MerkleRoot.Span);
 
     private static int DivideUp(int length, int parts) => (int)(((long)length + parts - 1) / parts);
 }

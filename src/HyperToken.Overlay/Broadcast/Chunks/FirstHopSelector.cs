@@ -31,11 +31,11 @@ internal sealed class FirstHopSelector
             foreach (ref readonly var entry in table.Bucket(bucket))
             {
                 if (timeouts.TrustIn(entry) == Trust.Trusted && entry.Contact.Plans.HasFlag(requiredPlans))
-                    _candidates.Add(timeouts.Assess(table.Self, entry));
+                    _candidates.Add(timeouts.ToCandidate(table.Self, entry));
             }
         }
 
-        _candidates.Sort(static (left, right) => left.Micros.CompareTo(right.Micros));
+        _candidates.Sort(static (left, right) => left.RoundTripMicros.CompareTo(right.RoundTripMicros));
         var limit = Math.Max(MinCandidates, chunks);
         if (_candidates.Count > limit)
             _candidates.RemoveRange(limit, _candidates.Count - limit);

@@ -29,7 +29,7 @@ internal sealed class HashTree
 
     public ReadOnlyMemory<byte> Root => _levels[^1];
 
-    /// <summary>Returns the hashes that <see cref="IsLeaf"/> needs for a chunk: the chunk's sibling in each level.</summary>
+    /// <summary>Returns the hashes that <see cref="VerifyPath"/> needs for a chunk: the chunk's sibling in each level.</summary>
     public byte[] PathOf(int index)
     {
         var path = new List<byte>();
@@ -46,7 +46,7 @@ internal sealed class HashTree
     }
 
     /// <summary>Whether a chunk belongs to the tree with this root.</summary>
-    public static bool IsLeaf(ReadOnlySpan<byte> chunk, int index, int count, ReadOnlySpan<byte> path, ReadOnlySpan<byte> root)
+    public static bool VerifyPath(ReadOnlySpan<byte> chunk, int index, int count, ReadOnlySpan<byte> path, ReadOnlySpan<byte> root)
     {
         Span<byte> hash = stackalloc byte[HashBytes];
         HashLeaf(chunk, hash);

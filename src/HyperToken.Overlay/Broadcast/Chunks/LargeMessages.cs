@@ -22,28 +22,28 @@ internal sealed class LargeMessages
         _settings = settings;
         _memory = memory;
         _counters = counters;
-        Partial = new PartialMessages(settings.Repair, memory, random, counters);
+        PartialMessages = new PartialMessages(settings.Repair, memory, random, counters);
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Partial.NextDeadline;
+    public Instant NextDeadline => PartialMessages.NextDeadline;
 
     /// <summary>The incoming messages that still miss chunks.</summary>
-    public PartialMessages Partial { get; }
+    public PartialMessages PartialMessages { get; }
 
     /// <summary>The chunks that this peer is sending.</summary>
-    public OwnChunks Own { get; } = new();
+    public OwnChunks OwnChunks { get; } = new();
 
     /// <summary>The length up to which a payload is never split.</summary>
-    public static int MaxWholeBytes(BroadcastSettings settings) => Math.Max(settings.MaxWholeBytes, Chunk.MaxBytes);
+    public static int SplitThreshold(BroadcastSettings settings) => Math.Max(settings.MaxWholeBytes, Chunk.MaxBytes);
 
     /// <summary>Splits a message of this peer and queues its chunks. Returns false if the message has to be sent whole.</summary>
     public bool TrySplit(EnvelopeBody whole, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
-        if (whole.Payload.Length <= MaxWholeBytes(_settings) || NeedsWholeCopy(whole, turn.Neighbours))
+        if (whole.Payload.Length <= SplitThreshold(_settings) || NeedsWholeCopy(whole, turn.Neighbours))
             return false;
 
-        _memory.TryComplete(whole, turn.Now, copy: null);
+        _memory.TryRecordReassembled(whole, turn.Now, copy: null);
         var chunks = Chunk.Split(whole, _nextChunk);
         _nextChunk += (ulong)(chunks.Length + ParityChunks.CountFor(chunks.Length));
         var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours)
@@ -51,12 +51,12 @@ internal sealed class LargeMessages
             : [];
 
         // Parity goes first: the last chunk counts the peers reached, so every peer must support it.
-        Own.Add(new OwnLargeMessage(whole.Id, [.. parity, .. chunks], plan, reachLimit));
+        OwnChunks.Add(new OwnLargeMessage(whole.Id, [.. parity, .. chunks], plan, reachLimit));
         return true;
     }
 
     /// <summary>Whether a chunk is consistent with the earlier chunks of its message. If it is not, one of them is forged.</summary>
-    public bool Accepts(EnvelopeBody chunk) => Partial.Accepts(chunk);
+    public bool Accepts(EnvelopeBody chunk) => PartialMessages.Accepts(chunk);
 
     /// <summary>Adds a new chunk.</summary>
     /// <param name="chunk">The chunk.</param>
@@ -66,15 +66,16 @@ internal sealed class LargeMessages
     public EnvelopeBody? Add(EnvelopeBody chunk, bool isRepair, Turn turn)
     {
         // A neighbour without chunk support may have sent the whole message meanwhile, and parity chunks often arrive last.
-        var isComplete = _memory.Has(StreamId.Of(chunk.Origin, Chunk.OtherStream(chunk.Incarnation)), chunk.Chunk!.Message);
+        var isComplete = _memory.HasReceived(
+            StreamId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation)), chunk.Chunk!.MessageSequence);
         if (chunk.Chunk.IsParity && isComplete)
             return null;
         if (!chunk.Chunk.IsParity && !isComplete)
             turn.Signal(PartReceived.Of(chunk));
-        if (Partial.Add(chunk, turn.Now, turn.Output, isRepair) is not { } whole)
+        if (PartialMessages.Add(chunk, turn.Now, turn.Output, isRepair) is not { } whole)
             return null;
 
-        var verdict = _memory.TryComplete(whole, turn.Now, NeedsWholeCopy(whole, turn.Neighbours) ? Envelope.Seal(whole) : null);
+        var verdict = _memory.TryRecordReassembled(whole, turn.Now, NeedsWholeCopy(whole, turn.Neighbours) ? Envelope.Seal(whole) : null);
         if (verdict == MemoryVerdict.New)
             return whole;
 
@@ -86,7 +87,7 @@ internal sealed class LargeMessages
     }
 
     /// <summary>Requests late chunks, and drops messages whose chunks have expired on all peers.</summary>
-    public void Advance(Turn turn) => Partial.Advance(turn);
+    public void Advance(Turn turn) => PartialMessages.Advance(turn);
 
     /// <summary>Whether a contact lacks chunk support, and the whole message fits into one frame.</summary>
     private bool NeedsWholeCopy(EnvelopeBody whole, PeerNeighbours neighbours) =>

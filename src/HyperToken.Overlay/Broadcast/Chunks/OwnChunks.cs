@@ -28,7 +28,7 @@ internal sealed class OwnChunks
     /// <summary>
     /// The number of messages with chunks that have not been handed over yet, that is, acknowledged by a peer that forwards them.
     /// </summary>
-    public int Unfinished => _sending?.Messages.Count ?? 0;
+    public int PendingMessageCount => _sending?.Messages.Count ?? 0;
 
     /// <summary>Whether the queue is so long that the next message should wait.</summary>
     public bool IsFull => _waitingBytes > MaxWaitingBytes;
@@ -53,7 +53,7 @@ internal sealed class OwnChunks
             return false;
 
         _inFlight++;
-        chunk = message.Next();
+        chunk = message.NextChunk();
         _waitingBytes -= chunk.Chunk!.IsParity ? 0 : chunk.Payload.Length;
         if (message.IsSent)
             _sending.Waiting.Dequeue();
@@ -80,7 +80,7 @@ internal sealed class OwnChunks
     }
 
     /// <summary>Notifies the application of each large message that has made progress since the last call.</summary>
-    public void Report(IPeerOutput output)
+    public void ReportProgress(IPeerOutput output)
     {
         if (_sending is null)
             return;
@@ -103,7 +103,7 @@ internal sealed class OwnChunks
         /// Limits the chunks in flight. Late acknowledgements mean that chunks congest this peer's connection, which also delays its small
         /// messages.
         /// </summary>
-        public PublishWindow Window { get; } = new(InitialWindow, MaxWindow) { Slack = TimeSpan.FromMilliseconds(250) };
+        public PublishWindow Window { get; } = new(InitialWindow, MaxWindow) { DelayTolerance = TimeSpan.FromMilliseconds(250) };
     }
 }
 
@@ -128,9 +128,9 @@ internal sealed class OwnLargeMessage
 
     public MessageId Id { get; }
 
-    public int Chunks => _chunks.Length;
+    public int ChunkCount => _chunks.Length;
 
-    public int Length => _chunks[0].Chunk!.Length;
+    public int Length => _chunks[0].Chunk!.MessageLength;
 
     public BroadcastPlan Plan { get; }
 
@@ -147,7 +147,7 @@ internal sealed class OwnLargeMessage
     public bool IsHandedOver => _handedOver == _chunks.Length;
 
     /// <summary>Returns the next chunk to send.</summary>
-    public EnvelopeBody Next() => _chunks[_sent++];
+    public EnvelopeBody NextChunk() => _chunks[_sent++];
 
     public void OnHandedOver(EnvelopeBody chunk)
     {

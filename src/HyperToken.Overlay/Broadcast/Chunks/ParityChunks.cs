@@ -22,7 +22,7 @@ internal static class ParityChunks
         var parities = new EnvelopeBody[CountFor(chunks.Length)];
         for (var group = 0; group < parities.Length; group++)
         {
-            var parity = new byte[place.Size];
+            var parity = new byte[place.ChunkSize];
             for (var i = group; i < chunks.Length; i += parities.Length)
                 XorInto(chunks[i].Payload.Span, parity);
 
@@ -30,7 +30,7 @@ internal static class ParityChunks
             {
                 Sequence = chunks[^1].Sequence + 1 + (ulong)group,
                 Payload = parity,
-                Chunk = place with { Index = chunks.Length + group, Path = new HashTree(parity, parity.Length).Root },
+                Chunk = place with { Index = chunks.Length + group, MerklePath = new HashTree(parity, parity.Length).Root },
             };
         }
 
@@ -42,7 +42,7 @@ internal static class ParityChunks
     /// <param name="count">The number of chunks without parity chunks.</param>
     /// <param name="length">The length of the message.</param>
     /// <returns>The message, which the caller has to check, or null if too much is missing.</returns>
-    public static byte[]? TryComplete(ReadOnlySpan<ReadOnlyMemory<byte>> chunks, int count, int length)
+    public static byte[]? TryRecover(ReadOnlySpan<ReadOnlyMemory<byte>> chunks, int count, int length)
     {
         var groups = chunks.Length - count;
         for (var i = 0; i < count; i++)

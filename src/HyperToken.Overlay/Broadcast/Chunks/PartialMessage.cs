@@ -17,13 +17,13 @@ internal sealed class PartialMessage
     public PartialMessage(EnvelopeBody first, Instant now)
     {
         _first = first;
-        FirstAt = now;
+        FirstArrivalAt = now;
         _chunks = new ReadOnlyMemory<byte>[Header.Count + ParityChunks.CountFor(Header.Count)];
         Missing = Header.Count;
     }
 
     /// <summary>The length of the whole message.</summary>
-    public int Length => Header.Length;
+    public int Length => Header.MessageLength;
 
     public Identity.PeerId Origin => _first.Origin;
 
@@ -39,16 +39,16 @@ internal sealed class PartialMessage
     /// <summary>Whether at least half of the chunks have arrived.</summary>
     public bool IsHalfComplete => 2 * Missing <= Header.Count;
 
-    public Instant FirstAt { get; }
+    public Instant FirstArrivalAt { get; }
 
     /// <summary>The time at which the latest chunk arrived.</summary>
-    public Instant LatestAt { get; private set; }
+    public Instant LastArrivalAt { get; private set; }
 
     /// <summary>The time at which a chunk last arrived along its broadcast tree, or zero if all chunks came by repair.</summary>
     public Instant LastTreeArrivalAt { get; private set; }
 
     /// <summary>The average time between two chunks.</summary>
-    public TimeSpan MeanInterval => (LatestAt - FirstAt) / Math.Max(1, Header.Count - Missing);
+    public TimeSpan MeanInterval => (LastArrivalAt - FirstArrivalAt) / Math.Max(1, Header.Count - Missing);
 
     /// <summary>The time at which to request the missing chunks.</summary>
     public Instant RequestAt { get; set; } = Instant.Never;
@@ -64,32 +64,33 @@ internal sealed class PartialMessage
         chunk.Chunk!.IsOfSameMessage(Header) && chunk.Sequence - (ulong)chunk.Chunk.Index == FirstSequence;
 
     /// <summary>Whether a sequence number belongs to one of this message's data chunks.</summary>
-    public bool Has(in StreamId stream, ulong sequence) => sequence >= FirstSequence && sequence <= LastSequence && stream == Stream;
+    public bool CoversSequence(in StreamId stream, ulong sequence) =>
+        sequence >= FirstSequence && sequence <= LastSequence && stream == Stream;
 
     public void Add(EnvelopeBody chunk, Instant now, bool isRepair = false)
     {
         ref var slot = ref _chunks[chunk.Chunk!.Index];
         Missing -= slot.IsEmpty && !chunk.Chunk.IsParity ? 1 : 0;
         slot = chunk.Payload;
-        LatestAt = now;
+        LastArrivalAt = now;
         LastTreeArrivalAt = isRepair ? LastTreeArrivalAt : now;
     }
 
     /// <summary>Returns the whole message. All chunks must have arrived.</summary>
-    public EnvelopeBody ToWhole() => ToWhole(Join());
+    public EnvelopeBody Reassemble() => Reassemble(Join());
 
     /// <summary>
     /// Recovers the missing chunks from parity chunks. If the result proves a forgery, it drops all parity chunks and counts a rejection.
     /// </summary>
     /// <returns>The chunks that were missing, or none if too few parity chunks have arrived.</returns>
-    public EnvelopeBody[] ComputeMissing(PeerCounters counters)
+    public EnvelopeBody[] RecoverFromParity(PeerCounters counters)
     {
         if (Missing == 0
             || Missing > _chunks.Length - Header.Count
-            || ParityChunks.TryComplete(_chunks, Header.Count, Length) is not { } payload)
+            || ParityChunks.TryRecover(_chunks, Header.Count, Length) is not { } payload)
             return [];
 
-        var chunks = Chunk.Split(ToWhole(payload), FirstSequence);
+        var chunks = Chunk.Split(Reassemble(payload), FirstSequence);
         if (!chunks[0].Chunk!.IsOfSameMessage(Header))
         {
             _chunks.AsSpan(Header.Count).Clear();
@@ -128,10 +129,10 @@ internal sealed class PartialMessage
 
     private ulong FirstSequence => _first.Sequence - (ulong)Header.Index;
 
-    private EnvelopeBody ToWhole(ReadOnlyMemory<byte> payload) => _first with
+    private EnvelopeBody Reassemble(ReadOnlyMemory<byte> payload) => _first with
     {
-        Incarnation = Chunk.OtherStream(_first.Incarnation),
-        Sequence = Header.Message,
+        Incarnation = Chunk.PairedIncarnation(_first.Incarnation),
+        Sequence = Header.MessageSequence,
         Payload = payload,
         Chunk = null,
         Proof = null,

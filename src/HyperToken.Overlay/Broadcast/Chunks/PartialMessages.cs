@@ -71,7 +71,7 @@ internal sealed class PartialMessages
         for (var i = 0; i < (_messages?.Count ?? 0); i++)
         {
             var message = _messages!.GetAt(i).Value;
-            if (message.Has(stream, sequence))
+            if (message.CoversSequence(stream, sequence))
                 return now - message.LastTreeArrivalAt < Longer(MaxIdleIntervals * message.MeanInterval, MinLateDelay) ? message : null;
         }
 
@@ -96,7 +96,7 @@ internal sealed class PartialMessages
         }
 
         message.Add(chunk, now, isRepair);
-        foreach (var computed in message.ComputeMissing(_counters))
+        foreach (var computed in message.RecoverFromParity(_counters))
         {
             // Keep the recovered chunk: the original may still arrive, and other peers may request it.
             _memory.TryHold(Envelope.FromWire(Envelope.Seal(computed).Bytes), computed, now, out _);
@@ -106,7 +106,7 @@ internal sealed class PartialMessages
         if (message.Missing == 0)
         {
             Remove(id, message);
-            return message.ToWhole();
+            return message.Reassemble();
         }
 
         if (message is { IsHalfComplete: true, HasRequested: false })
@@ -126,7 +126,7 @@ internal sealed class PartialMessages
         for (var i = (_messages?.Count ?? 0) - 1; i >= 0; i--)
         {
             var message = _messages!.GetAt(i).Value;
-            if (turn.Now - message.LatestAt >= _memory.Keeps)
+            if (turn.Now - message.LastArrivalAt >= _memory.Keeps)
             {
                 GiveUp(i, turn.Now, turn.Output);
                 continue;
@@ -140,10 +140,10 @@ internal sealed class PartialMessages
     }
 
     /// <summary>The time of the next request or of the message's expiry, whichever is earlier.</summary>
-    private Instant DueAt(PartialMessage message) => Instant.Min(message.RequestAt, message.LatestAt + _memory.Keeps);
+    private Instant DueAt(PartialMessage message) => Instant.Min(message.RequestAt, message.LastArrivalAt + _memory.Keeps);
 
     private static TimeSpan RequestDelay(PartialMessage message, TimeSpan min) =>
-        Longer(LateShare * (message.LatestAt - message.FirstAt), min);
+        Longer(LateShare * (message.LastArrivalAt - message.FirstArrivalAt), min);
 
     private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
@@ -159,7 +159,7 @@ internal sealed class PartialMessages
         {
             // Digests list the chunks too, and must not lead to a second request.
             for (var sequence = range.First; sequence <= range.Last; sequence++)
-                _memory.PendingFetches.Add(missing.Stream, sequence, message.FirstAt, turn.Now);
+                _memory.PendingFetches.Add(missing.Stream, sequence, message.FirstArrivalAt, turn.Now);
         }
 
         _counters.FetchesSent++;
@@ -172,7 +172,7 @@ internal sealed class PartialMessages
         var shortest = TimeSpan.MaxValue;
         for (var i = 0; i < SampleSize; i++)
         {
-            if (PartnerChoice.Any(neighbours, _random) is not { } contact)
+            if (DigestPartnerSelector.PickRandom(neighbours, _random) is not { } contact)
                 continue;
 
             var roundTrip = neighbours.Table.RoundTripTo(contact.Id) ?? TimeSpan.MaxValue;

@@ -47,7 +47,7 @@ internal sealed class PublishWindow
     /// An acknowledgement is late if it exceeds the minimum delay by this much. The default is generous: an extra 250 ms is normal on a
     /// busy machine, and a smaller window would not shorten it.
     /// </summary>
-    public TimeSpan Slack { private get; init; } = TimeSpan.FromMilliseconds(500);
+    public TimeSpan DelayTolerance { private get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The number of messages that may be in flight.</summary>
     public int Size => (int)_size;
@@ -62,7 +62,7 @@ internal sealed class PublishWindow
     {
         var delay = now - publishedAt;
         _minDelay = delay < _minDelay ? delay : _minDelay;
-        var lateThreshold = _minDelay + Slack;
+        var lateThreshold = _minDelay + DelayTolerance;
         _isSlowStart &= delay <= _minDelay + SlowStartSlack;
         if (delay <= lateThreshold)
         {

@@ -36,9 +36,9 @@ internal sealed class SendBuffer
     /// The number of callers that were waiting for the log file when the last pack was sent. A commit wakes them together, so the next pack
     /// waits for that many messages, and they share the next commit too.
     /// </summary>
-    public int CommitGroup { get; set; }
+    public int GroupCommitSize { get; set; }
 
-    private bool IsNextPackFull => Count >= Pack.MaxMessages || !Pack.Fits(_messages.Peek()) || CountOfNextPack() < Count;
+    private bool IsNextPackFull => Count >= Pack.MaxMessages || !Pack.IsPackable(_messages.Peek()) || CountOfNextPack() < Count;
 
     public void Add(EnvelopeBody message)
     {

@@ -34,7 +34,7 @@ internal sealed class LeafService
         var sent = 0;
         foreach (var leaf in role.PrimaryLeaves)
         {
-            if (leaf.Id == origin || leaf.Id == from || !held.IsFor(leaf.Plans))
+            if (leaf.Id == origin || leaf.Id == from || !held.MaySendTo(leaf.Plans))
                 continue;
 
             turn.Send(leaf, payload);
@@ -49,7 +49,7 @@ internal sealed class LeafService
         var have = new HaveFrame(held.Id, 0);
         foreach (var leaf in role.StandbyLeaves)
         {
-            if (leaf.Id != origin && leaf.Id != from && held.IsFor(leaf.Plans))
+            if (leaf.Id != origin && leaf.Id != from && held.MaySendTo(leaf.Plans))
                 turn.Send(leaf, have);
         }
 
@@ -62,7 +62,7 @@ internal sealed class LeafService
         // Count messages, not requests: each request names one message, and after a crash a leaf may request every message that is
         // published.
         _budget.Renew(turn.Now);
-        if (_memory.Find(id) is not { } held || !_budget.TrySend(leaf.Id, held.Length) || !_memory.MayForward(held))
+        if (_memory.Find(id) is not { } held || !_budget.TryConsume(leaf.Id, held.Length) || !_memory.MayForward(held))
         {
             _counters.ServesRefused++;
             return;
@@ -75,6 +75,6 @@ internal sealed class LeafService
 
     /// <summary>Builds the frame for a leaf. An old message must have arrived here by repair, so it gets a repair header too.</summary>
     private static BroadcastFrame PayloadOf(HeldMessage held, Instant now) => held.AgeAt(now) >= RepairAgeThreshold
-        ? new(held.ForRepair(now), held.Envelope)
+        ? new(held.RepairHeader(now), held.Envelope)
         : new(new HopHeader(held.Id, BroadcastPlan.Supernode, TimeToLive: 0, (byte)Math.Min(byte.MaxValue, held.Hops + 1)), held.Envelope);
 }

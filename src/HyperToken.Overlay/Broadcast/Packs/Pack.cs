@@ -31,14 +31,17 @@ internal static class Pack
     private static readonly ConditionalWeakTable<Envelope, WeakReference<(MessageId Id, byte[] Bytes)[]>> Unpacked = [];
 
     /// <summary>Whether a message is short enough to share an envelope.</summary>
-    public static bool Fits(EnvelopeBody message) => message.Payload.Length + (message.ClientId?.Length ?? 0) <= MaxMessageBytes;
+    public static bool IsPackable(EnvelopeBody message) => message.Payload.Length + (message.ClientId?.Length ?? 0) <= MaxMessageBytes;
 
     /// <summary>Whether two messages of one origin can be adjacent in a pack.</summary>
     public static bool MayFollow(EnvelopeBody message, EnvelopeBody previous) =>
-        message.Sequence == previous.Sequence + 1 && message.Incarnation == previous.Incarnation && Fits(message) && Fits(previous);
+        message.Sequence == previous.Sequence + 1
+        && message.Incarnation == previous.Incarnation
+        && IsPackable(message)
+        && IsPackable(previous);
 
     /// <summary>Builds the hash tree whose root the origin signs.</summary>
-    public static HashTree TreeOf(ReadOnlySpan<EnvelopeBody> messages)
+    public static HashTree HashTreeOf(ReadOnlySpan<EnvelopeBody> messages)
     {
         var hashes = new byte[messages.Length * HashTree.HashBytes];
         for (var i = 0; i < messages.Length; i++)
@@ -71,7 +74,7 @@ internal static class Pack
 
     private static (MessageId Id, byte[] Bytes)[] SinglesOf(EnvelopeBody[] messages)
     {
-        var tree = messages[0].Proof is null ? null : TreeOf(messages);
+        var tree = messages[0].Proof is null ? null : HashTreeOf(messages);
         return [.. messages.Select((message, i) => (message.Id, EnvelopeCodec.Wrap(EnvelopeCodec.EncodeBody(message), ProofOf(i))))];
 
         MessageProof? ProofOf(int i) =>

@@ -25,7 +25,7 @@ internal static class PackCodec
     /// <param name="message">The message.</param>
     /// <param name="previous">The message before it, or null for the first.</param>
     public static int LengthOf(EnvelopeBody message, EnvelopeBody? previous) =>
-        ProtobufWriter.LengthOfContent(LengthOfFields(message, previous));
+        ProtobufWriter.LengthOfDelimitedField(LengthOfFields(message, previous));
 
     /// <summary>Encodes consecutive messages of one origin. All get the timestamp of the first.</summary>
     public static byte[] Encode(ReadOnlySpan<EnvelopeBody> messages, MessageProof? proof)
@@ -34,7 +34,7 @@ internal static class PackCodec
         for (var i = 0; i < messages.Length; i++)
             length += LengthOf(messages[i], i == 0 ? null : messages[i - 1]);
 
-        var bytes = GC.AllocateUninitializedArray<byte>(ProtobufWriter.LengthOfContent(length) + EnvelopeCodec.LengthOfProof(proof));
+        var bytes = GC.AllocateUninitializedArray<byte>(ProtobufWriter.LengthOfDelimitedField(length) + EnvelopeCodec.LengthOfProof(proof));
         var writer = new ProtobufWriter(bytes);
         writer.BeginField(Messages.Envelope.PackFieldNumber, length);
         EnvelopeCodec.WriteHead(ref writer, messages[0]);
@@ -65,7 +65,7 @@ internal static class PackCodec
         var reader = new FieldReader(pack.Span);
         for (var i = 0; reader.MoveNext();)
         {
-            if (reader.Field != Messages.Pack.MessagesFieldNumber)
+            if (reader.FieldNumber != Messages.Pack.MessagesFieldNumber)
                 continue;
             if (ReadMessage(reader.ContentIn(pack), previous) is not { } message)
                 return false;
@@ -79,7 +79,7 @@ internal static class PackCodec
 
     private static int LengthOfFields(EnvelopeBody message, EnvelopeBody? previous) =>
         (message.Type == previous?.Type ? 0 : ProtobufWriter.LengthOfText(message.Type))
-        + ProtobufWriter.LengthOfContent(message.Payload.Length)
+        + ProtobufWriter.LengthOfDelimitedField(message.Payload.Length)
         + (message.ClientId is null ? 0 : ProtobufWriter.LengthOfText(message.ClientId));
 
     private static void Write(ref ProtobufWriter writer, EnvelopeBody message, EnvelopeBody? previous)
@@ -103,19 +103,19 @@ internal static class PackCodec
         var reader = new FieldReader(pack.Span);
         while (reader.MoveNext())
         {
-            switch (reader.Field)
+            switch (reader.FieldNumber)
             {
                 case Messages.Pack.OriginFieldNumber:
                     origin = reader.Content;
                     break;
                 case Messages.Pack.IncarnationFieldNumber when !BinaryPrimitives.TryReadUInt64LittleEndian(reader.Content, out incarnation):
-                case Messages.Pack.StreamFieldNumber when reader.Number != 0:
+                case Messages.Pack.StreamFieldNumber when reader.ValueOrLength != 0:
                     return false;
                 case Messages.Pack.FirstSequenceFieldNumber:
-                    first = reader.Number;
+                    first = reader.ValueOrLength;
                     break;
                 case Messages.Pack.CreatedMicrosFieldNumber:
-                    created = reader.Number;
+                    created = reader.ValueOrLength;
                     break;
                 case Messages.Pack.MessagesFieldNumber:
                     count++;
@@ -137,7 +137,7 @@ internal static class PackCodec
         var reader = new FieldReader(fields.Span);
         while (reader.MoveNext())
         {
-            switch (reader.Field)
+            switch (reader.FieldNumber)
             {
                 case Messages.PackedMessage.PayloadFieldNumber:
                     payload = reader.ContentIn(fields);

@@ -29,13 +29,13 @@ internal sealed class DigestBuilder
     /// Lists the messages at the indexes from <paramref name="first"/> to <paramref name="end"/>, exclusive, without those
     /// older than <paramref name="maxAge"/> or in a form that the <paramref name="contact"/> does not accept.
     /// </summary>
-    public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, Recipient? contact = null)
+    public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, AcceptedForms? contact = null)
     {
         var recipient = contact ?? PlanSet.All;
         for (var position = first; position < end; position++)
         {
             ref readonly var message = ref window.EntryAt(position);
-            if (message.IsFor(recipient) && message.AgeAt(now) < maxAge)
+            if (message.MaySendTo(recipient) && message.AgeAt(now) < maxAge)
                 Include(message.Stream, position);
         }
 

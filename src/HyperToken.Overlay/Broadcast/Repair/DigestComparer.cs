@@ -28,13 +28,14 @@ internal sealed class DigestComparer
     /// <param name="checksAll">Whether to check all messages since then instead of only the newest.</param>
     /// <param name="now">The current time.</param>
     /// <param name="sender">The digest's sender. Messages in a form that it does not accept do not count as missing.</param>
-    public bool IsMissingAny(DigestFrame digest, MessageRing window, Instant since, bool checksAll, Instant now, Recipient? sender = null)
+    public bool IsMissingAny(
+        DigestFrame digest, MessageRing window, Instant since, bool checksAll, Instant now, AcceptedForms? sender = null)
     {
-        var first = window.FirstSince(since);
+        var first = window.FirstIndexSince(since);
         return FindMissing(
             digest,
             window,
-            checksAll ? first : Math.Max(first, window.FirstSince(now + -MinAge) - SampleSize),
+            checksAll ? first : Math.Max(first, window.FirstIndexSince(now + -MinAge) - SampleSize),
             maxCount: 1,
             now,
             sender ?? PlanSet.All).Count > 0;
@@ -48,8 +49,8 @@ internal sealed class DigestComparer
     /// <param name="now">The current time.</param>
     /// <param name="sender">The digest's sender. Messages in a form that it does not accept do not count as missing.</param>
     public IReadOnlyList<int> FindMissing(
-        DigestFrame digest, MessageRing window, Instant since, int maxCount, Instant now, Recipient? sender = null) =>
-        FindMissing(digest, window, window.FirstSince(since), maxCount, now, sender ?? PlanSet.All);
+        DigestFrame digest, MessageRing window, Instant since, int maxCount, Instant now, AcceptedForms? sender = null) =>
+        FindMissing(digest, window, window.FirstIndexSince(since), maxCount, now, sender ?? PlanSet.All);
 
     /// <summary>
     /// Estimates how much later messages arrive here than at the sender of a digest, from the latest messages that both have. Other
@@ -66,10 +67,11 @@ internal sealed class DigestComparer
         return lag;
     }
 
-    private IReadOnlyList<int> FindMissing(DigestFrame digest, MessageRing window, int first, int maxCount, Instant now, Recipient sender)
+    private IReadOnlyList<int> FindMissing(
+        DigestFrame digest, MessageRing window, int first, int maxCount, Instant now, AcceptedForms sender)
     {
         var before = now + -MinAge;
-        var end = window.FirstSince(before);
+        var end = window.FirstIndexSince(before);
         if (first >= end)
             return [];
 
@@ -78,7 +80,7 @@ internal sealed class DigestComparer
         for (var index = first; index < end; index++)
         {
             ref readonly var message = ref window.EntryAt(index);
-            if (!message.IsFor(sender) || Holds(digest.Streams, message))
+            if (!message.MaySendTo(sender) || Holds(digest.Streams, message))
                 continue;
 
             // Messages may arrive late at the sender, for example on a busy machine. They are not missing, so allow for its delay.

@@ -33,7 +33,7 @@ internal sealed class RepairExchange : IPeerFeature
     private readonly DigestComparer _comparer;
     private readonly MessageFetcher _fetcher;
     private ResendBudget? _budget;
-    private WindowReaders? _readers;
+    private FullDigestCursors? _cursors;
     private Queue<Contact>? _returned;
     private Instant _nextLatestDigestAt = Instant.Never;
     private Instant _nextFullDigestAt = Instant.Never;
@@ -55,7 +55,7 @@ internal sealed class RepairExchange : IPeerFeature
         _memory = memory;
         _random = random;
         _counters = counters;
-        _digests = scratch.Digests;
+        _digests = scratch.DigestBuilder;
         _comparer = scratch.DigestComparer;
         _fetcher = new MessageFetcher(settings, memory, partial, scratch.DigestComparer, counters);
     }
@@ -64,7 +64,7 @@ internal sealed class RepairExchange : IPeerFeature
     public int PendingCount => _memory.PendingFetches.Count;
 
     /// <summary>The number of kept messages.</summary>
-    public int Kept => _memory.Count;
+    public int KeptMessageCount => _memory.Count;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
@@ -83,7 +83,7 @@ internal sealed class RepairExchange : IPeerFeature
         if (signal is JoinCompleted)
             OnJoined(turn);
         else if (signal is ContactReturned returned)
-            OnContactReturned(returned.Contact, turn.Now);
+            OnContactReconnected(returned.Contact, turn.Now);
     }
 
     /// <summary>Asks two contacts for missed messages if the peer was started before, or is configured to catch up.</summary>
@@ -96,14 +96,14 @@ internal sealed class RepairExchange : IPeerFeature
         if (_memory is { NewForLog: not null, Count: > 0 })
             OnNewMessage(turn);
 
-        if (PartnerChoice.Near(turn.Neighbours, round: 0, _random) is { } near)
-            OnContactReturned(near, turn.Now);
-        if (PartnerChoice.Any(turn.Neighbours, _random) is { } any)
-            OnContactReturned(any, turn.Now);
+        if (DigestPartnerSelector.PickNthClosest(turn.Neighbours, round: 0, _random) is { } near)
+            OnContactReconnected(near, turn.Now);
+        if (DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is { } any)
+            OnContactReconnected(any, turn.Now);
     }
 
     /// <summary>Schedules an exchange of full digests with a reconnected contact, because either side may have missed messages.</summary>
-    public void OnContactReturned(Contact contact, Instant now)
+    public void OnContactReconnected(Contact contact, Instant now)
     {
         _returned ??= [];
         if (_returned.Count == MaxReturned || _returned.Any(waiting => waiting.Id == contact.Id))
@@ -150,10 +150,10 @@ internal sealed class RepairExchange : IPeerFeature
             return;
         }
 
-        var reader = _readers?.Find(from.Id);
-        if (reader is { IsDone: false })
-            SendNextPart(reader, wantsReply: false, turn);
-        else if (!digest.IsNext && (reader is null || turn.Now - reader.StartedAt >= _settings.ReturnInterval))
+        var cursor = _cursors?.Find(from.Id);
+        if (cursor is { IsDone: false })
+            SendNextPart(cursor, wantsReply: false, turn);
+        else if (!digest.IsNext && (cursor is null || turn.Now - cursor.StartedAt >= _settings.ReturnInterval))
             SendNextPart(BeginFullDigest(from, turn.Now), wantsReply: false, turn);
         else
             _counters.DigestsRefused++;
@@ -178,11 +178,11 @@ internal sealed class RepairExchange : IPeerFeature
             if (!wanted.AnyIn(message))
                 continue;
 
-            if (_budget.TrySend(from.Id, message.Length) && _memory.MayForward(message))
+            if (_budget.TryConsume(from.Id, message.Length) && _memory.MayForward(message))
             {
                 _counters.Served += message.Count;
                 _counters.PayloadsSent += message.Count;
-                turn.Send(from, new BroadcastFrame(message.ForRepair(turn.Now), message.Envelope));
+                turn.Send(from, new BroadcastFrame(message.RepairHeader(turn.Now), message.Envelope));
             }
             else
             {
@@ -216,14 +216,14 @@ internal sealed class RepairExchange : IPeerFeature
         var window = _memory.Window;
         var end = EndOfSettled(now);
         var since = now + -_settings.ActiveFor;
-        var first = window.FirstSince(since);
+        var first = window.FirstIndexSince(since);
         if (end - first > _settings.MaxLatestMessages)
         {
             first = end - _settings.MaxLatestMessages;
             since = window[first].ReceivedAt;
         }
 
-        var streams = first < end ? _digests.Build(window, first, end, _settings.Window, now, _memory.RecipientOf(to)) : [];
+        var streams = first < end ? _digests.Build(window, first, end, _settings.Window, now, _memory.FormsAcceptedBy(to)) : [];
         return streams.Length > 0 ? new DigestFrame(streams, WantsReply: false, SpanMillis: SpanSince(since, now)) : null;
     }
 
@@ -232,23 +232,23 @@ internal sealed class RepairExchange : IPeerFeature
     /// </summary>
     private void SendLatest(Turn turn)
     {
-        _nextLatestDigestAt = turn.Now < _memory.LatestAt + _settings.ActiveFor
+        _nextLatestDigestAt = turn.Now < _memory.LastArrivalAt + _settings.ActiveFor
             ? turn.Now + Jittered(_settings.DigestInterval)
             : Instant.Never;
         var round = _round++;
-        var near = PartnerChoice.Near(turn.Neighbours, round, _random);
-        var any = round % 2 == 0 ? null : PartnerChoice.Any(turn.Neighbours, _random);
+        var near = DigestPartnerSelector.PickNthClosest(turn.Neighbours, round, _random);
+        var any = round % 2 == 0 ? null : DigestPartnerSelector.PickRandom(turn.Neighbours, _random);
         if ((near ?? any) is not { } first || BuildLatestDigest(first, turn.Now) is not { } digest)
             return;
 
         Send(first, digest, turn.Output);
         if (any is not null && any.Id != first.Id
-            && (_memory.RecipientOf(any) == _memory.RecipientOf(first) ? digest : BuildLatestDigest(any, turn.Now)) is { } other)
+            && (_memory.FormsAcceptedBy(any) == _memory.FormsAcceptedBy(first) ? digest : BuildLatestDigest(any, turn.Now)) is { } other)
             Send(any, other, turn.Output);
 
         // During a burst, a digest of the latest messages cannot list all of them. Send a full digest soon instead of waiting for
         // a quiet time.
-        if (_memory.Window.FirstSince(turn.Now + -_settings.ActiveFor) < EndOfSettled(turn.Now) - _settings.MaxLatestMessages)
+        if (_memory.Window.FirstIndexSince(turn.Now + -_settings.ActiveFor) < EndOfSettled(turn.Now) - _settings.MaxLatestMessages)
             _nextFullDigestAt = Instant.Min(_nextFullDigestAt, turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval / BurstFactor)));
     }
 
@@ -261,8 +261,8 @@ internal sealed class RepairExchange : IPeerFeature
         var isEmpty = _memory.Window.Count == 0;
         _nextFullDigestAt = isEmpty ? Instant.Never : turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval));
         if (!isEmpty
-            && PartnerChoice.Any(turn.Neighbours, _random) is { } partner
-            && _readers?.Find(partner.Id) is null or { IsDone: true })
+            && DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is { } partner
+            && _cursors?.Find(partner.Id) is null or { IsDone: true })
             SendNextPart(BeginFullDigest(partner, turn.Now), wantsReply: false, turn);
     }
 
@@ -270,27 +270,27 @@ internal sealed class RepairExchange : IPeerFeature
     {
         var contact = _returned!.Dequeue();
         _nextReconnectDigestAt = _returned.Count > 0 ? turn.Now + Jittered(ReconnectDigestInterval) : Instant.Never;
-        if (_readers?.Find(contact.Id) is not { } reader || turn.Now - reader.StartedAt >= _settings.ReturnInterval)
+        if (_cursors?.Find(contact.Id) is not { } cursor || turn.Now - cursor.StartedAt >= _settings.ReturnInterval)
             SendNextPart(BeginFullDigest(contact, turn.Now), wantsReply: true, turn);
     }
 
     /// <summary>Sends the next part of the window to a neighbour.</summary>
-    private void SendNextPart(WindowReader reader, bool wantsReply, Turn turn)
+    private void SendNextPart(FullDigestCursor cursor, bool wantsReply, Turn turn)
     {
         var window = _memory.Window;
-        var first = (int)Math.Max(0, reader.Listed - window.RemovedCount);
+        var first = (int)Math.Max(0, cursor.Listed - window.RemovedCount);
         var settled = EndOfSettled(turn.Now);
         var end = Math.Min(settled, first + _settings.MaxDigestMessages);
-        reader.Listed = window.RemovedCount + Math.Max(first, end);
-        reader.IsDone = end >= settled;
-        var streams = _digests.Build(window, first, end, _settings.Window, turn.Now, _memory.RecipientOf(reader.Contact));
+        cursor.Listed = window.RemovedCount + Math.Max(first, end);
+        cursor.IsDone = end >= settled;
+        var streams = _digests.Build(window, first, end, _settings.Window, turn.Now, _memory.FormsAcceptedBy(cursor.Contact));
 
         // Claim to be complete only for the last 7/8 of the window. Other peers may still keep messages that have just expired here,
         // and would think that this peer lacks them.
         var since = first > 0 && first < end ? window[first].ReceivedAt : turn.Now + (-_settings.Window * 7 / 8);
-        var span = reader.IsDone ? SpanSince(since, turn.Now) : 0;
-        if (streams.Length > 0 || wantsReply || !reader.IsDone)
-            Send(reader.Contact, new DigestFrame(streams, wantsReply, !reader.IsDone, span), turn.Output);
+        var span = cursor.IsDone ? SpanSince(since, turn.Now) : 0;
+        if (streams.Length > 0 || wantsReply || !cursor.IsDone)
+            Send(cursor.Contact, new DigestFrame(streams, wantsReply, !cursor.IsDone, span), turn.Output);
     }
 
     /// <summary>
@@ -316,11 +316,11 @@ internal sealed class RepairExchange : IPeerFeature
         var isFullDigest = span > _settings.ActiveFor;
         if (!isFullDigest && span > _settings.ActiveFor / 2)
             span = _settings.ActiveFor / 2;
-        if (!_comparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFullDigest, turn.Now, _memory.RecipientOf(from)))
+        if (!_comparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFullDigest, turn.Now, _memory.FormsAcceptedBy(from)))
             return;
 
         _responseLimiter.RecordResponse(from, turn.Now);
-        if (isFullDigest && (_readers?.Find(from.Id) is not { } reader || turn.Now - reader.StartedAt >= _settings.ReturnInterval))
+        if (isFullDigest && (_cursors?.Find(from.Id) is not { } cursor || turn.Now - cursor.StartedAt >= _settings.ReturnInterval))
             SendNextPart(BeginFullDigest(from, turn.Now), wantsReply: false, turn);
         else if (BuildLatestDigest(from, turn.Now) is { } latest)
             Send(from, latest, turn.Output);
@@ -347,7 +347,7 @@ internal sealed class RepairExchange : IPeerFeature
     }
 
     // Allocated on first use: most peers send few full digests.
-    private WindowReader BeginFullDigest(Contact contact, Instant now) => (_readers ??= new()).Begin(contact, now);
+    private FullDigestCursor BeginFullDigest(Contact contact, Instant now) => (_cursors ??= new()).Begin(contact, now);
 
     /// <summary>
     /// Returns the time in milliseconds for which a digest that begins at <paramref name="since"/> is complete. Messages from
@@ -359,7 +359,7 @@ internal sealed class RepairExchange : IPeerFeature
         return (uint)Math.Clamp((now - (since > complete ? since : complete)).TotalMilliseconds, 0, uint.MaxValue);
     }
 
-    private int EndOfSettled(Instant now) => _memory.Window.FirstSince(now + -_settings.DigestAge + TimeSpan.FromMicroseconds(1));
+    private int EndOfSettled(Instant now) => _memory.Window.FirstIndexSince(now + -_settings.DigestAge + TimeSpan.FromMicroseconds(1));
 
     /// <summary>
     /// Varies an interval by up to an eighth in either direction, so that peers that received the same message do not stay

@@ -38,7 +38,7 @@ internal sealed class ResendBudget
     /// Takes one message from the budget of a neighbour. Returns false if the budget is spent. The neighbour's limit and the total limit
     /// each allow their first message in a second, whatever its size.
     /// </summary>
-    public bool TrySend(in PeerId neighbour, int bytes)
+    public bool TryConsume(in PeerId neighbour, int bytes)
     {
         ref var used = ref UsedBy(neighbour);
         if (!used.HasCapacity(bytes, _settings.MaxServed, _settings.MaxServedBytes)

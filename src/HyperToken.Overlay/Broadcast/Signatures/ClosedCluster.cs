@@ -30,7 +30,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
     public bool Includes(in PeerId neighbour) => _members.Contains(neighbour);
 
     /// <summary>Whether this peer knows all peers, and all of them are members. A full bucket could hide further peers.</summary>
-    public bool IsAmongMembers(PeerNeighbours neighbours)
+    public bool AreAllPeersMembers(PeerNeighbours neighbours)
     {
         var table = neighbours.Table;
         if (MustSign || neighbours.Role is not null || table.Count == 0 || table.Count >= table.K)

@@ -62,11 +62,11 @@ internal sealed record MessageProof(
 
         // Each attempt to send a chunk to a single peer has a new sequence number, so the signature must not cover it.
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(FirstAt), body.Target is null ? body.Sequence - (ulong)chunk.Index : 0);
-        BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(MessageAt), chunk.Message);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(MessageAt), chunk.MessageSequence);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(CreatedAt), body.CreatedMicros);
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(CountAt), chunk.Count);
-        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(LengthAt), chunk.Length);
-        chunk.Root.Span.CopyTo(bytes.AsSpan(TreeAt));
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(LengthAt), chunk.MessageLength);
+        chunk.MerkleRoot.Span.CopyTo(bytes.AsSpan(TreeAt));
         body.Target?.Write(bytes.AsSpan(TargetAt));
         BinaryPrimitives.WriteUInt16BigEndian(bytes.AsSpan(TypeLengthAt), (ushort)(clientAt - TypeAt));
         Encoding.UTF8.GetBytes(body.Type, bytes.AsSpan(TypeAt));

@@ -23,7 +23,7 @@ internal sealed class MessageSigner(KeyPair keys)
     /// <summary>The number of large messages whose proofs are cached: twice as many as this peer sends concurrently.</summary>
     private const int MaxCachedProofs = 256;
 
-    private readonly CheckBudget _budget = new(Burst, (int)(TimeSpan.FromSeconds(1) / MaxBatchDelay));
+    private readonly PeerRateLimiter _budget = new(Burst, (int)(TimeSpan.FromSeconds(1) / MaxBatchDelay));
     private readonly List<Envelope> _unsigned = [];
     private readonly Outbox _outbox = new();
     private readonly Dictionary<UInt128, MessageProof> _chunkProofs = [];
@@ -35,15 +35,15 @@ internal sealed class MessageSigner(KeyPair keys)
     public int Waiting => _unsigned.Count;
 
     /// <summary>Signs a pack, a single broadcast or a chunk at once.</summary>
-    public MessageProof Prove(EnvelopeBody[] messages) => messages is [{ Chunk: not null } chunk]
+    public MessageProof SignNow(EnvelopeBody[] messages) => messages is [{ Chunk: not null } chunk]
         ? ProofOf(chunk)
-        : new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(Pack.TreeOf(messages).Root.Span)));
+        : new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(Pack.HashTreeOf(messages).Root.Span)));
 
     /// <summary>Returns a signed copy of a broadcast that this peer has sent without a signature.</summary>
     public Envelope SignLate(Envelope unsigned)
     {
         var messages = unsigned.OpenAll();
-        return Envelope.Seal(messages, Prove(messages));
+        return Envelope.Seal(messages, SignNow(messages));
     }
 
     /// <summary>Encodes a direct message, and signs it now or later.</summary>

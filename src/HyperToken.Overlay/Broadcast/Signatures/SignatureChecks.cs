@@ -63,7 +63,7 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
                 : SignatureVerdict.Refused;
 
         verifier.AddAuthenticated(from);
-        if (policy == SignaturePolicy.On && !Signs(messages[0]))
+        if (policy == SignaturePolicy.On && !IsOriginKnownToSign(messages[0]))
             return SignatureVerdict.Accepted;
 
         _originToRecheck = policy == SignaturePolicy.On ? messages[0].Origin : null;
@@ -96,11 +96,12 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     }
 
     /// <summary>Whether the origin is known to sign its messages. It may have been an older version in an earlier run.</summary>
-    public bool Signs(EnvelopeBody body) =>
+    public bool IsOriginKnownToSign(EnvelopeBody body) =>
         verifier.Find(body.Origin)?.Plans.HasFlag(PlanSet.Signatures) == true
         || (_recent.GetValueOrDefault(body.Origin) ?? _earlier.GetValueOrDefault(body.Origin))?.Incarnation >= IncarnationOf(body);
 
-    private static ulong IncarnationOf(EnvelopeBody body) => body.Chunk is null ? body.Incarnation : Chunk.OtherStream(body.Incarnation);
+    private static ulong IncarnationOf(EnvelopeBody body) =>
+        body.Chunk is null ? body.Incarnation : Chunk.PairedIncarnation(body.Incarnation);
 
     private Author? Find(in PeerId origin, MessageProof proof)
     {

@@ -38,7 +38,7 @@ internal sealed class Delegator(
     }
 
     /// <summary>Serves the peers that were not served before, mostly by offers: a second payload might be a duplicate.</summary>
-    public void ServeDifference(HeldMessage held, in HopHeader header, int height, Turn turn)
+    public void ServeRemainder(HeldMessage held, in HopHeader header, int height, Turn turn)
     {
         var served = held.Scope is null || held.Scope == header.Scope ? held.ServedHeight : 0;
 
@@ -54,26 +54,28 @@ internal sealed class Delegator(
 
     /// <summary>Delegates the whole network to another peer for one chunk.</summary>
     public void DelegateWholeNetwork(Contact firstHop, HeldMessage chunk, in HopHeader header, Turn turn) =>
-        failover.Begin(new SubtreeTask(TreeMessage.Of(chunk, header), firstHop, length: 0, isComplete: false), firstHop, turn);
+        failover.Begin(
+            new SubtreeTask(TreeMessage.GetOrCreate(chunk, header), firstHop, length: 0, areAllPeersKnown: false), firstHop, turn);
 
     /// <summary>Gives a subtree that was acknowledged and not served to a contact in it that lacks the message.</summary>
     public void ServeAgain(SubtreeTask lost, Contact successor, Turn turn)
     {
-        var message = TreeMessage.Of(lost.Message.Held, lost.Message.Header);
-        failover.Begin(new SubtreeTask(message, successor, lost.Subtree.Length, lost.IsComplete) { Scope = lost.Scope }, successor, turn);
+        var message = TreeMessage.GetOrCreate(lost.Message.Held, lost.Message.Header);
+        failover.Begin(
+            new SubtreeTask(message, successor, lost.Subtree.PrefixLength, lost.AreAllPeersKnown) { Scope = lost.Scope }, successor, turn);
     }
 
     /// <summary>Serves a subtree that does not contain this peer, by offering the message to the contacts it knows there.</summary>
     /// <returns>The task, or null if this peer has no contact in the subtree.</returns>
-    public SubtreeTask? ServeElsewhere(HeldMessage held, in HopHeader header, in Subtree subtree, Turn turn)
+    public SubtreeTask? ServeForeignSubtree(HeldMessage held, in HopHeader header, in Subtree subtree, Turn turn)
     {
         foreach (ref readonly var entry in turn.Neighbours.Table.BucketOf(subtree.Point))
         {
             if (!subtree.Contains(entry.Contact.Id) || !memory.MayForward(held))
                 continue;
 
-            var message = TreeMessage.Of(held, header);
-            var task = new SubtreeTask(message, entry.Contact, subtree.Length, isComplete: false) { Scope = header.Scope };
+            var message = TreeMessage.GetOrCreate(held, header);
+            var task = new SubtreeTask(message, entry.Contact, subtree.PrefixLength, areAllPeersKnown: false) { Scope = header.Scope };
             failover.Begin(task, turn);
             return task;
         }
@@ -88,10 +90,13 @@ internal sealed class Delegator(
         if (regions.Length == 0 || !memory.MayForward(held))
             return (0, header);
 
-        var message = TreeMessage.Of(held, header);
+        var message = TreeMessage.GetOrCreate(held, header);
         foreach (var (region, candidates) in regions)
         {
-            var task = new SubtreeTask(message, candidates[0].Contact, length: 0, isComplete: false) { Scope = RegionScope.Only(region) };
+            var task = new SubtreeTask(message, candidates[0].Contact, length: 0, areAllPeersKnown: false)
+            {
+                Scope = RegionScope.Only(region),
+            };
             Begin(task, candidates, mode, turn);
         }
 
@@ -106,7 +111,7 @@ internal sealed class Delegator(
         if (header.Scope.Includes(turn.Neighbours.Region))
             (held.ServedHeight, held.Scope) = ((ushort)Math.Max(held.ServedHeight, below), held.Scope ?? header.Scope);
 
-        var receivers = new Receivers(held.RequiredPlans, header.Scope, held.IsChunk ? origin : null);
+        var receivers = new ReceiverFilter(held.RequiredPlans, header.Scope, held.IsChunk ? origin : null);
         split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), receivers);
         if (held.IsChunk)
             split.PutLargestFirst();
@@ -126,15 +131,16 @@ internal sealed class Delegator(
             }
 
             subtrees++;
-            var task = new SubtreeTask(TreeMessage.Of(held, header), candidates[0].Contact, part.Length, part.IsComplete)
+            var task = new SubtreeTask(
+                TreeMessage.GetOrCreate(held, header), candidates[0].Contact, part.PrefixLength, part.AreAllPeersKnown)
             {
                 IsRepairOffer = mode == ServeMode.RepairOffer,
                 Scope = header.Scope,
-                NeedsCourier = part.NeedsCourier,
+                NeedsOutOfScopeDelegate = part.NeedsOutOfScopeDelegate,
             };
 
             // An offer has no scope, so a peer answers it only for its own region. A delegate for other regions needs the payload.
-            var servesOthers = part.NeedsCourier || (hasLostScope && part is not { IsComplete: true, Count: 1 });
+            var servesOthers = part.NeedsOutOfScopeDelegate || (hasLostScope && part is not { AreAllPeersKnown: true, Count: 1 });
             Begin(task, candidates, servesOthers ? ServeMode.Send : mode, turn);
         }
 
@@ -144,7 +150,7 @@ internal sealed class Delegator(
 
     private void Begin(SubtreeTask task, ReadOnlySpan<Candidate> candidates, ServeMode mode, Turn turn)
     {
-        if (DelegateChoice.Of(candidates, settings, turn, random, memory.Scores) is not { } chosen)
+        if (DelegateSelector.Choose(candidates, settings, turn, random, memory.Scores) is not { } chosen)
             failover.Begin(task, turn);
         else if (mode == ServeMode.Send)
             failover.Begin(task, chosen, turn);

@@ -12,7 +12,7 @@ internal sealed class OfferRound
     private readonly List<Recipient> _recipients = [];
 
     /// <summary>The time at which the current round began.</summary>
-    public Instant Since { get; set; }
+    public Instant StartedAt { get; set; }
 
     /// <summary>Whether another delegate was already asked to serve the subtree because nobody in it answers.</summary>
     public bool HasAskedSibling { get; set; }
@@ -41,7 +41,7 @@ internal sealed class OfferRound
     /// <summary>Begins a new round. Earlier responses no longer count.</summary>
     public void Begin(Instant now)
     {
-        Since = now;
+        StartedAt = now;
         foreach (ref var recipient in CollectionsMarshal.AsSpan(_recipients))
             recipient = recipient with { IsInRound = false, Response = Response.None };
     }
@@ -69,7 +69,7 @@ internal sealed class OfferRound
     }
 
     /// <summary>Excludes a contact that cannot be reached from further rounds.</summary>
-    public void Unreachable(Contact contact)
+    public void MarkUnreachable(Contact contact)
     {
         if (IndexOf(contact.Id) is >= 0 and var index)
             _recipients[index] = _recipients[index] with { Tries = byte.MaxValue, Response = Response.Unreachable };

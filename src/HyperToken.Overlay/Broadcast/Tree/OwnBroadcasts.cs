@@ -24,32 +24,32 @@ internal sealed class OwnBroadcasts
     public int InFlight { get; private set; }
 
     /// <summary>The envelopes that a responsive receiver has yet to acknowledge, without chunks.</summary>
-    public (int Envelopes, int Bytes) Awaited { get; private set; }
+    public (int Envelopes, int Bytes) ReceiverBacklog { get; private set; }
 
     /// <summary>The number of envelopes from leaves with unserved subtrees.</summary>
-    public int TakenOver { get; private set; }
+    public int PendingFromLeaves { get; private set; }
 
     /// <summary>Records that this peer has acknowledged a message to a leaf, which will not send it again.</summary>
-    public void TakeOver(HeldMessage held)
+    public void TakeOverFromLeaf(HeldMessage held)
     {
-        if (held.ForwardingState is not TreeMessage { Open: > 0, IsTakenOver: false } message)
+        if (held.ForwardingState is not TreeMessage { OpenSubtreeCount: > 0, IsPendingFromLeaf: false } message)
             return;
 
-        message.IsTakenOver = true;
-        TakenOver++;
+        message.IsPendingFromLeaf = true;
+        PendingFromLeaves++;
     }
 
     /// <summary>Records that this peer has published a message. Chunks of large messages do not occupy the publish window.</summary>
     public void OnPublished(TreeMessage message)
     {
         message.IsOwnUnacknowledged = true;
-        message.IsOwnInFlight = message.IsOwnAwaited = !message.Held.IsChunk;
+        message.IsOwnInFlight = message.IsInReceiverBacklog = !message.Held.IsChunk;
         Unacknowledged += message.Held.Count;
         if (message.Held.IsChunk)
             return;
 
         InFlight++;
-        Awaited = (Awaited.Envelopes + 1, Awaited.Bytes + message.Held.Length);
+        ReceiverBacklog = (ReceiverBacklog.Envelopes + 1, ReceiverBacklog.Bytes + message.Held.Length);
     }
 
     /// <summary>Releases a message's slot in the publish window once enough subtrees have acknowledged it or are unresponsive.</summary>
@@ -58,12 +58,13 @@ internal sealed class OwnBroadcasts
     /// <param name="now">The current time.</param>
     public void OnProgress(TreeMessage message, bool hasAnswered, Instant now)
     {
-        if (!message.IsOwnAwaited)
+        if (!message.IsInReceiverBacklog)
             return;
 
-        var expected = message.Expected;
+        var expected = message.ExpectedAcks;
         if (expected == 0)
-            (message.IsOwnAwaited, Awaited) = (false, (Awaited.Envelopes - 1, Awaited.Bytes - message.Held.Length));
+            (message.IsInReceiverBacklog, ReceiverBacklog) =
+                (false, (ReceiverBacklog.Envelopes - 1, ReceiverBacklog.Bytes - message.Held.Length));
 
         // A majority of the subtrees is enough for the window, so that a few slow peers make no difference to it.
         if (!message.IsOwnInFlight || 2 * expected >= message.Subtrees.Count)
@@ -78,8 +79,8 @@ internal sealed class OwnBroadcasts
     /// <summary>Records that all subtrees of a message are served.</summary>
     public void OnAllServed(TreeMessage message, Instant now)
     {
-        TakenOver -= message.IsTakenOver ? 1 : 0;
-        message.IsTakenOver = false;
+        PendingFromLeaves -= message.IsPendingFromLeaf ? 1 : 0;
+        message.IsPendingFromLeaf = false;
         if (!message.IsOwnUnacknowledged)
             return;
 

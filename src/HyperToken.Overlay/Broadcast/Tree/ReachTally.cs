@@ -47,7 +47,7 @@ internal sealed class ReachTally
     /// <summary>Returns the number of peers reached in all subtrees, plus this peer's leaves, which do not acknowledge.</summary>
     public static uint SumOf(TreeMessage message)
     {
-        ulong sum = message.Held.Leaves;
+        ulong sum = message.Held.LeavesReached;
         foreach (var subtree in message.Subtrees)
             sum += subtree.Reached;
 
@@ -72,7 +72,7 @@ internal sealed class ReachReports
         message.Reach = new ReachTally(deadline);
         (_own ??= []).Add(message);
         NextDeadline = Instant.Min(NextDeadline, deadline);
-        if (message.Open == 0)
+        if (message.OpenSubtreeCount == 0)
             OnAllServed(message, output);
     }
 

@@ -23,7 +23,7 @@ internal static class RegionSplit
         var table = neighbours.Table;
         var byRegion = table.Entries
             .Where(entry => (entry.Contact.Plans & needs) == needs && timeouts.TrustIn(entry) != Trust.Dead)
-            .ToLookup(entry => entry.Contact.Region, entry => timeouts.Assess(table.Self, entry));
+            .ToLookup(entry => entry.Contact.Region, entry => timeouts.ToCandidate(table.Self, entry));
         if (byRegion[default].Count() > MaxShareWithoutRegion * table.Count)
             return [];
 

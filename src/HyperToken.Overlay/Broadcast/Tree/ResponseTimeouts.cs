@@ -61,7 +61,7 @@ internal sealed class ResponseTimeouts
     public ResponseTimeouts(TreeSettings settings) => _settings = settings;
 
     /// <summary>Whether recent responses were later than jitter can explain.</summary>
-    public bool AreLate => _lateness >= LateMicros;
+    public bool AreResponsesLate => _lateness >= LateMicros;
 
     /// <summary>
     /// By how much the latest responses exceeded the shortest round trip of their contact, with more weight on late ones.
@@ -193,7 +193,7 @@ internal sealed class ResponseTimeouts
     }
 
     /// <summary>The number of frames received from a contact since tracking began. While it grows, the contact is alive.</summary>
-    public uint FramesOf(Contact contact) => GetOrAdd(contact).Frames;
+    public uint FrameCountFrom(Contact contact) => GetOrAdd(contact).Frames;
 
     /// <summary>Whether a contact did not answer in time, and has sent nothing else for some time after that.</summary>
     public bool IsSilent(Contact contact, Instant now) =>
@@ -209,7 +209,7 @@ internal sealed class ResponseTimeouts
     }
 
     /// <summary>Describes a contact in the routing table as a possible delegate.</summary>
-    public Candidate Assess(in PeerId self, in TableEntry entry)
+    public Candidate ToCandidate(in PeerId self, in TableEntry entry)
     {
         var estimate = Read(entry.Contact);
         var micros = estimate.Smoothed > 0 ? estimate.Smoothed : MicrosOrZero(entry.RoundTrip);

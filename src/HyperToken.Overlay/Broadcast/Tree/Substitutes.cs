@@ -48,14 +48,14 @@ internal sealed class Substitutes
     /// </summary>
     public static Contact? FindSiblingDelegate(SubtreeTask task)
     {
-        if (task.IsComplete || task.Offers!.HasAskedSibling)
+        if (task.AreAllPeersKnown || task.Offers!.HasAskedSibling)
             return null;
 
         Contact? nearest = null;
         var point = task.Subtree.Point;
         foreach (var other in task.Message.Subtrees)
         {
-            if (other is { Phase: SubtreePhase.Served or SubtreePhase.AwaitingCount, Delegate: { } sibling, NeedsCourier: false }
+            if (other is { Phase: SubtreePhase.Served or SubtreePhase.AwaitingCount, Delegate: { } sibling, NeedsOutOfScopeDelegate: false }
                 && other.Scope == task.Scope
                 && (nearest is null || point.CompareDistance(sibling.Id, nearest.Id) < 0))
                 nearest = sibling;
@@ -67,5 +67,5 @@ internal sealed class Substitutes
     private bool IsEligible(SubtreeTask task, in TableEntry entry) =>
         entry.Contact.Plans.HasFlag(task.Message.Held.RequiredPlans)
         && _timeouts.TrustIn(entry) != Trust.Dead
-        && task.Admits(entry.Contact);
+        && task.CanDelegateTo(entry.Contact);
 }

@@ -59,7 +59,7 @@ internal sealed class SubtreeChecks
 
     /// <summary>Processes the response of a contact that has the message.</summary>
     /// <returns>Whether the response belongs to a check.</returns>
-    public bool TryPass(Contact from, MessageId id, Instant now)
+    public bool TryMatchHave(Contact from, MessageId id, Instant now)
     {
         if (Take(from, id) is not { } check)
             return false;
@@ -70,7 +70,7 @@ internal sealed class SubtreeChecks
 
     /// <summary>Processes the response of a contact that lacks the message.</summary>
     /// <returns>The subtree, which has to be served again, or null if the response belongs to no check.</returns>
-    public SubtreeTask? TryFail(Contact from, MessageId id, Instant now)
+    public SubtreeTask? TryMatchWant(Contact from, MessageId id, Instant now)
     {
         if (Take(from, id) is not { } check)
             return null;

@@ -45,7 +45,7 @@ internal sealed class SubtreeFailover
     public ForwardLoad Load { get; } = new();
 
     /// <summary>The number of unserved subtrees over all messages.</summary>
-    public int Open { get; private set; }
+    public int OpenSubtreeCount { get; private set; }
 
     /// <summary>Sends the message to the delegate of a new subtree.</summary>
     public void Begin(SubtreeTask task, Contact chosen, Turn turn)
@@ -75,7 +75,7 @@ internal sealed class SubtreeFailover
     }
 
     /// <summary>Waits until a delegate that has acknowledged reports that its subtree is served.</summary>
-    public void AwaitCount(SubtreeTask task, Turn turn)
+    public void AwaitReachCount(SubtreeTask task, Turn turn)
     {
         task.Phase = SubtreePhase.AwaitingCount;
         task.Offers = null;
@@ -90,8 +90,8 @@ internal sealed class SubtreeFailover
 
         task.Phase = SubtreePhase.Served;
         task.Offers = null;
-        task.Message.Open--;
-        Open--;
+        task.Message.OpenSubtreeCount--;
+        OpenSubtreeCount--;
     }
 
     /// <summary>
@@ -119,7 +119,7 @@ internal sealed class SubtreeFailover
     /// <summary>Excludes a contact that keeps requesting the message. It either refuses the payload or never receives it.</summary>
     private void Exclude(SubtreeTask task, Contact contact, Turn turn)
     {
-        task.Offers!.Unreachable(contact);
+        task.Offers!.MarkUnreachable(contact);
         if (task.Offers.Pending == 0)
             EndRound(task, turn);
     }
@@ -136,14 +136,14 @@ internal sealed class SubtreeFailover
     {
         if (task.Offers is { } offers && task.Phase == SubtreePhase.Offered)
         {
-            offers.Unreachable(contact);
+            offers.MarkUnreachable(contact);
             if (offers.Pending == 0)
                 EndRound(task, turn);
         }
         else if (task.Delegate?.Id == contact.Id)
         {
             (task.Offers ??= new OfferRound()).RecordOffer(contact);
-            task.Offers.Unreachable(contact);
+            task.Offers.MarkUnreachable(contact);
             task.Delegate = null;
             NextRound(task, turn);
         }
@@ -155,8 +155,8 @@ internal sealed class SubtreeFailover
         switch (task.Phase)
         {
             case SubtreePhase.Sent when IsSlowButAlive(task):
-                task.Extensions++;
-                _timers.Set(task, turn.Now + ((1 << task.Extensions) * _timeouts.Of(task.Delegate!, turn.Neighbours)));
+                task.DeadlineExtensions++;
+                _timers.Set(task, turn.Now + ((1 << task.DeadlineExtensions) * _timeouts.Of(task.Delegate!, turn.Neighbours)));
                 break;
             case SubtreePhase.Sent when task.Message.Held.IsChunk
                 && _timeouts.ChunkDeadline(task.SentAt, task.Delegate!, turn.Neighbours) is var due && due > turn.Now:
@@ -191,7 +191,9 @@ internal sealed class SubtreeFailover
     /// other contacts would only add load.
     /// </summary>
     private bool IsSlowButAlive(SubtreeTask task) =>
-        _timeouts.AreLate && task.Extensions < MaxExtensions && _timeouts.FramesOf(task.Delegate!) != task.FramesBefore;
+        _timeouts.AreResponsesLate
+        && task.DeadlineExtensions < MaxExtensions
+        && _timeouts.FrameCountFrom(task.Delegate!) != task.FrameCountAtSend;
 
     /// <summary>
     /// Records a round trip. Also reports it to the routing table if the table's value is outdated, unless the acknowledgement may have
@@ -206,8 +208,8 @@ internal sealed class SubtreeFailover
     private void Add(SubtreeTask task)
     {
         task.Message.Subtrees.Add(task);
-        task.Message.Open++;
-        Open++;
+        task.Message.OpenSubtreeCount++;
+        OpenSubtreeCount++;
     }
 
     private void Send(SubtreeTask task, Contact to, Turn turn)
@@ -215,12 +217,12 @@ internal sealed class SubtreeFailover
         // Measure only the first payload over an open link. A response to a second one may belong to the first (Karn's rule), and
         // opening a link takes extra time.
         task.IsFirstTry = task.Delegate?.Id != to.Id || task.SentAt == default;
-        task.IsTimed = task.IsFirstTry && (_settings.DialRoundTrips == 0 || turn.Neighbours.HasLink(to.Id));
+        task.CanMeasureRoundTrip = task.IsFirstTry && (_settings.DialRoundTrips == 0 || turn.Neighbours.HasLink(to.Id));
         task.Delegate = to;
         task.Phase = SubtreePhase.Sent;
         task.SentAt = turn.Now;
-        task.FramesBefore = _timeouts.FramesOf(to);
-        task.Extensions = 0;
+        task.FrameCountAtSend = _timeouts.FrameCountFrom(to);
+        task.DeadlineExtensions = 0;
         _timers.Set(task, turn.Now + _timeouts.Of(to, turn.Neighbours));
         _counters.PayloadsSent += task.Message.Held.Count;
         Load.Add(turn.Now);
@@ -285,7 +287,7 @@ internal sealed class SubtreeFailover
         var tries = offers.RecordResponse(from, answer);
         // Measure only if the response can belong to no earlier frame, and opening a link cannot have delayed it.
         if (tries == 1 && task.Delegate?.Id != from.Id && _settings.DialRoundTrips == 0)
-            RecordRoundTrip(from, turn.Now - offers.Since, turn);
+            RecordRoundTrip(from, turn.Now - offers.StartedAt, turn);
 
         return tries > 0;
     }
@@ -309,7 +311,7 @@ internal sealed class SubtreeFailover
     /// <summary>Waits one more regular time-out before replacing the delegate, because it may have the message.</summary>
     private void WaitForDelegate(SubtreeTask task, Turn turn)
     {
-        var latest = task.Offers!.Since + _timeouts.WithoutBackOff(task.Delegate!, turn.Neighbours);
+        var latest = task.Offers!.StartedAt + _timeouts.WithoutBackOff(task.Delegate!, turn.Neighbours);
         if (latest <= turn.Now)
             EndRound(task, turn);
         else if (latest < task.Deadline)
@@ -357,7 +359,7 @@ internal sealed class SubtreeFailover
             WaitForRound(task, turn);
         else if (task.Offers!.All.Length > _settings.Offers && Substitutes.FindSiblingDelegate(task) is { } sibling)
             AskSibling(task, sibling, turn);
-        else if (OfferToOthers(task, _settings.Offers + 1, task.IsComplete ? TriesInComplete : Tries, turn))
+        else if (OfferToOthers(task, _settings.Offers + 1, task.AreAllPeersKnown ? TriesInComplete : Tries, turn))
             WaitForRound(task, turn);
         else if (Substitutes.FindSiblingDelegate(task) is { } anySibling)
             AskSibling(task, anySibling, turn);
@@ -385,11 +387,11 @@ internal sealed class SubtreeFailover
     private void AskToServe(SubtreeTask task, Contact contact, Turn turn)
     {
         task.Delegate = contact;
-        task.IsTimed = false;
+        task.CanMeasureRoundTrip = false;
         task.Phase = SubtreePhase.AskedToServe;
         _timers.Set(task, turn.Now + _timeouts.Of(contact, turn.Neighbours));
         _counters.ServesSent++;
         var subtree = task.Subtree;
-        turn.Send(contact, new ServeFrame(task.Message.Held.Id, subtree.Point, (ushort)subtree.Length));
+        turn.Send(contact, new ServeFrame(task.Message.Held.Id, subtree.Point, (ushort)subtree.PrefixLength));
     }
 }

@@ -34,7 +34,13 @@ internal sealed class SubtreeSplit
     /// <param name="fanOut">The number of subtrees to aim for.</param>
     /// <param name="receivers">The peers to reach.</param>
     public void Divide(
-        NeighbourSnapshot table, ResponseTimeouts timeouts, int from, int below, TreeSettings settings, int fanOut, in Receivers receivers)
+        NeighbourSnapshot table,
+        ResponseTimeouts timeouts,
+        int from,
+        int below,
+        TreeSettings settings,
+        int fanOut,
+        in ReceiverFilter receivers)
     {
         _candidates.Clear();
         _parts.Clear();
@@ -52,7 +58,7 @@ internal sealed class SubtreeSplit
     /// Puts the largest subtrees first. Copies of a chunk leave one after another, and the whole network waits for the largest
     /// subtree.
     /// </summary>
-    public void PutLargestFirst() => _parts.Sort(static (one, other) => one.Length.CompareTo(other.Length));
+    public void PutLargestFirst() => _parts.Sort(static (one, other) => one.PrefixLength.CompareTo(other.PrefixLength));
 
     /// <summary>Whether all contacts of a subtree seem dead.</summary>
     public static bool IsDead(ReadOnlySpan<Candidate> candidates)
@@ -75,7 +81,7 @@ internal sealed class SubtreeSplit
 
     /// <summary>Adds a bucket as a subtree. <paramref name="nearer"/> is the number of live contacts in lower buckets.</summary>
     /// <returns>The number of live contacts in the bucket.</returns>
-    private int Add(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, int nearer, bool isServed, in Receivers receivers)
+    private int Add(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, int nearer, bool isServed, in ReceiverFilter receivers)
     {
         var start = _candidates.Count;
         var live = 0;
@@ -83,29 +89,32 @@ internal sealed class SubtreeSplit
         {
             live += timeouts.TrustIn(entry) == Trust.Dead ? 0 : 1;
             if (!isServed && receivers.Accept(entry.Contact) && receivers.Scope.Includes(entry.Contact.Region))
-                _candidates.Add(timeouts.Assess(table.Self, entry));
+                _candidates.Add(timeouts.ToCandidate(table.Self, entry));
         }
 
         // A neighbourhood of almost k contacts may have a few more peers. The sparser tree of a region would often skip one of them.
         var mostKnown = receivers.Scope is null || table.Count <= table.K ? table.K : table.K * 3 / 4;
-        var isComplete = nearer + live <= mostKnown && !table.IsPartial;
-        var needsCourier = receivers.Scope is not null && !isServed && !isComplete && _candidates.Count == start;
-        if (needsCourier)
+        var isComplete = nearer + live <= mostKnown && !table.HasRejectedContacts;
+        var needsOutOfScopeDelegate = receivers.Scope is not null && !isServed && !isComplete && _candidates.Count == start;
+        if (needsOutOfScopeDelegate)
             AddCouriers(table, bucket, timeouts, receivers);
 
         var count = _candidates.Count - start;
         if (count > 0)
-            _parts.Add(new Part(start, count, PeerId.Bits - bucket, isComplete, IsFinal: needsCourier) { NeedsCourier = needsCourier });
+            _parts.Add(new Part(start, count, PeerId.Bits - bucket, isComplete, IsIndivisible: needsOutOfScopeDelegate)
+            {
+                NeedsOutOfScopeDelegate = needsOutOfScopeDelegate,
+            });
 
         return live;
     }
 
-    private void AddCouriers(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, in Receivers receivers)
+    private void AddCouriers(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, in ReceiverFilter receivers)
     {
         foreach (ref readonly var entry in table.Bucket(bucket))
         {
             if (receivers.Accept(entry.Contact) && entry.Contact.Region.IsSet)
-                _candidates.Add(timeouts.Assess(table.Self, entry));
+                _candidates.Add(timeouts.ToCandidate(table.Self, entry));
         }
     }
 
@@ -114,7 +123,7 @@ internal sealed class SubtreeSplit
         var highest = -1;
         for (var i = 0; i < _parts.Count; i++)
         {
-            if (!_parts[i].IsFinal && (highest < 0 || _parts[i].Length < _parts[highest].Length))
+            if (!_parts[i].IsIndivisible && (highest < 0 || _parts[i].PrefixLength < _parts[highest].PrefixLength))
                 highest = i;
         }
 
@@ -125,28 +134,28 @@ internal sealed class SubtreeSplit
     {
         var part = _parts[index];
         var candidates = CollectionsMarshal.AsSpan(_candidates).Slice(part.Start, part.Count);
-        if (part.Count == 1 || part.Length == PeerId.Bits)
+        if (part.Count == 1 || part.PrefixLength == PeerId.Bits)
         {
-            _parts[index] = part with { IsFinal = true };
+            _parts[index] = part with { IsIndivisible = true };
             return;
         }
 
-        var near = Partition(candidates, PeerId.Bits - 1 - part.Length);
-        if (part.IsComplete && (near == 0 || near == part.Count))
+        var near = Partition(candidates, PeerId.Bits - 1 - part.PrefixLength);
+        if (part.AreAllPeersKnown && (near == 0 || near == part.Count))
         {
             // The other half is empty.
-            _parts[index] = part with { Length = part.Length + 1 };
+            _parts[index] = part with { PrefixLength = part.PrefixLength + 1 };
             return;
         }
 
-        if (!part.IsComplete && (CountTrusted(candidates[..near]) < minPerHalf || CountTrusted(candidates[near..]) < minPerHalf))
+        if (!part.AreAllPeersKnown && (CountTrusted(candidates[..near]) < minPerHalf || CountTrusted(candidates[near..]) < minPerHalf))
         {
-            _parts[index] = part with { IsFinal = true };
+            _parts[index] = part with { IsIndivisible = true };
             return;
         }
 
-        _parts[index] = part with { Count = near, Length = part.Length + 1 };
-        _parts.Add(part with { Start = part.Start + near, Count = part.Count - near, Length = part.Length + 1 });
+        _parts[index] = part with { Count = near, PrefixLength = part.PrefixLength + 1 };
+        _parts.Add(part with { Start = part.Start + near, Count = part.Count - near, PrefixLength = part.PrefixLength + 1 });
     }
 
     /// <summary>Moves the candidates whose bit is not set to the front.</summary>
@@ -178,38 +187,38 @@ internal sealed class SubtreeSplit
     /// <summary>A subtree, which is a run of candidates.</summary>
     /// <param name="Start">The index of the first candidate.</param>
     /// <param name="Count">The number of candidates, at least 1.</param>
-    /// <param name="Length">The number of leading bits that all ids of the subtree share.</param>
-    /// <param name="IsComplete">Whether the candidates are most likely all peers of the subtree.</param>
-    /// <param name="IsFinal">Whether the subtree cannot be halved further.</param>
-    internal readonly record struct Part(int Start, int Count, int Length, bool IsComplete, bool IsFinal)
+    /// <param name="PrefixLength">The number of leading bits that all ids of the subtree share.</param>
+    /// <param name="AreAllPeersKnown">Whether the candidates are most likely all peers of the subtree.</param>
+    /// <param name="IsIndivisible">Whether the subtree cannot be halved further.</param>
+    internal readonly record struct Part(int Start, int Count, int PrefixLength, bool AreAllPeersKnown, bool IsIndivisible)
     {
         /// <summary>
         /// Whether the subtree may have peers in the target regions although the table has none of them. The delegate then is a courier: a
         /// peer of another region, which knows the subtree better.
         /// </summary>
-        public bool NeedsCourier { get; init; }
+        public bool NeedsOutOfScopeDelegate { get; init; }
     }
 }
 
 /// <summary>The peers that a tree has to reach.</summary>
-/// <param name="Needs">The abilities that they need.</param>
+/// <param name="RequiredPlans">The abilities that they need.</param>
 /// <param name="Scope">Their regions, or null for all.</param>
 /// <param name="Origin">
 /// The origin of a chunk, which is skipped. Null for other messages, which return to their origin only by chance.
 /// </param>
-internal readonly record struct Receivers(PlanSet Needs, RegionScope? Scope = null, PeerId? Origin = null)
+internal readonly record struct ReceiverFilter(PlanSet RequiredPlans, RegionScope? Scope = null, PeerId? Origin = null)
 {
     /// <summary>Whether a contact may be sent the message, whatever its region.</summary>
-    public bool Accept(Contact contact) => (contact.Plans & Needs) == Needs && contact.Id != Origin;
+    public bool Accept(Contact contact) => (contact.Plans & RequiredPlans) == RequiredPlans && contact.Id != Origin;
 }
 
 /// <summary>A subtree of the id space: all ids that share a number of leading bits with a point.</summary>
 /// <param name="Point">Any id within the subtree.</param>
-/// <param name="Length">The number of shared leading bits, 0 to 256.</param>
-internal readonly record struct Subtree(PeerId Point, int Length)
+/// <param name="PrefixLength">The number of shared leading bits, 0 to 256.</param>
+internal readonly record struct Subtree(PeerId Point, int PrefixLength)
 {
     /// <summary>The height to serve. A peer in the subtree that serves its buckets below this height serves the whole subtree.</summary>
-    public ushort Height => (ushort)(PeerId.Bits - Length);
+    public ushort Height => (ushort)(PeerId.Bits - PrefixLength);
 
-    public bool Contains(in PeerId id) => Point.DistanceTo(id).LeadingZeros >= Length;
+    public bool Contains(in PeerId id) => Point.DistanceTo(id).LeadingZeros >= PrefixLength;
 }

@@ -16,13 +16,13 @@ internal sealed class SubtreeTask
     /// <param name="message">The message.</param>
     /// <param name="anchor">Any contact in the subtree.</param>
     /// <param name="length">The number of leading bits that all ids of the subtree share.</param>
-    /// <param name="isComplete">Whether the routing table most likely contains all peers of the subtree.</param>
-    public SubtreeTask(TreeMessage message, Contact anchor, int length, bool isComplete)
+    /// <param name="areAllPeersKnown">Whether the routing table most likely contains all peers of the subtree.</param>
+    public SubtreeTask(TreeMessage message, Contact anchor, int length, bool areAllPeersKnown)
     {
         Message = message;
         _anchor = anchor;
         _length = (ushort)length;
-        IsComplete = isComplete;
+        AreAllPeersKnown = areAllPeersKnown;
     }
 
     public TreeMessage Message { get; }
@@ -31,7 +31,7 @@ internal sealed class SubtreeTask
 
     public ushort Height => (ushort)(PeerId.Bits - _length);
 
-    public bool IsComplete { get; }
+    public bool AreAllPeersKnown { get; }
 
     /// <summary>Whether the subtree is finished as soon as any contact in it has the message, whatever part it serves.</summary>
     public bool IsRepairOffer { get; init; }
@@ -39,8 +39,8 @@ internal sealed class SubtreeTask
     /// <summary>The peers of the subtree that are to be reached, or null for all.</summary>
     public RegionScope? Scope { get; init; }
 
-    /// <inheritdoc cref="SubtreeSplit.Part.NeedsCourier"/>
-    public bool NeedsCourier { get; init; }
+    /// <inheritdoc cref="SubtreeSplit.Part.NeedsOutOfScopeDelegate"/>
+    public bool NeedsOutOfScopeDelegate { get; init; }
 
     public SubtreePhase Phase { get; set; }
 
@@ -54,7 +54,7 @@ internal sealed class SubtreeTask
     /// Whether the time until the acknowledgement is a valid round trip. It is not after a second payload (Karn's rule), after a
     /// request to serve, or if a link had to be opened.
     /// </summary>
-    public bool IsTimed { get; set; }
+    public bool CanMeasureRoundTrip { get; set; }
 
     /// <summary>
     /// Whether the contacts that were asked have sent nothing at all since. Either they are dead, or this peer is partitioned. In a busy
@@ -65,10 +65,10 @@ internal sealed class SubtreeTask
     public Instant SentAt { get; set; }
 
     /// <summary>The number of frames that the delegate had sent when it was given the subtree.</summary>
-    public uint FramesBefore { get; set; }
+    public uint FrameCountAtSend { get; set; }
 
     /// <summary>How often the deadline was extended because the delegate is slow but alive.</summary>
-    public int Extensions { get; set; }
+    public int DeadlineExtensions { get; set; }
 
     public Instant Deadline { get; set; }
 
@@ -84,7 +84,7 @@ internal sealed class SubtreeTask
     public bool Covers(Contact contact) => Subtree.Contains(contact.Id) && Scope.Includes(contact.Region);
 
     /// <summary>Whether a contact could be the delegate.</summary>
-    public bool Admits(Contact contact) => NeedsCourier ? Subtree.Contains(contact.Id) : Covers(contact);
+    public bool CanDelegateTo(Contact contact) => NeedsOutOfScopeDelegate ? Subtree.Contains(contact.Id) : Covers(contact);
 
     /// <summary>Whether a contact is the delegate and lies in the subtree. It may have restarted in another region since.</summary>
     public bool WasSentTo(Contact contact) => Delegate?.Id == contact.Id && Subtree.Contains(contact.Id);

@@ -26,7 +26,7 @@ internal sealed class SubtreeTracker(
     public Instant NextDeadline => Instant.EarliestOf(timers.NextDeadline, _reach.NextDeadline, checks.NextDeadline);
 
     /// <summary>The number of unserved subtrees over all messages.</summary>
-    public int OpenSubtrees => failover.Open;
+    public int OpenSubtrees => failover.OpenSubtreeCount;
 
     /// <inheritdoc cref="ReachReports.Begin"/>
     public void CountReach(TreeMessage message, Instant deadline, IPeerOutput output) => _reach.Begin(message, deadline, output);
@@ -43,13 +43,14 @@ internal sealed class SubtreeTracker(
         }
 
         // Measure late acknowledgements too, so that time-outs grow if all responses are slow.
-        if (task is { IsFirstTry: true, IsTimed: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered } && task.Delegate?.Id == from.Id)
+        if (task is { IsFirstTry: true, CanMeasureRoundTrip: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered }
+            && task.Delegate?.Id == from.Id)
             failover.RecordRoundTrip(from, turn.Now - task.SentAt, turn, mayHaveWaited: delaysAcks);
 
         if (task.Message.Header.WantsReach && ack.Reached is null)
         {
             task.Delegate = from;
-            failover.AwaitCount(task, turn);
+            failover.AwaitReachCount(task, turn);
             own.OnProgress(task.Message, hasAnswered: true, turn.Now);
         }
         else
@@ -65,7 +66,7 @@ internal sealed class SubtreeTracker(
     /// <summary>Handles a contact that already has a message that was offered to it by id.</summary>
     public void OnHave(Contact from, HaveFrame have, Turn turn)
     {
-        if (checks.TryPass(from, have.Id, turn.Now))
+        if (checks.TryMatchHave(from, have.Id, turn.Now))
             return;
 
         if (MessageOf(have.Id)?.OfferedSubtreeOf(from) is not { } task)
@@ -99,7 +100,7 @@ internal sealed class SubtreeTracker(
     /// <summary>Handles a contact that needs an offered message.</summary>
     public void OnWant(Contact from, WantFrame want, Turn turn)
     {
-        if (checks.TryFail(from, want.Id, turn.Now) is { } lost)
+        if (checks.TryMatchWant(from, want.Id, turn.Now) is { } lost)
         {
             // Under heavy load, the message may have been evicted meanwhile.
             if (memory.Find(want.Id) is not null)
@@ -184,7 +185,7 @@ internal sealed class SubtreeTracker(
     private void ReportProgress(TreeMessage message, bool hasAnswered, Turn turn)
     {
         own.OnProgress(message, hasAnswered, turn.Now);
-        if (message.Open > 0)
+        if (message.OpenSubtreeCount > 0)
             return;
 
         own.OnAllServed(message, turn.Now);

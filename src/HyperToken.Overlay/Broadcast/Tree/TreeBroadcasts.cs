@@ -69,14 +69,14 @@ internal sealed class TreeBroadcasts
     {
         var header = new HopHeader(held.Id, plan, MaxHops - 1, 1, WantsReach: reachLimit is not null);
         var subtrees = _delegator.ServeNew(held, header, PeerId.Bits, origin: null, turn);
-        if (held.ForwardingState is TreeMessage { Open: > 0 } message)
+        if (held.ForwardingState is TreeMessage { OpenSubtreeCount: > 0 } message)
         {
             Own.OnPublished(message);
             Own.OnProgress(message, hasAnswered: false, turn.Now);
         }
 
         if (reachLimit is { } limit)
-            Subtrees.CountReach(TreeMessage.Of(held, header), turn.Now + limit, turn.Output);
+            Subtrees.CountReach(TreeMessage.GetOrCreate(held, header), turn.Now + limit, turn.Output);
 
         return subtrees;
     }
@@ -111,9 +111,9 @@ internal sealed class TreeBroadcasts
             return;
 
         // Keep the forwarding state even if nothing is left to serve, because the acknowledgement may get lost.
-        var message = TreeMessage.Of(held, header.Next());
-        message.Reach = new ReachTally(from, header.Height) { IsReported = message.Open == 0 };
-        Acknowledge(from, header.Id, header.Height, message.Open == 0 ? 1u + held.Leaves : null, turn);
+        var message = TreeMessage.GetOrCreate(held, header.Next());
+        message.Reach = new ReachTally(from, header.Height) { IsReported = message.OpenSubtreeCount == 0 };
+        Acknowledge(from, header.Id, header.Height, message.OpenSubtreeCount == 0 ? 1u + held.LeavesReached : null, turn);
     }
 
     /// <summary>
@@ -125,7 +125,7 @@ internal sealed class TreeBroadcasts
         var reached = ReachTally.Find(held, from, header.Height) is { } message ? ReachTally.ReportedCount(message) : 0;
         Acknowledge(from, header.Id, header.Height, reached, turn);
         if (header.TimeToLive > 0)
-            _delegator.ServeDifference(held, header.Next(), header.Height, turn);
+            _delegator.ServeRemainder(held, header.Next(), header.Height, turn);
     }
 
     /// <summary>Acknowledges a message that this peer does not keep, so that the sender does not send it again.</summary>
@@ -180,8 +180,8 @@ internal sealed class TreeBroadcasts
         header = header with { Scope = held.Scope };
         Acknowledge(from, serve.Id, subtree.Height, reached: 0, turn);
         if (subtree.Contains(turn.Neighbours.Table.Self))
-            _delegator.ServeDifference(held, header, subtree.Height, turn);
-        else if (_delegator.ServeElsewhere(held, header, subtree, turn) is { } task)
+            _delegator.ServeRemainder(held, header, subtree.Height, turn);
+        else if (_delegator.ServeForeignSubtree(held, header, subtree, turn) is { } task)
             Subtrees.ReportIfClosed(task, turn);
     }
 

@@ -27,7 +27,7 @@ internal sealed class TreeMessage
     public List<SubtreeTask> Subtrees { get; } = [];
 
     /// <summary>The number of unserved subtrees.</summary>
-    public int Open { get; set; }
+    public int OpenSubtreeCount { get; set; }
 
     /// <summary>Whether this peer published the message and some subtrees are still unserved.</summary>
     public bool IsOwnUnacknowledged { get; set; }
@@ -36,13 +36,13 @@ internal sealed class TreeMessage
     public bool IsOwnInFlight { get; set; }
 
     /// <summary>Whether this peer published the message, and a subtree that is not silent has yet to acknowledge it.</summary>
-    public bool IsOwnAwaited { get; set; }
+    public bool IsInReceiverBacklog { get; set; }
 
     /// <summary>Whether a leaf handed the message to this peer, and some subtrees are still unserved.</summary>
-    public bool IsTakenOver { get; set; }
+    public bool IsPendingFromLeaf { get; set; }
 
     /// <summary>The number of subtrees that are still expected to acknowledge the message.</summary>
-    public int Expected
+    public int ExpectedAcks
     {
         get
         {
@@ -58,7 +58,7 @@ internal sealed class TreeMessage
     public ReachTally? Reach { get; set; }
 
     /// <summary>Returns a message's forwarding state. If there is none, it is created with this header.</summary>
-    public static TreeMessage Of(HeldMessage held, in HopHeader header)
+    public static TreeMessage GetOrCreate(HeldMessage held, in HopHeader header)
     {
         if (held.ForwardingState is not TreeMessage message)
             held.ForwardingState = message = new TreeMessage(held, header);
@@ -81,7 +81,7 @@ internal sealed class TreeMessage
                 continue;
             if (isServe && subtree.Phase == SubtreePhase.AskedToServe && subtree.Delegate?.Id == from.Id)
                 return subtree;
-            if (fallback is null && (subtree.Admits(from) || subtree.WasSentTo(from)))
+            if (fallback is null && (subtree.CanDelegateTo(from) || subtree.WasSentTo(from)))
                 fallback = subtree;
         }
 

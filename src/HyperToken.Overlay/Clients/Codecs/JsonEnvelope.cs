@@ -40,7 +40,7 @@ internal static class JsonEnvelope
     }
 
     /// <summary>Returns the message with the sender's id inserted.</summary>
-    public static byte[] From(ReadOnlySpan<byte> body, SenderSlot slot, string fromPeerId)
+    public static byte[] WithSender(ReadOnlySpan<byte> body, SenderSlot slot, string fromPeerId)
     {
         var key = slot.Kind switch
         {
@@ -86,7 +86,7 @@ internal static class JsonEnvelope
             reader.Read();
             var start = (int)reader.TokenStartIndex;
             reader.Skip();
-            scan.Found(start, (int)reader.BytesConsumed, previousEnd);
+            scan.RecordSenderKey(start, (int)reader.BytesConsumed, previousEnd);
         }
         else if (JsonText.Is(reader, "type"u8))
         {

@@ -44,7 +44,7 @@ internal static class MessagePackEnvelope
     }
 
     /// <summary>Returns the message with the sender's id inserted, preceded by flags of zero.</summary>
-    public static byte[] From(ReadOnlyMemory<byte> body, SenderSlot slot, string fromPeerId)
+    public static byte[] WithSender(ReadOnlyMemory<byte> body, SenderSlot slot, string fromPeerId)
     {
         var reader = new MessagePackReader(body);
         var count = reader.ReadMapHeader();
@@ -95,7 +95,7 @@ internal static class MessagePackEnvelope
                 return error;
 
             if (name.SequenceEqual("fromPeerId"u8))
-                scan.Found(start, (int)reader.Consumed, previousEnd);
+                scan.RecordSenderKey(start, (int)reader.Consumed, previousEnd);
             else if (name.SequenceEqual("type"u8))
                 fields.Type = ReadString(ref value);
             else if (name.SequenceEqual("targetPeerId"u8))

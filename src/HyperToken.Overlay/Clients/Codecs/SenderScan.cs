@@ -15,7 +15,7 @@ internal struct SenderScan
     /// <param name="start">The start of its value.</param>
     /// <param name="end">The end of its value.</param>
     /// <param name="previousEnd">The end of whatever precedes the key.</param>
-    public void Found(int start, int end, int previousEnd)
+    public void RecordSenderKey(int start, int end, int previousEnd)
     {
         if (_isFound)
         {

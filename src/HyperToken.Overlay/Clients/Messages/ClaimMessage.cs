@@ -118,7 +118,7 @@ internal static class ClaimMessage
             writer.Raw(",\"value\":"u8);
             writer.String(Convert.ToBase64String(claim.Value.Span));
             writer.Raw(",\"until\":"u8);
-            writer.Number(claim.UntilSeconds);
+            writer.Number(claim.UntilUnixSeconds);
             writer.Raw(",\"publicKey\":"u8);
             writer.String(Convert.ToBase64String(claim.PublicKey.Span));
             writer.Raw(",\"signature\":"u8);

@@ -111,8 +111,8 @@ public sealed class ClientMessage
     /// </summary>
     /// <param name="fromPeerId">The sender's id.</param>
     public ServerMessage From(string fromPeerId) => Format == MessageFormat.Json
-        ? new ServerMessage(Format, JsonEnvelope.From(_body.Span, _slot, fromPeerId))
-        : ServerMessage.Compressible(MessagePackEnvelope.From(_body, _slot, fromPeerId));
+        ? new ServerMessage(Format, JsonEnvelope.WithSender(_body.Span, _slot, fromPeerId))
+        : ServerMessage.Compressible(MessagePackEnvelope.WithSender(_body, _slot, fromPeerId));
 
     /// <summary>Returns a copy that has a <see cref="Permit"/>.</summary>
     internal ClientMessage With(RoomPermit permit)

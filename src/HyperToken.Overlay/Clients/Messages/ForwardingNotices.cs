@@ -10,7 +10,7 @@ internal static class ForwardingNotices
     public static ServerMessage Link(long link, bool isParent)
     {
         var writer = Begin("link"u8, link);
-        writer.Field(",\"isParent\":"u8, isParent);
+        writer.WriteField(",\"isParent\":"u8, isParent);
         return writer.ToMessage();
     }
 
@@ -20,28 +20,28 @@ internal static class ForwardingNotices
     public static ServerMessage Signal(long link, string text)
     {
         var writer = Begin("signal"u8, link);
-        writer.Field(",\"text\":"u8, text);
+        writer.WriteField(",\"text\":"u8, text);
         return writer.ToMessage();
     }
 
     /// <summary>Announces a payload that the page will receive from its parent, and names the links on which to forward it.</summary>
-    public static ServerMessage Expect(long payload, int length, string hash, IEnumerable<long> links)
+    public static ServerMessage ExpectFromParent(long payload, int length, string hash, IEnumerable<long> links)
     {
         var writer = Begin("expect"u8, payload);
-        writer.Field(",\"length\":"u8, length);
-        writer.Field(",\"hash\":"u8, hash);
+        writer.WriteField(",\"length\":"u8, length);
+        writer.WriteField(",\"hash\":"u8, hash);
         return End(writer, links);
     }
 
     /// <summary>Announces that the next message is a payload, and names the links on which to forward it.</summary>
-    public static ServerMessage Copy(long payload, IEnumerable<long> links) => End(Begin("copy"u8, payload), links);
+    public static ServerMessage PayloadFollows(long payload, IEnumerable<long> links) => End(Begin("copy"u8, payload), links);
 
     private static JsonWriter Begin(ReadOnlySpan<byte> kind, long number)
     {
         var writer = new JsonWriter(RoomNotices.OverheadBytes);
         writer.Raw("{\"type\":\"relay:forwarding\","u8);
         writer.String(kind);
-        writer.Field(":"u8, number);
+        writer.WriteField(":"u8, number);
         return writer;
     }
 

@@ -12,7 +12,7 @@ internal static class MemberMessage
     public const int MaxProfileLength = 16 << 10;
 
     /// <summary>The limit for a request to enter a room. It fits the longest profile, and a position in each relay's stream.</summary>
-    public const int MaxEntryBytes = 256 << 10;
+    public const int MaxEnterRequestBytes = 256 << 10;
 
     /// <summary>Limited because pages parse values recursively.</summary>
     public const int MaxValueDepth = 512;
@@ -23,20 +23,21 @@ internal static class MemberMessage
     /// <param name="message">The request.</param>
     /// <param name="entry">The field, or null if the request has none.</param>
     /// <returns>False if the request is malformed.</returns>
-    public static bool TryReadEntry(ClientMessage message, out RoomEntry? entry)
+    public static bool TryReadEnterRequest(ClientMessage message, out EnterRequest? entry)
     {
         // The array distinguishes a missing field (a null element) from a malformed request (a null array).
-        var read = Read(message, MaxEntryBytes, root => new[] { root.TryGetProperty("member", out var member) ? EntryOf(member) : null });
+        var read = Read(
+            message, MaxEnterRequestBytes, root => new[] { root.TryGetProperty("member", out var member) ? EntryOf(member) : null });
         entry = read?[0];
         return read is not null;
     }
 
     /// <summary>Reads the case-sensitive room name in a request. The client claims that the room code is the hash of this name.</summary>
     public static string? ReadExactName(ClientMessage message) =>
-        Read(message, MaxEntryBytes, root => root.TryGetProperty("name", out var name) ? name.GetString() : null);
+        Read(message, MaxEnterRequestBytes, root => root.TryGetProperty("name", out var name) ? name.GetString() : null);
 
     /// <summary>Reads <c>room:me</c>.</summary>
-    public static Profile? ReadProfile(ClientMessage message) => Read(message, MaxEntryBytes, ProfileOf);
+    public static Profile? ReadProfile(ClientMessage message) => Read(message, MaxEnterRequestBytes, ProfileOf);
 
     /// <summary>Reads <c>room:write</c>.</summary>
     public static StateEntry[]? ReadWrites(ClientMessage message) =>
@@ -68,15 +69,15 @@ internal static class MemberMessage
         }
     }
 
-    private static RoomEntry EntryOf(JsonElement member) => new(
+    private static EnterRequest EntryOf(JsonElement member) => new(
         TextOf(member.GetProperty("id")),
         TextOf(member.GetProperty("key")),
         member.GetProperty("entry").GetUInt64(),
         member.GetProperty("stay").GetUInt64(),
         ProfileOf(member))
     {
-        WantsList = !member.TryGetProperty("memberList", out var list) || list.GetBoolean(),
-        KeepState = member.TryGetProperty("keepState", out var keep) ? TimeSpan.FromMilliseconds(keep.GetDouble()) : TimeSpan.Zero,
+        WantsMemberList = !member.TryGetProperty("memberList", out var list) || list.GetBoolean(),
+        StateRetention = member.TryGetProperty("keepState", out var keep) ? TimeSpan.FromMilliseconds(keep.GetDouble()) : TimeSpan.Zero,
         Positions = member.TryGetProperty("at", out var at) && at.ValueKind != JsonValueKind.Null ? PositionsOf(at) : null,
     };
 
@@ -115,19 +116,19 @@ internal static class MemberMessage
 /// <param name="Number">Increases with each request to enter.</param>
 /// <param name="Stay">Numbers the client's visits to rooms. It survives reconnections, and the client's broadcasts carry it.</param>
 /// <param name="Profile">The client's profile.</param>
-internal sealed record RoomEntry(string Id, string Key, ulong Number, ulong Stay, Profile Profile)
+internal sealed record EnterRequest(string Id, string Key, ulong Number, ulong Stay, Profile Profile)
 {
     /// <summary>Whether the client wants the member list. Otherwise it gets the number of members.</summary>
-    public bool WantsList { get; init; } = true;
+    public bool WantsMemberList { get; init; } = true;
 
     /// <summary>How long the client wants the state to outlive the last member.</summary>
-    public TimeSpan KeepState { get; init; }
+    public TimeSpan StateRetention { get; init; }
 
     /// <summary>The client's position in each stream if it is re-entering its room, otherwise null.</summary>
     public IReadOnlyDictionary<ulong, ulong>? Positions { get; init; }
 }
 
 /// <summary>The data that a member supplies about itself.</summary>
-/// <param name="Me">JSON, or empty.</param>
+/// <param name="Json">JSON, or empty.</param>
 /// <param name="Rank">The member's seniority (lowest is oldest), or 0 if the relay should assign it.</param>
-internal sealed record Profile(string Me, double Rank);
+internal sealed record Profile(string Json, double Rank);

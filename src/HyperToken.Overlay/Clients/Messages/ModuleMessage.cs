@@ -14,7 +14,7 @@ internal static class ModuleMessage
     /// <summary>Whether a request to enter a room also asks to create the room if it does not exist.</summary>
     public static bool WantsRoomCreated(ClientMessage message)
     {
-        if (!TryOpen(message, MemberMessage.MaxEntryBytes, out var fields))
+        if (!TryOpen(message, MemberMessage.MaxEnterRequestBytes, out var fields))
             return false;
 
         var payload = fields;

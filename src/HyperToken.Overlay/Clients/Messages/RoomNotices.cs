@@ -13,15 +13,15 @@ internal static class RoomNotices
     public const int OverheadBytes = 256;
 
     /// <summary>Writes a member, for the list or as an item of the news.</summary>
-    public static byte[] Member(MemberState member, string address, int moduleVersion)
+    public static byte[] EncodeMember(MemberState member, string address, int moduleVersion)
     {
         var writer = new JsonWriter(member.Me.Length + OverheadBytes);
         writer.Raw("{\"id\":"u8);
         writer.String(member.Id);
-        writer.Field(",\"address\":"u8, address == member.Id ? "" : address);
-        writer.Field(",\"user\":"u8, member.User);
-        writer.Field(",\"client\":"u8, moduleVersion);
-        writer.Field(",\"rank\":"u8, member.Rank);
+        writer.WriteField(",\"address\":"u8, address == member.Id ? "" : address);
+        writer.WriteField(",\"user\":"u8, member.User);
+        writer.WriteField(",\"client\":"u8, moduleVersion);
+        writer.WriteField(",\"rank\":"u8, member.Rank);
         if (!member.MayPublish)
             writer.Raw(",\"isMute\":true"u8);
         if (member.Me.Length > 0)
@@ -30,29 +30,29 @@ internal static class RoomNotices
             writer.Raw(member.Me);
         }
 
-        return writer.End().ToArray();
+        return writer.EndObject().ToArray();
     }
 
     /// <summary>Writes the item for a member that has left. A lost member is one that did not leave gracefully.</summary>
-    public static ReadOnlyMemory<byte> Left(string id, bool isLost)
+    public static ReadOnlyMemory<byte> LeftItem(string id, bool isLost)
     {
         var writer = new JsonWriter(OverheadBytes);
-        writer.Field("{\"left\":"u8, id);
+        writer.WriteField("{\"left\":"u8, id);
         if (isLost)
             writer.Raw(",\"isLost\":true"u8);
 
-        return writer.End();
+        return writer.EndObject();
     }
 
     /// <summary>Writes the item for a broadcast. Without a message, it says that the author's broadcasts up to this one are lost.</summary>
-    public static ReadOnlyMemory<byte> Broadcast(string author, string user, PostNumbers? post, ReadOnlySpan<byte> message)
+    public static ReadOnlyMemory<byte> BroadcastItem(string author, string user, PostNumbers? post, ReadOnlySpan<byte> message)
     {
         var writer = new JsonWriter(message.Length + user.Length + (OverheadBytes / 2));
         writer.Sender("{\"from\":"u8, author, user);
         if (post is not null)
         {
-            writer.Field(",\"post\":["u8, post.Stay);
-            writer.Field(","u8, post.Last);
+            writer.WriteField(",\"post\":["u8, post.Stay);
+            writer.WriteField(","u8, post.Last);
             writer.Raw("]"u8);
         }
 
@@ -62,33 +62,33 @@ internal static class RoomNotices
             writer.Raw(message);
         }
 
-        return writer.End();
+        return writer.EndObject();
     }
 
     /// <summary>Writes the item for changes of the state. They have no author if they were copied from another relay.</summary>
-    public static ReadOnlyMemory<byte> Writes(string author, string user, IEnumerable<StateEntry> entries)
+    public static ReadOnlyMemory<byte> WritesItem(string author, string user, IEnumerable<StateEntry> entries)
     {
         var writer = new JsonWriter(OverheadBytes);
-        writer.Entries("{\"entries\":"u8, entries);
+        writer.WriteEntries("{\"entries\":"u8, entries);
         writer.Sender(",\"from\":"u8, author, user);
-        return writer.End();
+        return writer.EndObject();
     }
 
     /// <summary>Writes a snapshot of the state, which a member receives just before the response to its room request.</summary>
-    public static ServerMessage State(IEnumerable<StateEntry> entries)
+    public static ServerMessage StateSnapshot(IEnumerable<StateEntry> entries)
     {
         var writer = new JsonWriter(OverheadBytes);
-        writer.Entries("{\"type\":\"room:state\",\"entries\":"u8, entries);
+        writer.WriteEntries("{\"type\":\"room:state\",\"entries\":"u8, entries);
         return writer.ToMessage();
     }
 
     /// <summary>Writes the notice that a member's writes were rejected, with the relay's entries for those keys.</summary>
-    public static ServerMessage Refused(string reason, IEnumerable<StateEntry> refused, IEnumerable<StateEntry> valid)
+    public static ServerMessage WritesRefused(string reason, IEnumerable<StateEntry> refused, IEnumerable<StateEntry> valid)
     {
         var writer = new JsonWriter(OverheadBytes);
-        writer.Field("{\"type\":\"room:refused\",\"message\":"u8, reason);
-        writer.Entries(",\"refused\":"u8, refused.Select(entry => new StateEntry { Key = entry.Key, Stamp = entry.Stamp }));
-        writer.Entries(",\"entries\":"u8, valid);
+        writer.WriteField("{\"type\":\"room:refused\",\"message\":"u8, reason);
+        writer.WriteEntries(",\"refused\":"u8, refused.Select(entry => new StateEntry { Key = entry.Key, Stamp = entry.Stamp }));
+        writer.WriteEntries(",\"entries\":"u8, valid);
         return writer.ToMessage();
     }
 
@@ -104,21 +104,21 @@ internal static class RoomNotices
     }
 
     /// <summary>Begins a message <c>room:news</c>. The caller adds further fields.</summary>
-    public static JsonWriter News(IReadOnlyCollection<ReadOnlyMemory<byte>> items)
+    public static JsonWriter BeginNews(IReadOnlyCollection<ReadOnlyMemory<byte>> items)
     {
         var writer = new JsonWriter(items.Sum(item => item.Length + 1) + OverheadBytes);
-        writer.List("{\"type\":\"room:news\",\"items\":"u8, items);
+        writer.WriteList("{\"type\":\"room:news\",\"items\":"u8, items);
         return writer;
     }
 
-    public static void Positions(this JsonWriter writer, IEnumerable<KeyValuePair<ulong, ulong>> places)
+    public static void WritePositions(this JsonWriter writer, IEnumerable<KeyValuePair<ulong, ulong>> places)
     {
         writer.Raw(",\"at\":{"u8);
         var isFirst = true;
         foreach (var (stream, position) in places)
         {
-            writer.Field(isFirst ? default : ","u8, stream.ToString("x", CultureInfo.InvariantCulture));
-            writer.Field(":"u8, position);
+            writer.WriteField(isFirst ? default : ","u8, stream.ToString("x", CultureInfo.InvariantCulture));
+            writer.WriteField(":"u8, position);
             isFirst = false;
         }
 
@@ -126,18 +126,18 @@ internal static class RoomNotices
     }
 
     /// <summary>Adds the number of members, and the id and rank of the host, which is the room's oldest page.</summary>
-    public static void SizeAndHost(this JsonWriter writer, int size, MemberState? host)
+    public static void WriteSizeAndHost(this JsonWriter writer, int size, MemberState? host)
     {
-        writer.Field(",\"size\":"u8, size);
+        writer.WriteField(",\"size\":"u8, size);
         if (host is null)
             return;
 
-        writer.Field(",\"host\":{\"id\":"u8, host.Id);
-        writer.Field(",\"rank\":"u8, host.Rank);
+        writer.WriteField(",\"host\":{\"id\":"u8, host.Id);
+        writer.WriteField(",\"rank\":"u8, host.Rank);
         writer.Raw("}"u8);
     }
 
-    public static void List(this JsonWriter writer, ReadOnlySpan<byte> prefix, IEnumerable<ReadOnlyMemory<byte>> values)
+    public static void WriteList(this JsonWriter writer, ReadOnlySpan<byte> prefix, IEnumerable<ReadOnlyMemory<byte>> values)
     {
         writer.Raw(prefix);
         writer.Raw("["u8);
@@ -152,7 +152,7 @@ internal static class RoomNotices
         writer.Raw("]"u8);
     }
 
-    public static void Entries(this JsonWriter writer, ReadOnlySpan<byte> prefix, IEnumerable<StateEntry> entries)
+    public static void WriteEntries(this JsonWriter writer, ReadOnlySpan<byte> prefix, IEnumerable<StateEntry> entries)
     {
         writer.Raw(prefix);
         writer.Raw("["u8);
@@ -161,8 +161,8 @@ internal static class RoomNotices
         {
             writer.Raw(isFirst ? "["u8 : ",["u8);
             writer.String(entry.Key);
-            writer.Field(","u8, entry.Stamp);
-            writer.Field(","u8, entry.Value);
+            writer.WriteField(","u8, entry.Stamp);
+            writer.WriteField(","u8, entry.Value);
             writer.Raw(entry.Value.Length > 0 ? "]"u8 : ",null]"u8);
             isFirst = false;
         }
@@ -171,7 +171,7 @@ internal static class RoomNotices
     }
 
     /// <summary>Writes a string field, unless the string is empty.</summary>
-    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> prefix, string text)
+    public static void WriteField(this JsonWriter writer, ReadOnlySpan<byte> prefix, string text)
     {
         if (text.Length == 0)
             return;
@@ -180,30 +180,30 @@ internal static class RoomNotices
         writer.String(text);
     }
 
-    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> prefix, double number)
+    public static void WriteField(this JsonWriter writer, ReadOnlySpan<byte> prefix, double number)
     {
         writer.Raw(prefix);
         writer.Number(number);
     }
 
-    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> prefix, bool flag)
+    public static void WriteField(this JsonWriter writer, ReadOnlySpan<byte> prefix, bool flag)
     {
         writer.Raw(prefix);
         writer.Raw(flag ? "true"u8 : "false"u8);
     }
 
     /// <summary>Closes the object.</summary>
-    public static ReadOnlyMemory<byte> End(this JsonWriter writer)
+    public static ReadOnlyMemory<byte> EndObject(this JsonWriter writer)
     {
         writer.Raw("}"u8);
         return writer.Written;
     }
 
-    public static ServerMessage ToMessage(this JsonWriter writer) => new(MessageFormat.Json, writer.End());
+    public static ServerMessage ToMessage(this JsonWriter writer) => new(MessageFormat.Json, writer.EndObject());
 
     private static void Sender(this JsonWriter writer, ReadOnlySpan<byte> prefix, string author, string user)
     {
-        writer.Field(prefix, author);
-        writer.Field(",\"user\":"u8, user);
+        writer.WriteField(prefix, author);
+        writer.WriteField(",\"user\":"u8, user);
     }
 }

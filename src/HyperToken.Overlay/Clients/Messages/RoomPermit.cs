@@ -8,5 +8,5 @@ namespace HyperToken.Overlay.Clients;
 internal sealed record RoomPermit(string? Room, bool MayEnter, bool MayPublish, bool MayWrite)
 {
     /// <summary>For how long the state outlives the last member. Null leaves that to the client.</summary>
-    public TimeSpan? KeepState { get; init; }
+    public TimeSpan? StateRetention { get; init; }
 }

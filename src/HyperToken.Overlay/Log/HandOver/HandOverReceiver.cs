@@ -11,7 +11,7 @@ internal sealed class HandOverReceiver(
     public void OnOffer(LogPeer from, LogMessage request)
     {
         // Accept offers only from members or, outside a cluster, from the peers of a private network.
-        if (from.Node is null && (context.IsMember || !context.IsPrivate))
+        if (from.ClusterAddress is null && (context.IsClusterMember || !context.IsPrivateNetwork))
         {
             context.Counters.Refused++;
             Answer(from, request, isAccepted: false);
@@ -53,8 +53,8 @@ internal sealed class HandOverReceiver(
                 return false;
             }
 
-            if (catalog.Find(range.Stream.ToStream()) is not { } stream
-                || (range.First = Math.Max(range.First, stream.Filled + 1)) > range.Last)
+            if (catalog.Find(range.Stream.ToStreamId()) is not { } stream
+                || (range.First = Math.Max(range.First, stream.FileCompleteUpTo + 1)) > range.Last)
                 fetch.Ranges.Dequeue();
             else if (!TryAdvanceRange(peer, fetch, stream, range))
                 return false;
@@ -69,7 +69,7 @@ internal sealed class HandOverReceiver(
     /// </summary>
     private bool TryAdvanceRange(LogPeer peer, Fetch fetch, LogStream stream, KeptRange range)
     {
-        var here = local.Read(stream, range.First, context.PageBytes);
+        var here = local.Read(stream, range.First, context.MaxPageBytes);
         if (here.Count > 0 && here[0].First <= range.First)
         {
             range.First = here[^1].Last + 1;

@@ -33,7 +33,7 @@ internal sealed class HandOverSender(
     /// finished, or there are more unread ranges than one offer can list.
     /// </summary>
     public bool HasFailed => HasBegun && (_firstDoneAt == Instant.Never
-        ? !HasEnded || (context.IsMember && UnreadRanges().Any())
+        ? !HasEnded || (context.IsClusterMember && UnreadRanges().Any())
         : UnreadRanges().Skip(LogFrame.MaxHandOverItems).Any());
 
     public void Begin() => HasBegun = true;
@@ -52,11 +52,11 @@ internal sealed class HandOverSender(
 
         var chosen = Candidates().Where(peer => _receivers.GetValueOrDefault(peer) != Step.Refused).Take(CursorKeepers.Copies).ToArray();
         var awaitCursors = chosen.Where(each => _receivers.GetValueOrDefault(each) == Step.SendingCursors);
-        foreach (var peer in awaitCursors.Where(each => keepers.HandOver(cursors.All, each)))
+        foreach (var peer in awaitCursors.Where(each => keepers.HandOver(cursors.InMemory, each)))
             Offer(peer);
 
         HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done)
-            || context.IsDueElseWake(_firstDoneAt + GraceAfterFirst);
+            || context.IsDueElseSchedule(_firstDoneAt + GraceAfterFirst);
     }
 
     /// <summary>
@@ -65,10 +65,11 @@ internal sealed class HandOverSender(
     /// </summary>
     private IEnumerable<LogPeer> Candidates()
     {
-        var eligible = partners.Known.Where(
+        var eligible = partners.KnownPeers.Where(
             peer => peer is { SupportsHandOver: true, IsLinked: true } && (!peer.IsSilent || _receivers.ContainsKey(peer)));
-        return context.IsMember ? eligible.Where(partners.IsMember).OrderBy(peer => LogPartners.DirectoryRankOf(peer.Node!))
-            : context.IsPrivate ? eligible.OrderBy(peer => (!peer.HasFile, !partners.All.Contains(peer)))
+        return context.IsClusterMember
+            ? eligible.Where(partners.IsMember).OrderBy(peer => LogPartners.DirectoryRankOf(peer.ClusterAddress!))
+            : context.IsPrivateNetwork ? eligible.OrderBy(peer => (!peer.HasFile, !partners.All.Contains(peer)))
             : [];
     }
 
@@ -96,8 +97,8 @@ internal sealed class HandOverSender(
 
     private IEnumerable<KeptRange> UnreadRanges()
     {
-        var backlogs = new Backlogs(cursors.All);
-        return LatestStreams().SelectMany(stream => RangesOf(stream, backlogs.FirstOf(stream.Id)));
+        var backlogs = new Backlogs(cursors.InMemory);
+        return LatestStreams().SelectMany(stream => RangesOf(stream, backlogs.FirstUnreadOf(stream.Id)));
     }
 
     private static IEnumerable<KeptRange> RangesOf(LogStream stream, ulong first)

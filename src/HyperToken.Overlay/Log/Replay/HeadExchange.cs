@@ -37,8 +37,8 @@ internal sealed class HeadExchange(
             .OrderBy(stream => stream.Version)
             .Take(LogFrame.MaxItems)
             .ToArray();
-        var files = partners.Known.Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer))
-            .Take(LogFrame.MaxFiles);
+        var files = partners.KnownPeers.Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer))
+            .Take(LogFrame.MaxPeersWithFile);
         var list = new HeadList
         {
             Heads = { changed.Select(stream => HeadOf(stream, context)) },
@@ -47,7 +47,7 @@ internal sealed class HeadExchange(
             HasFile = hasFile,
             Files = { files.Select(peer => ContactCodec.ToRecord(peer.Contact).ToByteString()) },
             HasTwin = partners.Trusts(from) && IsNameTaken(from, asked.Node),
-            Running = hasFile ? ByteString.Empty : ends.Running?.Id.ToBytes() ?? ByteString.Empty,
+            Running = hasFile ? ByteString.Empty : ends.OwnOpenStream?.Id.ToBytes() ?? ByteString.Empty,
         };
         requests.Answer(from, request, new LogMessage { Heads = list });
     }
@@ -67,13 +67,15 @@ internal sealed class HeadExchange(
     public void MergeHead(Head head)
     {
         var forgetAt = context.Now + TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, MaxRemembered.TotalMicroseconds));
-        if (catalog.Find(head.Stream.ToStream()) is null && !catalog.Admits(forgetAt))
+        if (catalog.Find(head.Stream.ToStreamId()) is null && !catalog.Admits(forgetAt))
         {
             context.Counters.Dropped += head.RememberFor > 0 ? 1 : 0;
             return;
         }
 
-        var stream = head.IsSigned && context.IsMember ? catalog.GetSigned(head.Stream.ToStream()) : catalog.Get(head.Stream.ToStream());
+        var stream = head.IsSigned && context.IsClusterMember
+            ? catalog.GetSigned(head.Stream.ToStreamId())
+            : catalog.Get(head.Stream.ToStreamId());
         stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
         stream.IsReportedSigned |= head.IsSigned;
         stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
@@ -104,8 +106,8 @@ internal sealed class HeadExchange(
         SetHasFile(from, list.HasFile);
         foreach (var head in list.Heads)
             MergeHead(head);
-        if (!list.Running.IsEmpty && catalog.Find(list.Running.ToStream()) is { } running)
-            ends.OnRunning(from, running);
+        if (!list.Running.IsEmpty && catalog.Find(list.Running.ToStreamId()) is { } running)
+            ends.OnStillPublishing(from, running);
 
         foreach (var contact in list.Files.Select(ContactCodec.Read).OfType<Contact>())
             partners.OnReferral(contact);
@@ -135,7 +137,7 @@ internal sealed class HeadExchange(
 
         var since = Instant.Max(requester.ReportedName?.FirstAt ?? context.Now, context.Now + (-2 * Interval));
         requester.ReportedName = (name, since, context.Now);
-        return partners.Known.Any(other =>
+        return partners.KnownPeers.Any(other =>
             other != requester && other.ReportedName is { } named && named.Name == name && named.LastAt > since);
     }
 

@@ -30,7 +30,7 @@ internal sealed class LogPartners(LogContext context)
     public IReadOnlyList<LogPeer> All { get; private set; } = [];
 
     /// <summary>Every peer that is linked or wanted.</summary>
-    public IEnumerable<LogPeer> Known => _peers.Values;
+    public IEnumerable<LogPeer> KnownPeers => _peers.Values;
 
     /// <summary>Whether <see cref="Choose"/> has to be called again.</summary>
     public bool IsStale { get; set; } = true;
@@ -39,15 +39,16 @@ internal sealed class LogPartners(LogContext context)
     public bool LacksMembers => _unlinked.Length > 0;
 
     /// <summary>Whether the cluster has no other member with a log.</summary>
-    public bool IsLastMember => _members is not null && !LacksMembers && !All.Any(peer => peer is { Node: not null, IsLinked: true });
+    public bool IsLastMember =>
+        _members is not null && !LacksMembers && !All.Any(peer => peer is { ClusterAddress: not null, IsLinked: true });
 
     /// <summary>Whether this peer has links, but only to versions without a log.</summary>
     public bool IsOnlyLog =>
-        HaveListedStreams && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, SupportsLog: false });
+        HaveListedStreams && !LacksMembers && All.Count == 0 && KnownPeers.Any(peer => peer is { IsLinked: true, SupportsLog: false });
 
     /// <summary>Whether the partners are known, and each has listed its streams or timed out.</summary>
     public bool HaveListedStreams => !IsStale
-        && (context.IsMember ? _members is not null : _directory is not null)
+        && (context.IsClusterMember ? _members is not null : _directory is not null)
         && _unlinked.All(member => context.Now - member.WantedSince > LogRequests.Timeout)
         && All.All(peer => peer.HasListedStreams || peer.SilentSince + LogRequests.Timeout < context.Now);
 
@@ -56,7 +57,7 @@ internal sealed class LogPartners(LogContext context)
         (_members ?? []).Where(member => context.Now >= member.HasNoPeerUntil).Select(member => member.Node);
 
     public IEnumerable<string> UnlinkedMembers =>
-        MembersWithPeers.Except(Known.Where(peer => peer.IsLinked).Select(peer => peer.Node ?? ""));
+        MembersWithPeers.Except(KnownPeers.Where(peer => peer.IsLinked).Select(peer => peer.ClusterAddress ?? ""));
 
     /// <summary>Returns a member's rank. The members with the lowest ranks form the directory.</summary>
     public static PeerId DirectoryRankOf(string node) => HashOf(node);
@@ -67,14 +68,16 @@ internal sealed class LogPartners(LogContext context)
     public bool AwaitsHeadsOf(PeerId id) => Find(id) is { HasListedStreams: false, IsSilent: false } peer && All.Contains(peer);
 
     /// <summary>Whether another process has taken a member's address.</summary>
-    public bool HasSuccessor(LogPeer peer) =>
-        peer.Node is not null && Known.LastOrDefault(each => each.IsLinked && each.Node == peer.Node) is { } last && last != peer;
+    public bool IsReplaced(LogPeer peer) =>
+        peer.ClusterAddress is not null
+        && KnownPeers.LastOrDefault(each => each.IsLinked && each.ClusterAddress == peer.ClusterAddress) is { } last
+        && last != peer;
 
     /// <summary>Whether a peer is the current process of a member of the cluster.</summary>
-    public bool IsMember(LogPeer peer) => _members?.Any(member => member.Node == peer.Node) == true && !HasSuccessor(peer);
+    public bool IsMember(LogPeer peer) => _members?.Any(member => member.Node == peer.ClusterAddress) == true && !IsReplaced(peer);
 
     /// <summary>Whether this log may query a peer and trust its responses.</summary>
-    public bool Trusts(LogPeer peer) => peer.SupportsLog && (!context.IsMember || !peer.IsLinked || peer.Node is not null);
+    public bool Trusts(LogPeer peer) => peer.SupportsLog && (!context.IsClusterMember || !peer.IsLinked || peer.ClusterAddress is not null);
 
     /// <param name="contact">The other side.</param>
     /// <param name="node">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
@@ -82,11 +85,12 @@ internal sealed class LogPartners(LogContext context)
     public void OnLinkOpened(Contact contact, string? node, LinkAbilities abilities)
     {
         // A lookup that ran without any link found no peers, so repeat it.
-        if (!Known.Any(each => each.IsLinked))
+        if (!KnownPeers.Any(each => each.IsLinked))
             (_directory, _lookUpAt) = (null, Instant.Zero);
 
         var peer = Get(contact);
-        (peer.Contact, peer.Node, peer.Abilities, peer.IsLinked, peer.SilentSince) = (contact, node, abilities, true, Instant.Never);
+        (peer.Contact, peer.ClusterAddress, peer.Abilities, peer.IsLinked, peer.SilentSince) =
+            (contact, node, abilities, true, Instant.Never);
         (peer.HasListedStreams, peer.NextListingAt, IsStale) = (false, Instant.Zero, true);
     }
 
@@ -113,7 +117,7 @@ internal sealed class LogPartners(LogContext context)
             (member.HasNoPeerUntil, member.WantedSince, IsStale) = (context.Now + LookUpInterval, Instant.Never, true);
     }
 
-    public void OnLookedUp(IEnumerable<Contact> closest) =>
+    public void OnDirectoryFound(IEnumerable<Contact> closest) =>
         (_directory, IsStale) = (
             [.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false)
                 .Take(DirectorySize)
@@ -125,7 +129,7 @@ internal sealed class LogPartners(LogContext context)
     {
         if (contact.Id == context.Self.Id
             || Find(contact.Id) is { HasFile: true } or { HasListedStreams: true }
-            || Known.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxFiles)
+            || KnownPeers.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxPeersWithFile)
             return;
         if (Find(contact.Id) is not null || (contact.IsDialable && (!context.Self.IsSigned || contact.Verify())))
             (Get(contact).HasFile, IsStale) = (true, true);
@@ -137,7 +141,7 @@ internal sealed class LogPartners(LogContext context)
     /// </summary>
     public void Expire()
     {
-        foreach (var peer in Known.Where(each => !each.IsLinked).ToArray())
+        foreach (var peer in KnownPeers.Where(each => !each.IsLinked).ToArray())
         {
             if (!(peer.HasFile || _directory?.Contains(peer) == true) || peer.SilentSince + context.Settings.GapTimeout < context.Now)
                 _peers.Remove(peer.Contact.Id);
@@ -148,9 +152,9 @@ internal sealed class LogPartners(LogContext context)
 
     public void Choose()
     {
-        var files = Known.Where(peer => peer.HasFile && Trusts(peer)).OrderBy(peer => peer.IsSilent).Take(LogFrame.MaxFiles);
+        var files = KnownPeers.Where(peer => peer.HasFile && Trusts(peer)).OrderBy(peer => peer.IsSilent).Take(LogFrame.MaxPeersWithFile);
         var before = All;
-        All = [.. (context.IsMember ? ChooseMembers() : ChooseNeighbours()).Union(files)];
+        All = [.. (context.IsClusterMember ? ChooseMembers() : ChooseNeighbours()).Union(files)];
         IsStale = false;
 
         var dialsAgain = context.Now >= _dialAt;
@@ -158,7 +162,7 @@ internal sealed class LogPartners(LogContext context)
             _dialAt = context.Now + DialInterval;
 
         foreach (var peer in All.Where(each =>
-            each is { IsLinked: false, Node: null, Contact.IsDialable: true } && (dialsAgain || !before.Contains(each))))
+            each is { IsLinked: false, ClusterAddress: null, Contact.IsDialable: true } && (dialsAgain || !before.Contains(each))))
             context.Signal(new Connect(peer.Contact));
 
         foreach (var member in _unlinked.Where(each => dialsAgain || each.WantedSince == Instant.Never))
@@ -178,13 +182,13 @@ internal sealed class LogPartners(LogContext context)
             context.Signal(new FindDirectory(DirectoryId));
         }
 
-        return Known.Where(peer => peer.IsLinked && Trusts(peer)).Take(NeighbourCount).Union((_directory ?? []).Where(Trusts));
+        return KnownPeers.Where(peer => peer.IsLinked && Trusts(peer)).Take(NeighbourCount).Union((_directory ?? []).Where(Trusts));
     }
 
     private IEnumerable<LogPeer> ChooseMembers()
     {
         // The link to a node's previous process may still be open, so use the latest link.
-        var linked = Known.Where(peer => peer.IsLinked).ToLookup(peer => peer.Node);
+        var linked = KnownPeers.Where(peer => peer.IsLinked).ToLookup(peer => peer.ClusterAddress);
         foreach (var member in (_members ?? []).Where(each => linked.Contains(each.Node)))
             (member.WantedSince, member.HasNoPeerUntil) = (Instant.Never, Instant.Zero);
 
@@ -212,7 +216,7 @@ internal sealed class LogPeer(Contact contact)
     public Contact Contact { get; set; } = contact;
 
     /// <summary>Its address in this node's cluster, or null if it is not a member.</summary>
-    public string? Node { get; set; }
+    public string? ClusterAddress { get; set; }
 
     public bool IsLinked { get; set; }
 
@@ -244,8 +248,8 @@ internal sealed class LogPeer(Contact contact)
     public Instant NextListingAt { get; set; }
 
     /// <summary>
-    /// The peer's node name, and the first and last time that the peer sent it. <c>FirstAt</c> is moved up to stay within two polling
-    /// intervals of <c>LastAt</c>.
+    /// The peer's node name, and the first and last time that the peer sent it. <c>FirstArrivalAt</c> is moved up to stay within two
+    /// polling intervals of <c>LastAt</c>.
     /// </summary>
     public (string Name, Instant FirstAt, Instant LastAt)? ReportedName { get; set; }
 

@@ -36,8 +36,8 @@ internal sealed class LogReader(
         if (!_tracks.TryGetValue(stream, out var track))
             _tracks.Add(stream, track = new Track(stream));
 
-        if (_behind.Add(track) && track.Position.Read > 0)
-            track.NextAt = stream.LastAt;
+        if (_behind.Add(track) && track.Position.LastRead > 0)
+            track.PositionTime = stream.LastAt;
 
         return track;
     }
@@ -49,12 +49,12 @@ internal sealed class LogReader(
     {
         var track = Follow(stream);
         var since = Start == default && entry.First <= track.StartsAfter ? context.StartedAt : Start.Since;
-        if (entry.Last <= track.Position.Read || entry.First > track.Position.Skipped || entry.At < since)
+        if (entry.Last <= track.Position.LastRead || entry.First > track.Position.LastSkipped || entry.At < since)
             return;
 
         // A reader with a start time finds its position again. Any other reader knows only the position at which it began.
-        track.StartsAfter = Start != default && track.Position.Read == 0 ? 0 : Math.Min(track.StartsAfter, entry.First - 1);
-        track.Seek(track.Position with { Skipped = track.StartsAfter });
+        track.StartsAfter = Start != default && track.Position.LastRead == 0 ? 0 : Math.Min(track.StartsAfter, entry.First - 1);
+        track.Seek(track.Position with { LastSkipped = track.StartsAfter });
     }
 
     /// <summary>Clears the start time, so that the reader reads new streams from their beginning.</summary>
@@ -68,7 +68,7 @@ internal sealed class LogReader(
     {
         var open = Start == default
             ? 0
-            : _behind.Count(track => track.Position.Read == 0 && NextOf(track) is null && track.IsBehind && !track.HasAskedAllPartners);
+            : _behind.Count(track => track.Position.LastRead == 0 && NextOf(track) is null && track.IsBehind && !track.HasAskedAllPartners);
         return open == 0 || Start.Since == Instant.Zero;
     }
 
@@ -100,7 +100,7 @@ internal sealed class LogReader(
             foreach (var track in _behind)
             {
                 // The negated comparison also holds while oldest is null.
-                if ((track.Position.Read > 0 || MayBegin(track.Stream, firstEnd))
+                if ((track.Position.LastRead > 0 || MayBegin(track.Stream, firstEnd))
                     && NextOf(track) is { } entry
                     && !(oldest?.Entry.At <= entry.At))
                     oldest = (track, entry);
@@ -123,7 +123,7 @@ internal sealed class LogReader(
             onGap(new LogGap(track.Stream.Publisher, track.Next, last));
 
         track.LastGapEnd = last;
-        track.Seek(track.Position with { Skipped = last });
+        track.Seek(track.Position with { LastSkipped = last });
     }
 
     /// <summary>
@@ -153,16 +153,16 @@ internal sealed class LogReader(
 
     private LogEntry? NextOf(Track track)
     {
-        for (track.SkipDone(); track.IsBehind; track.SkipDone())
+        for (track.SkipConfirmed(); track.IsBehind; track.SkipConfirmed())
         {
             var entry = ReadAhead(track);
             if (entry?.First <= track.Next)
             {
-                (track.Hole, track.NextAt) = (null, entry.At);
+                (track.Hole, track.PositionTime) = (null, entry.At);
                 return entry;
             }
 
-            if (track.IsBehind && !TryResolveHole(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.HoleLimit)))
+            if (track.IsBehind && !TryResolveHole(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.MaxHoleEnd)))
                 break;
         }
 
@@ -173,24 +173,24 @@ internal sealed class LogReader(
     private LogEntry? ReadAhead(Track track)
     {
         var stream = track.Stream;
-        if ((track.Ahead.TryPeek(out var entry) && entry.First <= track.Next)
-            || track.Searched == (track.Next, stream.Additions, stream.Version))
+        if ((track.ReadAhead.TryPeek(out var entry) && entry.First <= track.Next)
+            || track.LastSearchState == (track.Next, stream.EntriesAdded, stream.Version))
             return entry;
 
-        if (track.Position.Read == 0 && local.LastBefore(stream, Start.Since).Number is var older && older >= track.Next)
+        if (track.Position.LastRead == 0 && local.LastBefore(stream, Start.Since).Number is var older && older >= track.Next)
             track.BeginAfter(older);
 
-        track.Searched = (track.Next, stream.Additions, stream.Version);
-        track.Ahead.Clear();
+        track.LastSearchState = (track.Next, stream.EntriesAdded, stream.Version);
+        track.ReadAhead.Clear();
         var failures = context.Counters.FileFailures;
         if (track.IsBehind)
-            local.Read(stream, track.Next, ReadAheadBytes / _behind.Count).ForEach(track.Ahead.Enqueue);
+            local.Read(stream, track.Next, ReadAheadBytes / _behind.Count).ForEach(track.ReadAhead.Enqueue);
 
         // A file that fails gets the whole gap time-out to recover, however old the messages are.
         if (context.Counters.FileFailures > failures && track.Hole is null)
-            track.Known = new TimestampedSequence(stream.Last, context.Now);
+            track.HeadWhenHoleFound = new TimestampedSequence(stream.Last, context.Now);
 
-        return track.Ahead.TryPeek(out entry) ? entry : null;
+        return track.ReadAhead.TryPeek(out entry) ? entry : null;
     }
 
     /// <summary>Tries to resolve the hole at a track's position. Returns true if the track has moved past the hole.</summary>
@@ -206,7 +206,7 @@ internal sealed class LogReader(
             return true;
         }
 
-        if (!context.IsDueElseWake(hole.AskAt) || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
+        if (!context.IsDueElseSchedule(hole.AskAt) || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
             return false;
 
         // These messages were already reported as unreadable.
@@ -231,10 +231,10 @@ internal sealed class LogReader(
 
         // Time without a reachable peer does not count: after a partition, the first peer to reconnect may not have the messages.
         if (!HasEvidenceOfLoss(hole))
-            track.Known = track.Known with { At = context.Now };
+            track.HeadWhenHoleFound = track.HeadWhenHoleFound with { At = context.Now };
 
         // The file is searched again too, because a read may have failed.
-        (track.Searched, track.HasAskedAllPartners) = (default, true);
+        (track.LastSearchState, track.HasAskedAllPartners) = (default, true);
         context.WakeAt(OpenHole(track).AskAt = context.Now + RetryInterval);
         return false;
     }
@@ -242,11 +242,14 @@ internal sealed class LogReader(
     private Hole OpenHole(Track track)
     {
         // Holes that were discovered together share one time-out, instead of waiting one after the other.
-        if (track.Next > track.Known.Number)
-            track.Known = new TimestampedSequence(track.Stream.Last, track.Stream.GrewAt);
+        if (track.Next > track.HeadWhenHoleFound.Number)
+            track.HeadWhenHoleFound = new TimestampedSequence(track.Stream.Last, track.Stream.GrewAt);
 
-        var since = track.Position.Read == 0 ? Start.Since : Instant.Zero;
-        return track.Hole = new Hole(track.Stream, track.Next, since, track.Known.At) { AskAt = track.Known.At + ReorderGracePeriod };
+        var since = track.Position.LastRead == 0 ? Start.Since : Instant.Zero;
+        return track.Hole = new Hole(track.Stream, track.Next, since, track.HeadWhenHoleFound.At)
+        {
+            AskAt = track.HeadWhenHoleFound.At + ReorderGracePeriod,
+        };
     }
 
     /// <summary>
@@ -264,8 +267,8 @@ internal sealed class LogReader(
         var isOverdue = context.Now - hole.KnownSince >= context.Settings.GapTimeout;
 
         // Waiting for messages that have expired everywhere would only let the next ones expire too.
-        var hasExpired = hole.Last <= Math.Max(hole.Expired, local.HasFile ? 0 : hole.Stream.Evicted.Number);
-        return HasEvidenceOfLoss(hole) && (isOverdue || (!hole.AwaitsFile && (hasExpired || IsHistory(track))));
+        var hasExpired = hole.Last <= Math.Max(hole.LastEvicted, local.HasFile ? 0 : hole.Stream.LastEvicted.Number);
+        return HasEvidenceOfLoss(hole) && (isOverdue || (!hole.AwaitsOfflinePeer && (hasExpired || IsHistory(track))));
     }
 
     /// <summary>Whether there is evidence that the messages are lost. Being unable to reach any peer is no evidence.</summary>
@@ -273,14 +276,14 @@ internal sealed class LogReader(
         hole.LackingPeers.Count > 0
         || partners.IsLastMember
         || partners.IsOnlyLog
-        || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
+        || hole.Last <= Math.Max(hole.Stream.LastEvicted.Number, hole.Stream.FileCompleteUpTo);
 
     /// <summary>
     /// Whether a reader that starts in the past has yet to find the oldest retained message of a stream. In an active stream, only the
     /// first hole of a recently created reader is history: any other hole may hold messages from after the reader's creation.
     /// </summary>
     private bool IsHistory(Track track) =>
-        track.Position.Read == 0 && Start.Since < Start.CreatedAt && track.Stream.FirstAt < Start.CreatedAt
+        track.Position.LastRead == 0 && Start.Since < Start.CreatedAt && track.Stream.FirstAt < Start.CreatedAt
         && (track.Stream.LastAt < Start.CreatedAt
             || (track.Next == 1 && context.Now - Start.CreatedAt < context.PeerSettings.Broadcast.Repair.Window));
 }

@@ -56,7 +56,7 @@ internal sealed class PageFetcher(
             Stream = hole.Stream.Id.ToBytes(),
             First = hole.First,
             Last = hole.Last,
-            MaxBytes = (uint)context.PageBytes >> peer.PageHalvings,
+            MaxBytes = (uint)context.MaxPageBytes >> peer.PageHalvings,
             Offset = (uint)(partialEntry?.WrittenCount ?? 0),
         };
 
@@ -79,7 +79,7 @@ internal sealed class PageFetcher(
 
     private void OnPage(LogPeer from, Hole hole, Page page, ArrayBufferWriter<byte>? partialEntry)
     {
-        (hole.Expired, hole.AwaitsFile) = (Math.Max(hole.Expired, page.Expired), hole.AwaitsFile || page.AwaitsFile);
+        (hole.LastEvicted, hole.AwaitsOfflinePeer) = (Math.Max(hole.LastEvicted, page.Expired), hole.AwaitsOfflinePeer || page.AwaitsFile);
         if (page.LeftOut >= hole.First && context.TimeOf(page.LeftOutAge) < hole.Since)
         {
             hole.LastTooOld = page.LeftOut;
@@ -89,7 +89,8 @@ internal sealed class PageFetcher(
         if (page.Entries is [var part] && (page.Rest > 0 || partialEntry is not null))
         {
             (partialEntry ??= new ArrayBufferWriter<byte>()).Write(part.Content.Span);
-            var fits = partialEntry.WrittenCount + page.Rest <= (2L * context.PeerSettings.Broadcast.MaxPayloadBytes) + context.PageBytes;
+            var fits =
+                partialEntry.WrittenCount + page.Rest <= (2L * context.PeerSettings.Broadcast.MaxPayloadBytes) + context.MaxPageBytes;
             if (page.Rest > 0 && fits && part.Content.Length >= PageSender.MinBytes)
             {
                 Ask(from, hole, partialEntry);
@@ -121,12 +122,12 @@ internal sealed class PageFetcher(
     private LogEntry? Check(LogPeer from, LogStream stream, PageEntry received, ReadOnlyMemory<byte> bytes)
     {
         var entry = new LogEntry(stream.Id, First: 0, Last: 0, context.TimeOf(received.Age), bytes, received.IsChunked);
-        if (entry.Open() is not { } messages
+        if (entry.DecodeMessages() is not { } messages
             || messages.Any(message => message.Payload.Length > context.PeerSettings.Broadcast.MaxPayloadBytes))
             return null;
 
         entry.IsVouchedFor = context.PeerSettings.IsInClosedCluster && stream.NeedsSignatures
-            && from.Node is not null && from.Abilities.HasFlag(LinkAbilities.ClosedCluster);
+            && from.ClusterAddress is not null && from.Abilities.HasFlag(LinkAbilities.ClosedCluster);
         var isGenuine = signatures is null || entry.IsVouchedFor
             || entry.Envelopes().All(envelope => IsGenuine(envelope, entry.IsChunked ? envelope.OpenAll() : messages));
         return isGenuine ? entry with { First = messages[0].Sequence, Last = messages[^1].Sequence } : null;
@@ -147,10 +148,10 @@ internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instan
     public ulong Last { get; set; } = ulong.MaxValue;
 
     /// <summary>The last message that another peer has evicted from memory.</summary>
-    public ulong Expired { get; set; }
+    public ulong LastEvicted { get; set; }
 
     /// <summary>Whether another peer knows of an offline peer with a file, which may return.</summary>
-    public bool AwaitsFile { get; set; }
+    public bool AwaitsOfflinePeer { get; set; }
 
     /// <summary>The last message that another peer knows to be from before <see cref="Since"/>.</summary>
     public ulong LastTooOld { get; set; }

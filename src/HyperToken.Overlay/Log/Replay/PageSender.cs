@@ -34,7 +34,7 @@ internal sealed class PageSender(
 
     public Instant NextDeadline => _reads.Count == 0 ? Instant.Never : _nextSendAt;
 
-    public void OnRead(LogPeer from, LogMessage request) => _reads[from] = request;
+    public void OnReadRequest(LogPeer from, LogMessage request) => _reads[from] = request;
 
     public void Advance()
     {
@@ -46,8 +46,8 @@ internal sealed class PageSender(
                 continue;
 
             _nextSendAt = Instant.Max(_nextSendAt, context.Now + -Burst);
-            var page = catalog.Find(request.Read.Stream.ToStream()) is { } stream ? PageOf(stream, request.Read, peer) : new Page();
-            page.AwaitsFile = partners.Known.Any(static each => each is { HasFile: true, IsSilent: true });
+            var page = catalog.Find(request.Read.Stream.ToStreamId()) is { } stream ? PageOf(stream, request.Read, peer) : new Page();
+            page.AwaitsFile = partners.KnownPeers.Any(static each => each is { HasFile: true, IsSilent: true });
             var bytes = page.CalculateSize();
             context.Counters.BytesSent += bytes;
             _nextSendAt += TimeSpan.FromSeconds((double)Math.Max(bytes, MinBytes) / context.Settings.ReplayBytesPerSecond);
@@ -61,8 +61,8 @@ internal sealed class PageSender(
         if (old.Number >= read.First)
             return new Page { LeftOut = old.Number, LeftOutAge = context.AgeOf(old.At) };
 
-        var page = new Page { Expired = stream.Evicted.Number };
-        var remainingBytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
+        var page = new Page { Expired = stream.LastEvicted.Number };
+        var remainingBytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.MaxPageBytes);
         foreach (var entry in Read(stream, read.First, remainingBytes).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
         {
             // A peer outside this node's members-only cluster would reject the unsigned entry as forged. That peer asks the publisher next,
@@ -71,7 +71,7 @@ internal sealed class PageSender(
                 && !entry.HasSignature)
                 break;
 
-            var bytes = entry.SignedLate ?? entry.Bytes;
+            var bytes = entry.LateSignedBytes ?? entry.Bytes;
             if (page.Entries.Count > 0 && (read.Offset > 0 || bytes.Length > remainingBytes))
                 break;
 

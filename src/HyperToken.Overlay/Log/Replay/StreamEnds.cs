@@ -32,7 +32,7 @@ internal sealed class StreamEnds
     }
 
     /// <summary>The stream to which this node may still add messages that only its memory has.</summary>
-    public LogStream? Running { get; private set; }
+    public LogStream? OwnOpenStream { get; private set; }
 
     /// <summary>
     /// Records the stream to which this node publishes, and closes the previous one. The stream changes when the peer's actor restarts
@@ -40,23 +40,23 @@ internal sealed class StreamEnds
     /// </summary>
     public void OnOwnBroadcast(LogStream stream)
     {
-        if (stream != Running)
+        if (stream != OwnOpenStream)
             CloseOwn();
 
-        Running = stream;
+        OwnOpenStream = stream;
     }
 
     /// <summary>Records that this node publishes nothing more.</summary>
     public void CloseOwn()
     {
-        if (Running is not null)
-            _catalog.SetEnd(Running, StreamEnd.Complete);
+        if (OwnOpenStream is not null)
+            _catalog.SetEnd(OwnOpenStream, StreamEnd.Complete);
 
-        Running = null;
+        OwnOpenStream = null;
     }
 
     /// <summary>Records the report of a partner (see <see cref="LogPartners"/>) that it still publishes to a stream.</summary>
-    public void OnRunning(LogPeer publisher, LogStream stream)
+    public void OnStillPublishing(LogPeer publisher, LogStream stream)
     {
         if (stream.Publisher != publisher.Contact.Id)
             return;
@@ -71,14 +71,14 @@ internal sealed class StreamEnds
         var isResponsive = _watched.TryGetValue(stream, out var watch) && watch.Publisher is { IsSilent: false };
         var isBetter = (StreamEnd)head.End == StreamEnd.Complete
             || ((StreamEnd)head.End == StreamEnd.Lost && stream.End < StreamEnd.Lost && !isResponsive);
-        if (isBetter && head.Last >= stream.Last && stream != Running)
+        if (isBetter && head.Last >= stream.Last && stream != OwnOpenStream)
             _catalog.SetEnd(stream, (StreamEnd)head.End);
     }
 
     public void Advance()
     {
         // A publisher that this log cannot reach may still be running, and another log may know of its end.
-        var isConnected = _partners.HaveListedStreams && (_context.IsMember
+        var isConnected = _partners.HaveListedStreams && (_context.IsClusterMember
             ? !_partners.LacksMembers && _partners.All.All(peer => !peer.IsSilent)
             : _partners.All.Any(peer => !peer.IsSilent));
         _connectedSince = isConnected ? Instant.Min(_connectedSince, _context.Now) : Instant.Never;
@@ -89,7 +89,7 @@ internal sealed class StreamEnds
     private StreamEnd ClassifyEnd(LogStream stream, LogPeer? publisher, Instant lastSeenAt)
     {
         // A link also closes in a partition, so a member has to be gone from the cluster too.
-        var hasCrashed = publisher is not null && (_context.IsMember
+        var hasCrashed = publisher is not null && (_context.IsClusterMember
             ? !_partners.IsMember(publisher) && _context.Now - lastSeenAt < CrashThreshold
             : !publisher.IsLinked && _context.Now - lastSeenAt < 2 * LogRequests.Timeout);
 
@@ -99,11 +99,12 @@ internal sealed class StreamEnds
 
         // The publisher is alive, but is not a partner of this log any more. Its new partners watch it.
         if (stream.Publisher is { } id && _partners.Find(id) is { IsSilent: false } linked && !_partners.All.Contains(linked)
-            && !_partners.HasSuccessor(linked))
+            && !_partners.IsReplaced(linked))
             return StreamEnd.Unknown;
 
         // Outside a cluster, nothing declares a peer dead, so also wait for as long as the peer would retain its messages.
-        var limit = _context.Settings.GapTimeout + (_context.IsMember ? TimeSpan.Zero : _context.PeerSettings.Broadcast.Repair.Window);
+        var limit = _context.Settings.GapTimeout
+            + (_context.IsClusterMember ? TimeSpan.Zero : _context.PeerSettings.Broadcast.Repair.Window);
         return _context.Now >= Instant.Max(Instant.Max(lastSeenAt + CrashThreshold, stream.GrewAt), _connectedSince) + limit
             ? StreamEnd.Lost
             : StreamEnd.Watched;

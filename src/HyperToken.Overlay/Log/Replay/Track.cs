@@ -1,11 +1,13 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>A position in a stream.</summary>
-/// <param name="Read">The last message that was read.</param>
-/// <param name="Skipped">The last message that was skipped. Unlike <paramref name="Read"/>, no signature proves that it exists.</param>
-internal readonly record struct Position(ulong Read, ulong Skipped)
+/// <param name="LastRead">The last message that was read.</param>
+/// <param name="LastSkipped">
+/// The last message that was skipped. Unlike <paramref name="LastRead"/>, no signature proves that it exists.
+/// </param>
+internal readonly record struct Position(ulong LastRead, ulong LastSkipped)
 {
-    public ulong Next => Math.Max(Read, Skipped) + 1;
+    public ulong Next => Math.Max(LastRead, LastSkipped) + 1;
 }
 
 /// <summary>One reader's progress in one stream.</summary>
@@ -24,17 +26,17 @@ internal sealed class Track(LogStream stream)
     /// <summary>
     /// The time of the entry at the reader's position, or of the entry before a hole (messages that the local log lacks).
     /// </summary>
-    public Instant NextAt { get; set; }
+    public Instant PositionTime { get; set; }
 
-    public Queue<LogEntry> Ahead { get; } = [];
+    public Queue<LogEntry> ReadAhead { get; } = [];
 
     /// <summary>The state in which the local log was last searched. Another search would give the same result.</summary>
-    public (ulong Next, long Additions, ulong Version) Searched { get; set; }
+    public (ulong Next, long Additions, ulong Version) LastSearchState { get; set; }
 
     public Hole? Hole { get; set; }
 
     /// <summary>The stream's latest sequence number when a hole was found, and the time from which that hole's time-out counts.</summary>
-    public TimestampedSequence Known { get; set; }
+    public TimestampedSequence HeadWhenHoleFound { get; set; }
 
     /// <summary>Whether all <see cref="LogPartners"/> have been asked for a hole without success.</summary>
     public bool HasAskedAllPartners { get; set; }
@@ -45,34 +47,34 @@ internal sealed class Track(LogStream stream)
     public ulong StartsAfter { get; set; }
 
     /// <summary>The messages ahead that the reader skips, because an earlier run of the subscription has confirmed them.</summary>
-    public RangeSet Done { get; set; } = new();
+    public RangeSet ConfirmedAhead { get; set; } = new();
 
     /// <summary>The messages that could not be read. The subscription retries them after each restart, but never waits for them.</summary>
     public RangeSet Unreadable { get; set; } = new();
 
     /// <summary>The failures of an earlier run, until the reader reaches their messages.</summary>
-    public Dictionary<ulong, Failure> Failures { get; } = [];
+    public Dictionary<ulong, Failure> RestoredFailures { get; } = [];
 
     /// <summary>The last message that a hole at the position can include.</summary>
-    public ulong HoleLimit => Math.Min(Done.First - 1, Unreadable.EndOfRangeWith(Next) ?? ulong.MaxValue);
+    public ulong MaxHoleEnd => Math.Min(ConfirmedAhead.First - 1, Unreadable.EndOfRangeWith(Next) ?? ulong.MaxValue);
 
     /// <summary>Whether the subscriber has received messages of this stream, and so must be notified if the stream's end is lost.</summary>
     public bool AwaitsEnd { get; set; }
 
     public Lease Lease { get; } = new();
 
-    public void BeginAfter(ulong number) => Seek(Position with { Skipped = StartsAfter = number });
+    public void BeginAfter(ulong number) => Seek(Position with { LastSkipped = StartsAfter = number });
 
     /// <summary>Moves past the messages that are done. Returns true if there were any.</summary>
-    public bool SkipDone()
+    public bool SkipConfirmed()
     {
         var before = Next;
-        while (Done.First <= Next)
+        while (ConfirmedAhead.First <= Next)
         {
-            if (Done.Ranges[0].Last >= Next)
-                MarkRead(Done.Ranges[0].Last);
+            if (ConfirmedAhead.Ranges[0].Last >= Next)
+                MarkRead(ConfirmedAhead.Ranges[0].Last);
 
-            Done.Remove(1, Next - 1);
+            ConfirmedAhead.Remove(1, Next - 1);
         }
 
         return Next > before;
@@ -81,14 +83,14 @@ internal sealed class Track(LogStream stream)
     /// <summary>Advances the position, and releases the entries that have been read.</summary>
     public void MarkRead(ulong number)
     {
-        Position = new Position(number, Skipped: 0);
-        while (Ahead.TryPeek(out var entry) && entry.Last <= number)
-            Ahead.Dequeue();
+        Position = new Position(number, LastSkipped: 0);
+        while (ReadAhead.TryPeek(out var entry) && entry.Last <= number)
+            ReadAhead.Dequeue();
     }
 
     public void Seek(Position position)
     {
-        (Position, Hole, Searched) = (position, null, default);
-        Ahead.Clear();
+        (Position, Hole, LastSearchState) = (position, null, default);
+        ReadAhead.Clear();
     }
 }

@@ -25,7 +25,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     }
 
     /// <summary>Retries or skips one message, or all parked ones. Returns the number of messages affected.</summary>
-    public uint Steer(Steer request)
+    public uint RetryOrSkip(Steer request)
     {
         if (Find(request.Name) is not { } subscription)
             return 0;
@@ -49,7 +49,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
             Attempts = failure.Attempts,
             Cause = failure.Cause,
             IsParked = failure.IsParked,
-            PublishedAt = delivery.Stamp.At.Micros,
+            PublishedAt = delivery.Stamp.PublishedAt.Micros,
             Payload = UnsafeByteOperations.UnsafeWrap(payload.ToPayload()),
             ContentBytes = content.Length,
         };
@@ -62,7 +62,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         var bytes = 0;
         foreach (var item in items.Skip(skip))
         {
-            if ((bytes += item.CalculateSize()) > context.PageBytes / 2 && page.Count > 0)
+            if ((bytes += item.CalculateSize()) > context.MaxPageBytes / 2 && page.Count > 0)
                 return true;
 
             page.Add(item);
@@ -103,7 +103,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         return cursors.Known.Where(copy => !names.Contains(copy.Cursor.Name)).Select(Describe);
     }
 
-    private SubscriptionInfo Describe(KeptCopy copy)
+    private SubscriptionInfo Describe(CursorCopy copy)
     {
         var cursor = copy.Cursor;
         var (behind, oldest) = BacklogOf(cursor);
@@ -132,7 +132,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     /// </summary>
     private (long Behind, Instant Oldest) BacklogOf(Cursor cursor)
     {
-        var saved = cursor.Streams.ToDictionary(each => each.Stream.ToStream());
+        var saved = cursor.Streams.ToDictionary(each => each.Stream.ToStreamId());
         var (behind, oldest) = (0.0, context.Now);
         foreach (var stream in catalog.All.Where(each => each.LastAt.Micros >= cursor.Since))
         {

@@ -17,7 +17,7 @@ internal abstract record SubscriptionRequest(CursorName Name) : SteeringRequest;
 internal sealed record ListFailedMessages(CursorName Name) : SubscriptionRequest(Name);
 
 /// <summary>Retries or skips one message, or with no id all parked ones. Answered with the number of messages affected.</summary>
-internal sealed record SteerMessages(CursorName Name, ulong? Id, bool IsRetry) : SubscriptionRequest(Name);
+internal sealed record RetryOrSkipMessages(CursorName Name, ulong? Id, bool IsRetry) : SubscriptionRequest(Name);
 
 /// <summary>Moves a subscription to a point in time. Later messages are redelivered, and earlier ones are skipped.</summary>
 internal sealed record RewindSubscription(CursorName Name, TimeSpan Lookback) : SubscriptionRequest(Name);

@@ -39,8 +39,8 @@ internal sealed class SubscriptionSteering(
     {
         if (request.ListSubscriptions is { } listing)
             requests.Answer(from, request, new LogMessage { Subscriptions = local.List(listing, name => keepers.MayAccess(name, from)) });
-        else if (keepers.MayAccess(request.Steer.Name, from) && (from.Node is not null || !context.IsMember))
-            requests.Answer(from, request, new LogMessage { Steered = local.Steer(request.Steer) });
+        else if (keepers.MayAccess(request.Steer.Name, from) && (from.ClusterAddress is not null || !context.IsClusterMember))
+            requests.Answer(from, request, new LogMessage { Steered = local.RetryOrSkip(request.Steer) });
         else
             context.Counters.Refused++;
     }
@@ -60,10 +60,10 @@ internal sealed class SubscriptionSteering(
             case var _ when info.SeemsToRun:
                 Refuse(request, $"The {info.Name.Describe()} seems to run on a node that is unreachable or runs an earlier version.");
                 break;
-            case SteerMessages when !info.RunsHere:
+            case RetryOrSkipMessages when !info.RunsHere:
                 Refuse(request, $"The {info.Name.Describe()} has no subscriber. Start one, and try again.");
                 break;
-            case SteerMessages steer:
+            case RetryOrSkipMessages steer:
                 Steer(steer, source);
                 break;
             case DeleteSubscription when info.RunsHere && info.State != (uint)SubscriptionState.NoSubscriber:
@@ -87,14 +87,14 @@ internal sealed class SubscriptionSteering(
             onRead([.. list.Messages]);
     });
 
-    private void Steer(SteerMessages request, LogPeer? source)
+    private void Steer(RetryOrSkipMessages request, LogPeer? source)
     {
         var steer = new Steer { Name = request.Name, IsRetry = request.IsRetry };
         if (request.Id is { } id)
             steer.Id = id;
 
         if (source is null)
-            OnSteered(local.Steer(steer));
+            OnSteered(local.RetryOrSkip(steer));
         else
             requests.Ask(source, new LogMessage { Steer = steer }, answer => OnSteered(answer?.Steered));
 
@@ -102,7 +102,7 @@ internal sealed class SubscriptionSteering(
         {
             null => new SteeringRefused(NoAnswer),
             0 when steer.HasId =>
-                new SteeringRefused($"The {steer.Name.Describe()} has no unconfirmed message {ObjectStamp.Format(steer.Id)}."),
+                new SteeringRefused($"The {steer.Name.Describe()} has no unconfirmed message {ObjectStamp.FormatId(steer.Id)}."),
             _ => (int)count,
         });
     }

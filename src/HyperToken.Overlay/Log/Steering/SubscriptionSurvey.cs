@@ -14,8 +14,8 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     /// <summary>The surveys that wait for links to the members.</summary>
     private readonly List<(Instant Deadline, Action<SurveyResult> OnDone)> _waiting = [];
 
-    public IEnumerable<LogPeer> Peers => partners.Known.Where(peer => peer is { IsLinked: true, SupportsSteering: true }
-        && (context.IsMember ? partners.IsMember(peer) : context.IsPrivate));
+    public IEnumerable<LogPeer> Peers => partners.KnownPeers.Where(peer => peer is { IsLinked: true, SupportsSteering: true }
+        && (context.IsClusterMember ? partners.IsMember(peer) : context.IsPrivateNetwork));
 
     public void Begin(Action<SurveyResult> onDone)
     {
@@ -28,7 +28,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     public void Advance()
     {
         foreach (var survey in _waiting.Count == 0
-            ? [] : _waiting.FindAll(each => !partners.UnlinkedMembers.Any() || context.IsDueElseWake(each.Deadline)))
+            ? [] : _waiting.FindAll(each => !partners.UnlinkedMembers.Any() || context.IsDueElseSchedule(each.Deadline)))
         {
             _waiting.Remove(survey);
             AskAll(survey.OnDone);
@@ -82,7 +82,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
         {
             Read(peer, failedOf: null, list =>
             {
-                var name = peer?.Node ?? (peer is null && context.IsMember
+                var name = peer?.ClusterAddress ?? (peer is null && context.IsClusterMember
                     ? context.Settings.NodeName : (peer?.Contact ?? context.Self).Id.ShortId);
                 found.AddRange(list?.Subscriptions.Select(info => new SurveyedSubscription(info, peer?.Contact.Id, name)) ?? []);
                 unresponsive.Remove(list is null ? "" : name);
@@ -91,7 +91,8 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
 
                 // Outside a cluster, any node without a link to this one may run a group.
                 var merged = found.GroupBy(
-                    each => each.Info.Name, (name, copies) => Merge(copies, context.IsMember ? unresponsive.Count == 0 : !name.IsGroup));
+                    each => each.Info.Name,
+                    (name, copies) => Merge(copies, context.IsClusterMember ? unresponsive.Count == 0 : !name.IsGroup));
                 onDone(new SurveyResult([.. merged.Where(each => !each.Info.IsDeleted)], [.. unresponsive]));
             });
         }

@@ -21,9 +21,10 @@ internal sealed class UnattendedSubscriptionMonitor(
         get
         {
             var others = partners.All.Intersect(survey.Peers).Where(peer => !peer.IsSilent);
-            return !context.IsMember
+            return !context.IsClusterMember
                 ? others.All(peer => peer.Contact.Id.Prefix > context.Self.Id.Prefix)
-                : others.All(peer => LogPartners.DirectoryRankOf(peer.Node!).Prefix > LogPartners.DirectoryRankOf(context.Member).Prefix);
+                : others.All(peer =>
+                    LogPartners.DirectoryRankOf(peer.ClusterAddress!).Prefix > LogPartners.DirectoryRankOf(context.ClusterAddress).Prefix);
         }
     }
 
@@ -36,7 +37,7 @@ internal sealed class UnattendedSubscriptionMonitor(
             return;
 
         _nextCheckAt = context.Now + Interval;
-        if ((IsReportingNode || !context.IsMember) && local.HasUnattendedCursor)
+        if ((IsReportingNode || !context.IsClusterMember) && local.HasUnattendedCursor)
             survey.Begin(OnSurveyed);
         else
             Reports = [];

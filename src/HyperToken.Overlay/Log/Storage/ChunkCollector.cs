@@ -19,21 +19,21 @@ internal sealed class ChunkCollector(LogContext context)
     public LogEntry? Add(LogEntry part)
     {
         var body = Envelope.FromWire(part.Bytes).OpenAll()[0];
-        var (place, stream) = (body.Chunk!, StreamId.Of(body.Origin, Chunk.OtherStream(body.Incarnation)));
-        if (place.Message is 0 or >= EnvelopeBody.FirstDirectSequence)
+        var (place, stream) = (body.Chunk!, StreamId.Of(body.Origin, Chunk.PairedIncarnation(body.Incarnation)));
+        if (place.MessageSequence is 0 or >= EnvelopeBody.FirstDirectSequence)
             return null;
 
-        if (!_messages.TryGetValue((stream, place.Message), out var chunks))
+        if (!_messages.TryGetValue((stream, place.MessageSequence), out var chunks))
         {
             Expire();
-            _messages.Add((stream, place.Message), chunks = new Chunks(place, IsOwn: body.Origin == context.Self.Id));
+            _messages.Add((stream, place.MessageSequence), chunks = new Chunks(place, IsOwn: body.Origin == context.Self.Id));
         }
 
         if (place.IsOfSameMessage(chunks.Place))
             (chunks.Envelopes[place.Index], chunks.LatestAt) = (part.Bytes, context.Now);
 
-        return chunks.Envelopes.Count == chunks.Place.Count && _messages.Remove((stream, place.Message))
-            ? LogEntry.OfChunks(stream, place.Message, part.At, chunks.Envelopes.Values)
+        return chunks.Envelopes.Count == chunks.Place.Count && _messages.Remove((stream, place.MessageSequence))
+            ? LogEntry.OfChunks(stream, place.MessageSequence, part.At, chunks.Envelopes.Values)
             : null;
     }
 
@@ -44,7 +44,7 @@ internal sealed class ChunkCollector(LogContext context)
     public void Expire()
     {
         var limits = context.PeerSettings.Broadcast.Repair;
-        var bytes = _messages.Values.Sum(chunks => (long)chunks.Place.Length);
+        var bytes = _messages.Values.Sum(chunks => (long)chunks.Place.MessageLength);
         foreach (var (key, chunks) in _messages.OrderBy(each => each.Value.LatestAt).ToArray())
         {
             if (context.Now - chunks.LatestAt < limits.Window
@@ -52,7 +52,7 @@ internal sealed class ChunkCollector(LogContext context)
                 continue;
 
             _messages.Remove(key);
-            bytes -= chunks.Place.Length;
+            bytes -= chunks.Place.MessageLength;
             context.Counters.Dropped++;
         }
     }

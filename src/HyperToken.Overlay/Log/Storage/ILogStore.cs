@@ -71,7 +71,7 @@ internal sealed record LogBatch(
 
 /// <summary>The stored part of a <see cref="LogStream"/>, which explains the fields.</summary>
 internal sealed record StreamHead(
-    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled,
+    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong FileCompleteUpTo,
     bool IsOwn, bool IsSigned)
 {
     /// <summary>How the stream ended. Valid only for this value of <see cref="Last"/>.</summary>
@@ -105,7 +105,7 @@ internal readonly record struct SubscriptionKey(string Topic, string Name)
     /// <summary>Whether the subscription has no cursor and ends with its subscriber. Its name is only a unique id.</summary>
     public bool IsTransient { get; init; }
 
-    public string DisplayTopic => Topics.LoggedTopic.ToDisplayName(Topic);
+    public string DisplayTopic => Topics.TopicOrPattern.ToDisplayName(Topic);
 
     public string DisplayName => IsGroup ? $"{Name} (group)" : Name;
 

@@ -8,15 +8,15 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     /// <summary>Adds an entry, and returns its stream.</summary>
     public LogStream Add(LogEntry entry)
     {
-        var stream = entry.IsSigned && context.ChecksSignatures ? catalog.GetSigned(entry.Stream) : catalog.Get(entry.Stream);
-        stream.IsSigned ??= entry.IsSigned;
-        if (stream.Additions == 0 && entry.Envelopes().First().TryOpenAll(out var messages))
+        var stream = entry.IsSignedOrVouchedFor && context.ChecksSignatures ? catalog.GetSigned(entry.Stream) : catalog.Get(entry.Stream);
+        stream.IsSigned ??= entry.IsSignedOrVouchedFor;
+        if (stream.EntriesAdded == 0 && entry.Envelopes().First().TryOpenAll(out var messages))
             (stream.Publisher, stream.IsOwn) = (messages[0].Origin, stream.IsOwn || messages[0].Origin == context.Self.Id);
         if (!memory.TryAdd(stream, entry))
             return stream;
 
-        stream.Additions++;
-        catalog.Extend(stream, new TimestampedSequence(entry.Last, entry.At), entry.At + context.Settings.RememberFor);
+        stream.EntriesAdded++;
+        catalog.Extend(stream, new TimestampedSequence(entry.Last, entry.At), entry.At + context.Settings.RememberStreamsFor);
         file?.Append(stream, entry);
         return stream;
     }
@@ -52,7 +52,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
         if (stream.LastAt < time)
             return new TimestampedSequence(stream.Last, stream.LastAt);
 
-        var known = TimestampedSequence.Max(stream.InMemory.LastBefore(time), stream.Evicted.At < time ? stream.Evicted : default);
+        var known = TimestampedSequence.Max(stream.InMemory.LastBefore(time), stream.LastEvicted.At < time ? stream.LastEvicted : default);
         return TimestampedSequence.Max(known, file?.LastBefore(stream, time) ?? default);
     }
 
@@ -67,7 +67,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
         {
             var last = Math.Max(
                 LastBefore(stream, context.Now + -limits.Window).Number, stream.Last - Math.Min(stream.Last, (ulong)limits.MaxMessages));
-            for (; last < stream.Last && Read(stream, last + 1, context.PageBytes) is [.., var end] page; last = end.Last)
+            for (; last < stream.Last && Read(stream, last + 1, context.MaxPageBytes) is [.., var end] page; last = end.Last)
             {
                 page.ForEach(recent.Enqueue);
                 bytes += page.Sum(entry => entry.Bytes.Length);

@@ -16,10 +16,10 @@ namespace HyperToken.Overlay.Log;
 internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instant At, ReadOnlyMemory<byte> Bytes, bool IsChunked)
 {
     /// <summary>Whether the entry has a signature, valid or not, or needs none because it <see cref="IsVouchedFor"/>.</summary>
-    public bool IsSigned => IsVouchedFor || HasSignature;
+    public bool IsSignedOrVouchedFor => IsVouchedFor || HasSignature;
 
     /// <summary>Whether other peers receive the entry with a signature, valid or not.</summary>
-    public bool HasSignature => SignedLate is not null
+    public bool HasSignature => LateSignedBytes is not null
         || (EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null);
 
     /// <summary>
@@ -29,13 +29,13 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
     public bool IsVouchedFor { get; set; }
 
     /// <summary>Whether the entry arrived over a trusted link, and its signature is not verified yet.</summary>
-    public bool IsUnchecked { get; set; }
+    public bool IsUnverified { get; set; }
 
     /// <summary>Whether this peer has published it without a signature before its log started, and has yet to sign it.</summary>
     public bool IsOwnUnsigned { get; set; }
 
     /// <summary>The bytes with the deferred signature, for other peers.</summary>
-    public ReadOnlyMemory<byte>? SignedLate { get; set; }
+    public ReadOnlyMemory<byte>? LateSignedBytes { get; set; }
 
     public static LogEntry OfChunks(StreamId stream, ulong number, Instant at, IEnumerable<ReadOnlyMemory<byte>> envelopes) =>
         new(
@@ -57,7 +57,7 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
     }
 
     /// <summary>Decodes the messages. Returns null if the bytes are damaged.</summary>
-    public EnvelopeBody[]? Open()
+    public EnvelopeBody[]? DecodeMessages()
     {
         var messages = IsChunked ? JoinChunks() : Envelope.FromWire(Bytes).TryOpenAll(out var all) ? all : null;
         return messages is [{ Target: null, Chunk: null, Sequence: > 0 and < EnvelopeBody.FirstDirectSequence } first, ..]
@@ -71,14 +71,14 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
         {
             if (!envelope.TryOpen(out var chunk)
                 || chunk.Chunk is null
-                || chunk.Chunk.Length > Bytes.Length
+                || chunk.Chunk.MessageLength > Bytes.Length
                 || message?.Includes(chunk) == false)
                 return null;
 
             (message ??= new PartialMessage(chunk, At)).Add(chunk, At);
         }
 
-        return message is { Missing: 0 } ? [message.ToWhole()] : null;
+        return message is { Missing: 0 } ? [message.Reassemble()] : null;
     }
 }
 

@@ -18,7 +18,7 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
     private int Count => _recent.Count + _overdue.Count;
 
     private Backlogs Backlogs => _backlogs ??= new Backlogs(
-        file is { Failure: null } ? [] : cursors.All.Where(copy => context.Now - copy.At < Limits.Window));
+        file is { Failure: null } ? [] : cursors.InMemory.Where(copy => context.Now - copy.At < Limits.Window));
 
     /// <summary>Returns false if another entry contains this one.</summary>
     public bool TryAdd(LogStream stream, LogEntry entry)
@@ -61,7 +61,7 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
                 Remove(read);
         }
 
-        if (ExceedsHalfCapacity(Count, _bytes) && !Backlogs.IsEmpty && !partners.Known.Any(peer => peer.HasFile))
+        if (ExceedsHalfCapacity(Count, _bytes) && !Backlogs.IsEmpty && !partners.KnownPeers.Any(peer => peer.HasFile))
             WarnOfBacklog();
     }
 
@@ -85,6 +85,6 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
         var (stream, entry, _) = kept;
         _bytes -= entry.Bytes.Length;
         stream.InMemory.Remove(entry);
-        stream.Evicted = TimestampedSequence.Max(stream.Evicted, new TimestampedSequence(entry.Last, entry.At));
+        stream.LastEvicted = TimestampedSequence.Max(stream.LastEvicted, new TimestampedSequence(entry.Last, entry.At));
     }
 }

@@ -41,7 +41,7 @@ internal sealed class StreamCatalog(LogContext context)
             context.Warn(
                 nameof(MaxStreams),
                 $"The log follows at most {MaxStreams} publisher incarnations, and evicts the oldest with its messages.");
-            Forget(All.MinBy(stream => (stream.IsProven, stream.ForgetAt))!);
+            Forget(All.MinBy(stream => (stream.HasHeldEntries, stream.ForgetAt))!);
         }
 
         return _streams[id] = new LogStream(id);
@@ -74,7 +74,7 @@ internal sealed class StreamCatalog(LogContext context)
     /// <param name="savedAt">The time at which the cursor was saved.</param>
     /// <param name="followed">Its streams.</param>
     public bool MayHaveForgotten(Instant savedAt, IEnumerable<StreamId> followed) =>
-        (All.Count >= MinStreams && savedAt + context.Settings.RememberFor < context.Now)
+        (All.Count >= MinStreams && savedAt + context.Settings.RememberStreamsFor < context.Now)
         || (All.Count == MaxStreams && (All.All(stream => stream.LastAt > savedAt) || followed.Any(id => Find(id) is null)));
 
     /// <summary>
@@ -111,7 +111,8 @@ internal sealed class StreamCatalog(LogContext context)
     public void Restore(StreamHead head)
     {
         var stream = head.IsSigned ? GetSigned(head.Stream) : Get(head.Stream);
-        (stream.Publisher, stream.FirstAt, stream.Filled, stream.IsOwn) = (head.Publisher, head.FirstAt, head.Filled, head.IsOwn);
+        (stream.Publisher, stream.FirstAt, stream.FileCompleteUpTo, stream.IsOwn) =
+            (head.Publisher, head.FirstAt, head.FileCompleteUpTo, head.IsOwn);
         Extend(stream, new TimestampedSequence(head.Last, head.LastAt), head.ForgetAt);
         stream.End = head.End;
     }
@@ -128,7 +129,7 @@ internal sealed class StreamCatalog(LogContext context)
     private void Forget(LogStream stream)
     {
         _streams.Remove(stream.Id);
-        var forgetAt = Instant.Min(stream.ForgetAt, context.Now + context.Settings.RememberFor);
+        var forgetAt = Instant.Min(stream.ForgetAt, context.Now + context.Settings.RememberStreamsFor);
         _forgottenUntil = Instant.Max(_forgottenUntil, forgetAt + TimeSpan.FromMinutes(1));
         Forgotten?.Invoke(stream);
     }
@@ -176,26 +177,27 @@ internal sealed class LogStream(StreamId id)
     public ulong Version { get; set; }
 
     /// <summary>The sequence number up to which the file has received every message that any peer had.</summary>
-    public ulong Filled { get; set; }
+    public ulong FileCompleteUpTo { get; set; }
 
     /// <summary>The last message that was dropped while the file was failing.</summary>
     public ulong LastDropped { get; set; }
 
     /// <summary>Whether this log has held one of the stream's messages. Otherwise another peer may have invented the stream.</summary>
-    public bool IsProven => Additions > 0 || Filled > 0;
+    public bool HasHeldEntries => EntriesAdded > 0 || FileCompleteUpTo > 0;
 
     public EntryIndex InMemory { get; } = new();
 
     /// <summary>The last message that was evicted from memory.</summary>
-    public TimestampedSequence Evicted { get; set; }
+    public TimestampedSequence LastEvicted { get; set; }
 
     /// <summary>The number of entries added. A reader that lacks a message looks again when it changes.</summary>
-    public long Additions { get; set; }
+    public long EntriesAdded { get; set; }
 
     /// <summary>Counts the messages that arrive as broadcasts.</summary>
     public RecentCount Arrivals { get; } = new();
 
-    public StreamHead ToHead() => new(Id, Publisher, Last, FirstAt, LastAt, ForgetAt, Filled, IsOwn, IsSigned == true) { End = End };
+    public StreamHead ToHead() =>
+        new(Id, Publisher, Last, FirstAt, LastAt, ForgetAt, FileCompleteUpTo, IsOwn, IsSigned == true) { End = End };
 }
 
 /// <summary>Counts events in this second and the one before.</summary>

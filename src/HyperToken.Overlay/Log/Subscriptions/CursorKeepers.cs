@@ -21,7 +21,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
 
     private readonly Dictionary<CursorName, CursorSearch> _searches = [];
 
-    private IEnumerable<LogPeer> Members => partners.All.Where(peer => peer is { Node: not null, IsLinked: true });
+    private IEnumerable<LogPeer> Members => partners.All.Where(peer => peer is { ClusterAddress: not null, IsLinked: true });
 
     /// <summary>Returns the peers that get the next save of a cursor.</summary>
     public IEnumerable<LogPeer> CurrentKeepersOf(CursorName name) =>
@@ -38,10 +38,10 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         {
             requests.Ask(peer, new LogMessage { FindCursor = search.Name }, answer =>
             {
-                search.Offer(answer?.Kept?.Cursor);
+                search.AddCopy(answer?.Kept?.Cursor);
 
                 // Only a peer with a file receives every cursor. Another member may never have been a keeper of this cursor.
-                search.IsCertain |= peer.HasFile && answer?.Kept?.RemembersAll == true;
+                search.IsConclusive |= peer.HasFile && answer?.Kept?.RemembersAll == true;
                 _ = answer is null ? search.Asked.Remove(peer) : search.Answered.Add(peer);
             });
         }
@@ -50,15 +50,15 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// <summary>Whether a subscription has enough responses to begin, with or without a cursor.</summary>
     public bool MayBegin(CursorSearch search)
     {
-        if (!partners.HaveListedStreams || (search.Since == Instant.Never && !kept.TryOffer(search)))
+        if (!partners.HaveListedStreams || (search.KeepersKnownSince == Instant.Never && !kept.TryAddCopiesTo(search)))
             return false;
 
         // A new cursor would skip the old cursor's backlog, so wait longer before concluding that there is no cursor.
-        search.Since = Instant.Min(search.Since, context.Now);
-        search.IsCertain |= kept.RemembersAll && (file is not null || !search.Name.IsGroup);
+        search.KeepersKnownSince = Instant.Min(search.KeepersKnownSince, context.Now);
+        search.IsConclusive |= kept.RemembersAll && (file is not null || !search.Name.IsGroup);
         return (!partners.LacksMembers && KeepersOf(search.Name).All(search.Answered.Contains))
-            || (search.HasFound && context.IsDueElseWake(search.Since + LogRequests.Timeout))
-            || (search.Answered.Count > 0 && context.IsDueElseWake(search.Since + context.Settings.GapTimeout));
+            || (search.HasFound && context.IsDueElseSchedule(search.KeepersKnownSince + LogRequests.Timeout))
+            || (search.Answered.Count > 0 && context.IsDueElseSchedule(search.KeepersKnownSince + context.Settings.GapTimeout));
     }
 
     /// <summary>Saves a cursor. Reports true if a restart would find this version rather than an older one.</summary>
@@ -129,7 +129,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         }
         else if (request.KeepCursor is { } cursor)
         {
-            if (from.Node is not null || !context.IsMember)
+            if (from.ClusterAddress is not null || !context.IsClusterMember)
                 OnOtherCopy(cursor);
 
             var other = kept.Keep(cursor, from.Contact.Id);
@@ -163,10 +163,10 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
             search.Answered.RemoveWhere(static peer => !peer.IsLinked);
         }
 
-        if (kept.All.Where(IsOrphan).ToArray() is not [_, ..] orphans)
+        if (kept.InMemory.Where(IsOrphan).ToArray() is not [_, ..] orphans)
             return;
 
-        var directory = Members.Where(each => !each.IsSilent).OrderBy(each => LogPartners.DirectoryRankOf(each.Node!));
+        var directory = Members.Where(each => !each.IsSilent).OrderBy(each => LogPartners.DirectoryRankOf(each.ClusterAddress!));
         foreach (var peer in directory.Where((each, rank) => rank < Copies || each.HasFile))
             HandOver(orphans, peer);
     }
@@ -174,7 +174,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// <summary>
     /// Sends the next cursors to a peer. Returns true when the peer has all that it may access and that fit into a frame.
     /// </summary>
-    public bool HandOver(IEnumerable<KeptCopy> copies, LogPeer to)
+    public bool HandOver(IEnumerable<CursorCopy> copies, LogPeer to)
     {
         var due = copies.Where(each =>
             MayAccess(each.Cursor.Name, to) && each.Bytes <= context.PeerSettings.Broadcast.MaxFramePayloadBytes && each.HandedTo.Add(to));
@@ -192,16 +192,16 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     }
 
     /// <summary>Whether a peer may read and move a cursor.</summary>
-    public bool MayAccess(CursorName name, LogPeer peer) => peer.Node is not null || (name.IsGroup && context.IsPrivate);
+    public bool MayAccess(CursorName name, LogPeer peer) => peer.ClusterAddress is not null || (name.IsGroup && context.IsPrivateNetwork);
 
     private IEnumerable<LogPeer> KeepersOf(CursorName name) => name.IsGroup ? partners.All.Where(peer => peer.IsLinked) : Members;
 
     private void OnOtherCopy(Cursor? cursor)
     {
         if (cursor is not null)
-            _searches.GetValueOrDefault(cursor.Name)?.Offer(cursor);
+            _searches.GetValueOrDefault(cursor.Name)?.AddCopy(cursor);
     }
 
-    private bool IsOrphan(KeptCopy copy) => copy.From is not { } from
+    private bool IsOrphan(CursorCopy copy) => copy.From is not { } from
         || (from == context.Self.Id ? context.Now - copy.At > IdleAfter : partners.Find(from) is not { IsSilent: false });
 }

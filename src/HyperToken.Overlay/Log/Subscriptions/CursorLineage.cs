@@ -38,7 +38,7 @@ internal sealed class CursorLineage
             Since = found is { IsDeleted: false } ? found.Since : reader.Start.Since.Micros,
             Created = found?.Created ?? reader.Start.CreatedAt.Micros,
             Absorbed = { found?.Absorbed ?? [] },
-            MayHaveLostEarlier = found?.MayHaveLostEarlier ?? !search.IsCertain,
+            MayHaveLostEarlier = found?.MayHaveLostEarlier ?? !search.IsConclusive,
             HasStarts = true,
         };
 
@@ -61,7 +61,7 @@ internal sealed class CursorLineage
     public Instant MarkDuplicatesUntil { get; private set; }
 
     /// <summary>Whether an earlier cursor may be lost. Stays true only for as long as that cursor's messages would be retained.</summary>
-    public bool MayHaveLostEarlier => _head.MayHaveLostEarlier && _context.Now < new Instant(_head.Created) + _context.Settings.KeepFor;
+    public bool MayHaveLostCursor => _head.MayHaveLostEarlier && _context.Now < new Instant(_head.Created) + _context.Settings.KeepFor;
 
     public CursorHead Head => new() { Version = _head.Version, Created = _head.Created, Generation = _head.Generation };
 
@@ -91,7 +91,7 @@ internal sealed class CursorLineage
     /// Merges a copy for which <see cref="HasNewInformation"/> is true. Returns true if it is of an earlier lineage that no operator's
     /// command has overruled. The reader is then rewound.
     /// </summary>
-    public bool Absorb(Cursor other)
+    public bool Merge(Cursor other)
     {
         var saved = other.Streams.ToDictionary(each => TrackOf(each, other));
         _head.Version = Math.Min(Math.Max(_head.Version, other.Version), long.MaxValue - VersionsPerRun);
@@ -107,7 +107,7 @@ internal sealed class CursorLineage
             return false;
         }
 
-        long[] absorbed = [.. _head.Absorbed.Union(other.Absorbed).Append(other.Created).Distinct().TakeLast(LogFrame.MaxAbsorbed)];
+        long[] absorbed = [.. _head.Absorbed.Union(other.Absorbed).Append(other.Created).Distinct().TakeLast(LogFrame.MaxMergedLineages)];
         _head.Absorbed.Clear();
         _head.Absorbed.Add(absorbed);
 
@@ -126,7 +126,8 @@ internal sealed class CursorLineage
     private void Rewind(Track track, CursorStream earlier)
     {
         var position = new Position(earlier.Read, earlier.Skipped);
-        var isUntouched = track is { Position.Read: 0, Done.IsEmpty: true } && track.Position.Skipped == track.StartsAfter;
+        var isUntouched = track is { Position.LastRead: 0, ConfirmedAhead.IsEmpty: true }
+            && track.Position.LastSkipped == track.StartsAfter;
         track.AwaitsEnd |= earlier.AwaitsEnd;
         if (!isUntouched && position.Next > track.StartsAfter)
         {
@@ -136,7 +137,7 @@ internal sealed class CursorLineage
 
         // The earlier lineage may have delivered more than its copy records, so replayed messages are marked as possible duplicates.
         track.Lease.Use(track.StartsAfter);
-        track.Done.Add(track.StartsAfter + 1, track.Position.Read);
+        track.ConfirmedAhead.Add(track.StartsAfter + 1, track.Position.LastRead);
         track.StartsAfter = earlier.Start;
         track.Seek(position);
         _reader.Follow(track.Stream);
@@ -151,13 +152,13 @@ internal sealed class CursorLineage
 
     private Track TrackOf(CursorStream saved, Cursor cursor)
     {
-        var (id, savedAt) = (saved.Stream.ToStream(), new Instant(Math.Min(cursor.Saved, _context.Now.Micros)));
+        var (id, savedAt) = (saved.Stream.ToStreamId(), new Instant(Math.Min(cursor.Saved, _context.Now.Micros)));
         var stream = saved.IsSigned ? _catalog.GetSigned(id) : _catalog.Get(id);
         if (stream.Last < saved.Read || stream.Version == 0)
-            _catalog.Extend(stream, new TimestampedSequence(saved.Read, savedAt), _context.Now + _context.Settings.RememberFor);
+            _catalog.Extend(stream, new TimestampedSequence(saved.Read, savedAt), _context.Now + _context.Settings.RememberStreamsFor);
 
         var track = _reader.Follow(stream);
-        track.NextAt = savedAt;
+        track.PositionTime = savedAt;
         return track;
     }
 }

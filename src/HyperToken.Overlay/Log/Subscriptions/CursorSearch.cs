@@ -20,23 +20,23 @@ internal sealed class CursorSearch(CursorName name)
     public bool HasFound => _newest.Count > 0;
 
     /// <summary>Whether the log file has a copy that cannot be read.</summary>
-    public bool IsDamaged { get; set; }
+    public bool HasDamagedCopy { get; set; }
 
     /// <summary>Whether a node that would know of the cursor has responded.</summary>
-    public bool IsCertain { get; set; }
+    public bool IsConclusive { get; set; }
 
     public HashSet<LogPeer> Asked { get; } = [];
 
     public HashSet<LogPeer> Answered { get; } = [];
 
     /// <summary>The time since which the members to ask are known.</summary>
-    public Instant Since { get; set; } = Instant.Never;
+    public Instant KeepersKnownSince { get; set; } = Instant.Never;
 
     /// <summary>
     /// Keeps the newest copy of each lineage. Of two copies of one version, it keeps the one that marks fewer messages as possible
     /// duplicates.
     /// </summary>
-    public void Offer(Cursor? cursor)
+    public void AddCopy(Cursor? cursor)
     {
         if (cursor is null)
             return;
@@ -51,7 +51,7 @@ internal sealed class CursorSearch(CursorName name)
     /// <summary>
     /// Removes and returns the copy with the highest generation (which counts rewinds and deletions) and version, or null.
     /// </summary>
-    public Cursor? Take()
+    public Cursor? TakeNewest()
     {
         var best = _newest.Values.MaxBy(cursor => (cursor.Generation, cursor.Version));
         _newest.Remove(best?.Created ?? 0);

@@ -31,7 +31,7 @@ internal sealed class CursorWriter(
     public bool HasFailed { get; private set; }
 
     /// <summary>Whether the cursor was saved at least once in this run.</summary>
-    public bool HasBegun { get; private set; }
+    public bool HasSavedOnce { get; private set; }
 
     public Instant NextDeadline => IsSaving ? Instant.Never : _saveAt;
 
@@ -70,8 +70,8 @@ internal sealed class CursorWriter(
             // A shorter lease applies immediately, and a longer one only when it is saved.
             var lease = track.Lease;
             var handedOut = unconfirmed[track].Where(each => each.IsInFlight || isDelivering).Select(each => each.Message.Sequence);
-            lease.Requested = handedOut.Append(lease.Used).Append(isDelivering ? Forecast(track) : 0).Max();
-            lease.Granted = Math.Min(lease.Granted, lease.Requested);
+            lease.RequestedUpTo = handedOut.Append(lease.UsedUpTo).Append(isDelivering ? Forecast(track) : 0).Max();
+            lease.GrantedUpTo = Math.Min(lease.GrantedUpTo, lease.RequestedUpTo);
             cursor.Streams.Add(SavedTrack.Of(track, [.. unconfirmed[track]]));
         }
 
@@ -120,7 +120,7 @@ internal sealed class CursorWriter(
     /// <summary>Estimates how far the subscription will advance in one or two seconds, at its own pace and at the publisher's.</summary>
     private ulong Forecast(Track track)
     {
-        var byReader = track.Next - 1 + Math.Max(track.Lease.Progress.At(context.Now), (ulong)context.Settings.SubscriberWindow);
+        var byReader = track.Next - 1 + Math.Max(track.Lease.RecentReads.At(context.Now), (ulong)context.Settings.SubscriberWindow);
         var byPublisher = track.Stream.Last + track.Stream.Arrivals.At(context.Now);
         return Math.Min(Math.Min(byReader, byPublisher), long.MaxValue);
     }
@@ -135,9 +135,9 @@ internal sealed class CursorWriter(
         if (HasFailed)
             return;
 
-        HasBegun = true;
+        HasSavedOnce = true;
         foreach (var track in Tracks)
-            track.Lease.Granted = track.Lease.Requested;
+            track.Lease.GrantedUpTo = track.Lease.RequestedUpTo;
     }
 }
 
@@ -145,15 +145,15 @@ internal sealed class CursorWriter(
 internal sealed class Lease
 {
     /// <summary>The last message that a subscriber may have seen, apart from those that are in flight.</summary>
-    public ulong Used { get; private set; }
+    public ulong UsedUpTo { get; private set; }
 
-    public ulong Granted { get; set; }
+    public ulong GrantedUpTo { get; set; }
 
     /// <summary>The lease in the latest save.</summary>
-    public ulong Requested { get; set; }
+    public ulong RequestedUpTo { get; set; }
 
     /// <summary>Counts the messages that the subscription has read.</summary>
-    public RecentCount Progress { get; } = new();
+    public RecentCount RecentReads { get; } = new();
 
-    public void Use(ulong number) => Used = Math.Max(Used, number);
+    public void Use(ulong number) => UsedUpTo = Math.Max(UsedUpTo, number);
 }

@@ -12,8 +12,8 @@ internal sealed class DeliveryWindow(LogContext context)
 
     public const int MaxParked = 1000;
 
-    private readonly int _maxBytes = context.PeerSettings.Memory.Of(16 << 20);
-    private readonly int _maxParkedBytes = context.PeerSettings.Memory.Of(64 << 20);
+    private readonly int _maxBytes = context.PeerSettings.MemoryShare.Scale(16 << 20);
+    private readonly int _maxParkedBytes = context.PeerSettings.MemoryShare.Scale(64 << 20);
     private readonly LinkedList<Delivery> _open = [];
     private readonly LinkedList<Delivery> _parked = [];
     private readonly Dictionary<long, LinkedListNode<Delivery>> _byNumber = [];
@@ -29,7 +29,7 @@ internal sealed class DeliveryWindow(LogContext context)
     /// order.
     /// </summary>
     public bool HasCapacity => _bytes.Open < _maxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
-        ? Added - OldestOpenIndex < limit
+        ? TotalOpened - OldestOpenIndex < limit
         : _open.Count - FailingCount < Size && _open.Count < MaxOpen);
 
     public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= _maxParkedBytes;
@@ -45,10 +45,10 @@ internal sealed class DeliveryWindow(LogContext context)
     public int FailingCount { get; private set; }
 
     /// <summary>The number of all messages that were opened so far.</summary>
-    public long Added { get; private set; }
+    public long TotalOpened { get; private set; }
 
     /// <summary>The number of messages opened before the oldest open one.</summary>
-    public long OldestOpenIndex => _open.First?.Value.Index ?? Added;
+    public long OldestOpenIndex => _open.First?.Value.Index ?? TotalOpened;
 
     /// <summary>The time at which the oldest open message became the oldest. Before that, it may only have waited for its turn.</summary>
     public Instant OldestSince { get; private set; }
@@ -83,7 +83,7 @@ internal sealed class DeliveryWindow(LogContext context)
     private void Link(LinkedListNode<Delivery> node)
     {
         (node.Value.IsParked ? _parked : _open).AddLast(node);
-        node.Value.Index = node.Value.IsParked ? 0 : Added++;
+        node.Value.Index = node.Value.IsParked ? 0 : TotalOpened++;
         OldestSince = node == _open.First ? context.Now : OldestSince;
         Count(node.Value, 1);
     }
@@ -113,12 +113,12 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
 
     public EnvelopeBody Message => message;
 
-    public Instant At => at;
+    public Instant ArrivedAt => at;
 
     public Track Track => track;
 
     /// <summary>The position of its track before the message.</summary>
-    public Position Before { get; } = track.Position;
+    public Position PositionBefore { get; } = track.Position;
 
     public ObjectStamp Stamp => ObjectStamp.Of(message, at);
 
@@ -130,10 +130,10 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
     /// <summary>Whether a subscriber or a dispatcher currently holds the message.</summary>
     public bool IsInFlight { get; set; }
 
-    public int Offers { get; set; }
+    public int OfferCount { get; set; }
 
     /// <summary>The time from which its subscriber could begin the latest attempt.</summary>
-    public Instant DueAt { get; set; }
+    public Instant AvailableSince { get; set; }
 
     /// <summary>The failed attempts, or null. Only <see cref="DeliveryWindow"/> changes this once the delivery has been added.</summary>
     public Failure? Failure { get; set; }

@@ -11,16 +11,16 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     public const int MaxCursors = 10_000;
     private const int MaxBytes = 16 << 20;
 
-    private readonly Dictionary<CursorName, KeptCopy> _copies = [];
+    private readonly Dictionary<CursorName, CursorCopy> _copies = [];
     private long _bytes;
     private bool _hasDropped;
-    private KeptCopy[]? _stored;
+    private CursorCopy[]? _stored;
 
-    public IReadOnlyCollection<KeptCopy> All => _copies.Values;
+    public IReadOnlyCollection<CursorCopy> InMemory => _copies.Values;
 
     /// <summary>The cursors in memory, and the cursors in the file that have not been requested since the start.</summary>
-    public IEnumerable<KeptCopy> Known =>
-        All.Concat((_stored ??= ReadStored())?.Where(copy => !_copies.ContainsKey(copy.Cursor.Name)) ?? []);
+    public IEnumerable<CursorCopy> Known =>
+        InMemory.Concat((_stored ??= ReadStored())?.Where(copy => !_copies.ContainsKey(copy.Cursor.Name)) ?? []);
 
     /// <summary>Whether this node has run for the whole retention time, and has never dropped a cursor.</summary>
     public bool RemembersAll => !_hasDropped && context.Now - context.StartedAt >= context.Settings.KeepFor;
@@ -34,20 +34,20 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     }
 
     /// <summary>Adds the local copies of one of this node's cursors to a search. Returns false if the file cannot be read.</summary>
-    public bool TryOffer(CursorSearch search)
+    public bool TryAddCopiesTo(CursorSearch search)
     {
-        search.Offer(_copies.GetValueOrDefault(search.Name)?.Cursor);
+        search.AddCopy(_copies.GetValueOrDefault(search.Name)?.Cursor);
         if (file is null)
             return true;
         if (!file.TryReadCursor(FileKeyOf(search.Name), out var bytes))
             return false;
 
         var stored = Parse(bytes);
-        search.Offer(stored);
-        search.IsDamaged = bytes is not null && stored is null;
+        search.AddCopy(stored);
+        search.HasDamagedCopy = bytes is not null && stored is null;
 
         // A group may have run on other nodes while this one was offline.
-        search.IsCertain |= file.KnowsAllCursors && !search.Name.IsGroup;
+        search.IsConclusive |= file.KnowsAllCursors && !search.Name.IsGroup;
         return true;
     }
 
@@ -92,15 +92,15 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
             ? cursor.Absorbed.Contains(kept.Created) || cursor.Generation > kept.Generation
             : cursor.Version >= kept.Version;
 
-    private KeptCopy[]? ReadStored() => file?.ReadAllCursors()?.Select(CopyOf).OfType<KeptCopy>().ToArray();
+    private CursorCopy[]? ReadStored() => file?.ReadAllCursors()?.Select(CopyOf).OfType<CursorCopy>().ToArray();
 
-    private KeptCopy? CopyOf((MemberCursorKey Key, byte[] Bytes) stored)
+    private CursorCopy? CopyOf((MemberCursorKey Key, byte[] Bytes) stored)
     {
         if (Parse(stored.Bytes) is not { } cursor)
             return null;
 
         cursor.Name.Node = stored.Key.Node.Length > 0 || cursor.Name.IsGroup ? stored.Key.Node : context.Settings.NodeName;
-        return new KeptCopy(cursor, stored.Bytes.Length, From: null, context.StartedAt);
+        return new CursorCopy(cursor, stored.Bytes.Length, From: null, context.StartedAt);
     }
 
     private bool TryLoad(CursorName name)
@@ -127,9 +127,9 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
         if (old?.Cursor.Version == cursor.Version)
             return null;
 
-        var copy = _copies[cursor.Name] = new KeptCopy(cursor, cursor.CalculateSize(), from, context.Now);
+        var copy = _copies[cursor.Name] = new CursorCopy(cursor, cursor.CalculateSize(), from, context.Now);
         _bytes += copy.Bytes - (old?.Bytes ?? 0);
-        while (_copies.Count > MaxCursors || _bytes > context.PeerSettings.Memory.Of(MaxBytes))
+        while (_copies.Count > MaxCursors || _bytes > context.PeerSettings.MemoryShare.Scale(MaxBytes))
         {
             var (name, oldest) = _copies.MinBy(each => each.Value.At);
             _copies.Remove(name);
@@ -147,7 +147,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
 /// <param name="Bytes">Its size.</param>
 /// <param name="From">The peer that has sent it, or null if it comes from the file.</param>
 /// <param name="At">The time of its arrival.</param>
-internal sealed record KeptCopy(Cursor Cursor, int Bytes, PeerId? From, Instant At)
+internal sealed record CursorCopy(Cursor Cursor, int Bytes, PeerId? From, Instant At)
 {
     public HashSet<LogPeer> HandedTo { get; } = [];
 }

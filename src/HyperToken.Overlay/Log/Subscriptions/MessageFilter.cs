@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Log;
 internal sealed class MessageFilter(string topic)
 {
     private readonly byte[] _topic = Encoding.UTF8.GetBytes(topic);
-    private readonly string? _pattern = LoggedTopic.PatternOf(topic);
+    private readonly string? _pattern = TopicOrPattern.PatternOf(topic);
 
     /// <summary>Whether a message is for the application, and not an internal message of relays, topics, status or claims.</summary>
     public static bool IsForApplication(string type, string? clientId) =>

@@ -86,7 +86,7 @@ internal sealed class NamedSubscription
     public void SaveSoon() => _running?.Writer.SaveSoon();
 
     /// <summary>Saves the cursor at once, because the log is about to close.</summary>
-    public void SaveLast()
+    public void SaveBeforeClose()
     {
         _running?.Writer.RestartSave();
         _running?.Writer.Advance(isDelivering: false);
@@ -107,10 +107,10 @@ internal sealed class NamedSubscription
         if (_running is null || _running.Writer.NextDeadline <= _context.Now)
             _keepers.Ask(_search);
         if (_running is null && _keepers.MayBegin(_search))
-            _running = Begin(_search.Take());
+            _running = Begin(_search.TakeNewest());
 
         while (_running is not null && _search.HasFound && !HasEnded)
-            OnOtherCopy(_running, _search.Take()!);
+            OnOtherCopy(_running, _search.TakeNewest()!);
 
         _subscriber.RemoveProcessedGaps(isEnding: IsStopping);
         if (HasEnded || (Key.IsTransient && !IsDelivering))
@@ -124,12 +124,12 @@ internal sealed class NamedSubscription
     public SubscriptionReport Report()
     {
         var unconfirmed = _window.Open.Where(delivery => delivery.Failure is null).ToLookup(
-            delivery => delivery.Track, delivery => delivery.Before.Next);
+            delivery => delivery.Track, delivery => delivery.PositionBefore.Next);
         var tracks = _running?.Reader.Tracks ?? [];
         var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - unconfirmed[track].Append(track.Next).Min()));
         var oldest = tracks.Where(track => track.IsBehind)
-            .Select(track => Instant.Max(track.NextAt, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.Since)))
-            .Concat(_window.Open.Select(delivery => delivery.At))
+            .Select(track => Instant.Max(track.PositionTime, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.Since)))
+            .Concat(_window.Open.Select(delivery => delivery.ArrivedAt))
             .Append(_running is null ? _start.CreatedAt : _context.Now)
             .Min();
         var state = !_subscriber.IsAttached ? SubscriptionState.NoSubscriber
@@ -141,7 +141,7 @@ internal sealed class NamedSubscription
             Key.DisplayTopic, Key.DisplayName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count,
                 _subscriber.GapCount)
         {
-            MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true,
+            MayHaveLostCursor = _running?.Lineage.MayHaveLostCursor == true,
             Failing = _window.FailingCount,
             Parked = _window.Parked.Count,
             Failures = _subscriber.FailureCount,
@@ -160,13 +160,13 @@ internal sealed class NamedSubscription
     {
         var (origin, start) = found switch
         {
-            null => (_search.IsCertain ? SubscriptionOrigin.New : SubscriptionOrigin.NewOrLost, _start),
+            null => (_search.IsConclusive ? SubscriptionOrigin.New : SubscriptionOrigin.NewOrLost, _start),
             { IsDeleted: true } => (SubscriptionOrigin.New, _start),
             { IsRewound: true } =>
                 (SubscriptionOrigin.Rewound, new ReaderStart(Instant.Min(new Instant(found.Since), _context.Now), _context.Now)),
             _ => (SubscriptionOrigin.Cursor, default(ReaderStart)),
         };
-        var isIncomplete = found is null ? _search.IsDamaged : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
+        var isIncomplete = found is null ? _search.HasDamagedCopy : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
         var reader = _readers.Open(start, _subscriber.OnGap);
         var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
         _resolveStartDeadline = origin != SubscriptionOrigin.Cursor && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
@@ -210,7 +210,7 @@ internal sealed class NamedSubscription
 
         var isIncomplete = MayHaveForgotten(other);
         running.Writer.ForceNextSave();
-        if (!running.Lineage.Absorb(other))
+        if (!running.Lineage.Merge(other))
             return;
 
         _context.Signal(new CursorResolved(Key, SubscriptionOrigin.LateCursor));
@@ -218,7 +218,7 @@ internal sealed class NamedSubscription
     }
 
     private bool MayHaveForgotten(Cursor cursor) =>
-        _catalog.MayHaveForgotten(new Instant(cursor.Saved), cursor.Streams.Select(saved => saved.Stream.ToStream()));
+        _catalog.MayHaveForgotten(new Instant(cursor.Saved), cursor.Streams.Select(saved => saved.Stream.ToStreamId()));
 
     private void ReportGapsOf(Cursor? cursor, bool isIncomplete)
     {
@@ -231,7 +231,7 @@ internal sealed class NamedSubscription
     private void Run(Running running)
     {
         var (reader, _, writer) = running;
-        if (writer.HasBegun && _subscriber.IsAttached)
+        if (writer.HasSavedOnce && _subscriber.IsAttached)
             Deliver(running);
         if (_context.Now < writer.NextDeadline)
             return;
@@ -270,7 +270,7 @@ internal sealed class NamedSubscription
                 return;
 
             if (!ReferenceEquals(_decoded?.Entry, entry))
-                _decoded = (entry, entry.Open());
+                _decoded = (entry, entry.DecodeMessages());
 
             if (_decoded!.Value.Messages is not { } messages || (messages[0].Sequence, messages[^1].Sequence) != (entry.First, entry.Last))
                 running.Reader.Skip(track, entry.Last);
@@ -291,20 +291,20 @@ internal sealed class NamedSubscription
         {
             if (_filter.Wants(message) && IsForSubscriber(message, at, track, running.Reader.Start))
             {
-                if (message.Sequence > lease.Granted)
+                if (message.Sequence > lease.GrantedUpTo)
                     running.Writer.SaveSoon();
-                if (message.Sequence > lease.Granted || !_window.HasCapacity)
+                if (message.Sequence > lease.GrantedUpTo || !_window.HasCapacity)
                     return false;
 
-                var isPossibleDuplicate = message.Sequence <= lease.Used || at < running.Lineage.MarkDuplicatesUntil;
+                var isPossibleDuplicate = message.Sequence <= lease.UsedUpTo || at < running.Lineage.MarkDuplicatesUntil;
                 _subscriber.Deliver(
-                    new Delivery(_context.NextDelivery(), message, at, track) { IsPossibleDuplicate = isPossibleDuplicate });
+                    new Delivery(_context.NextDeliveryNumber(), message, at, track) { IsPossibleDuplicate = isPossibleDuplicate });
                 track.AwaitsEnd = true;
             }
 
             track.MarkRead(message.Sequence);
-            lease.Progress.Add(1, _context.Now);
-            if (track.SkipDone())
+            lease.RecentReads.Add(1, _context.Now);
+            if (track.SkipConfirmed())
                 break;
         }
 
@@ -332,7 +332,7 @@ internal sealed class NamedSubscription
     private bool TryEnd(CursorWriter? writer)
     {
         var inFlight = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsInFlight) : 0;
-        var isDrained = inFlight == 0 || _context.IsDueElseWake(_stoppedAt + DrainTimeout);
+        var isDrained = inFlight == 0 || _context.IsDueElseSchedule(_stoppedAt + DrainTimeout);
         if (isDrained && !_isDrained && inFlight > 0)
         {
             _context.Warn(
@@ -349,7 +349,7 @@ internal sealed class NamedSubscription
         _running?.Reader.TryResolveStart();
         writer?.Advance(isDelivering: false);
         return (isDrained && writer is { IsSaved: true } or { HasFailed: true })
-            || _context.IsDueElseWake(_stoppedAt + (writer is null ? DrainTimeout / 3 : StopTimeout));
+            || _context.IsDueElseSchedule(_stoppedAt + (writer is null ? DrainTimeout / 3 : StopTimeout));
     }
 
     private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer);

@@ -43,9 +43,9 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
     public void Add(LogGap gap)
     {
         if (_open.Count == LogFrame.MaxGaps)
-            _open[^1] = new OpenGap(LogGap.Unknown, window.Added) { Latest = gap };
+            _open[^1] = new OpenGap(LogGap.Unknown, window.TotalOpened) { Latest = gap };
         else
-            _open.Add(new OpenGap(gap, window.Added) { Latest = gap });
+            _open.Add(new OpenGap(gap, window.TotalOpened) { Latest = gap });
     }
 
     public void OnDelivered(LogGap gap) =>
@@ -64,7 +64,7 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
         foreach (var open in _open.Where(each => each.IsDelivered && window.OldestOpenIndex >= each.MessagesBefore))
             open.ReachedAt = Instant.Min(open.ReachedAt, context.Now);
 
-        _open.RemoveAll(open => context.IsDueElseWake(open.ReachedAt + (isEnding ? TimeSpan.Zero : GracePeriod)));
+        _open.RemoveAll(open => context.IsDueElseSchedule(open.ReachedAt + (isEnding ? TimeSpan.Zero : GracePeriod)));
     }
 
     private sealed record OpenGap(LogGap Gap, long MessagesBefore)

@@ -13,27 +13,27 @@ internal static class SavedTrack
     /// <param name="unconfirmed">Its messages that are unconfirmed or parked.</param>
     public static CursorStream Of(Track track, IReadOnlyList<Delivery> unconfirmed)
     {
-        var done = RangeSet.Of(track.Done.Bounds.Concat(track.Unreadable.Bounds));
-        done.Add(1, track.Position.Read);
+        var done = RangeSet.Of(track.ConfirmedAhead.Bounds.Concat(track.Unreadable.Bounds));
+        done.Add(1, track.Position.LastRead);
         foreach (var delivery in unconfirmed)
             done.Remove(delivery.Message.Sequence, delivery.Message.Sequence);
 
-        var position = unconfirmed.Select(delivery => delivery.Before).Append(track.Position).MinBy(each => each.Next);
+        var position = unconfirmed.Select(delivery => delivery.PositionBefore).Append(track.Position).MinBy(each => each.Next);
         done.Remove(1, position.Next - 1);
         if (done.First == position.Next)
         {
-            position = new Position(done.Ranges[0].Last, Skipped: 0);
-            done.Remove(1, position.Read);
+            position = new Position(done.Ranges[0].Last, LastSkipped: 0);
+            done.Remove(1, position.LastRead);
         }
 
         var failures = unconfirmed.Where(each => each.Failure is not null).Select(each => Write(each.Message.Sequence, each.Failure!))
-            .Concat(track.Failures.Where(each => each.Key >= track.Next).Select(each => Write(each.Key, each.Value)));
+            .Concat(track.RestoredFailures.Where(each => each.Key >= track.Next).Select(each => Write(each.Key, each.Value)));
         return new CursorStream
         {
             Stream = track.Stream.Id.ToBytes(),
-            Read = position.Read,
-            Skipped = position.Skipped,
-            Lease = track.Lease.Requested,
+            Read = position.LastRead,
+            Skipped = position.LastSkipped,
+            Lease = track.Lease.RequestedUpTo,
             IsSigned = track.Stream.IsSigned == true,
             Start = track.StartsAfter,
             AwaitsEnd = track.AwaitsEnd,
@@ -52,24 +52,24 @@ internal static class SavedTrack
 
         // An earlier release does not record where the subscription began, so it may have skipped everything up to its position.
         (track.StartsAfter, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
-        (track.Done, track.Unreadable) = (DoneOf(saved), RangeSet.Of(saved.Unreadable));
+        (track.ConfirmedAhead, track.Unreadable) = (ConfirmedAheadOf(saved), RangeSet.Of(saved.Unreadable));
         track.Lease.Use(saved.Lease);
         foreach (var failure in saved.Failures)
-            track.Failures[failure.Number] = Read(failure);
+            track.RestoredFailures[failure.Number] = Read(failure);
 
         if (track.Unreadable.IsEmpty)
             return;
 
         // Go back to retry the unreadable messages, and skip the ones between them that were read.
-        track.Done.Add(track.Unreadable.First, saved.Read);
+        track.ConfirmedAhead.Add(track.Unreadable.First, saved.Read);
         foreach (var (first, last) in track.Unreadable.Ranges)
-            track.Done.Remove(first, last);
+            track.ConfirmedAhead.Remove(first, last);
         if (track.Unreadable.First < track.Next)
-            track.Seek(new Position(track.Unreadable.First - 1, Skipped: 0));
+            track.Seek(new Position(track.Unreadable.First - 1, LastSkipped: 0));
     }
 
     /// <summary>Returns the messages beyond the position that the subscription has finished with.</summary>
-    public static RangeSet DoneOf(CursorStream saved)
+    public static RangeSet ConfirmedAheadOf(CursorStream saved)
     {
         var done = RangeSet.Of(saved.Done);
         done.Add(saved.ResumeAfter + 1, saved.ResumeTo);

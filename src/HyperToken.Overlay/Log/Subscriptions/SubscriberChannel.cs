@@ -45,11 +45,11 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             return null;
 
         var timeout = _subscriber.Timeout > context.Settings.ConfirmTimeout ? _subscriber.Timeout.Value : context.Settings.ConfirmTimeout;
-        var waited = context.Now - Instant.Min(context.Now, Instant.Max(oldest.DueAt, window.OldestSince));
+        var waited = context.Now - Instant.Min(context.Now, Instant.Max(oldest.AvailableSince, window.OldestSince));
         return waited >= 2 * timeout ? new StuckMessage(oldest.Stamp.Id, waited) : null;
     }
 
-    public bool Is(HostRef subscriber) => _subscriber?.Subscriber == subscriber;
+    public bool IsAttachedTo(HostHandle subscriber) => _subscriber?.Subscriber == subscriber;
 
     public void Attach(StartSubscription subscriber)
     {
@@ -78,7 +78,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     {
         var (track, number) = (delivery.Track, delivery.Message.Sequence);
         track.Unreadable.Remove(number, number);
-        if (track.Failures.Remove(number, out var failure))
+        if (track.RestoredFailures.Remove(number, out var failure))
             (delivery.Failure, delivery.IsPossibleDuplicate) = (failure, true);
 
         window.Add(delivery);
@@ -104,7 +104,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
                 continue;
 
             // The lease was released while there was no subscriber.
-            if (next.Message.Sequence > next.Track.Lease.Granted)
+            if (next.Message.Sequence > next.Track.Lease.GrantedUpTo)
                 return false;
 
             Offer(next);
@@ -129,7 +129,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         {
             case OutcomeKind.Confirmed:
                 // A late confirmation may come from an earlier subscriber, while the current one has the message too.
-                Remove(delivery, isWithdrawn: delivery.Offers > 1);
+                Remove(delivery, isWithdrawn: delivery.OfferCount > 1);
                 break;
             case OutcomeKind.Parked when key.IsTransient:
                 Remove(delivery, isWithdrawn: false);
@@ -195,10 +195,10 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     private void Offer(Delivery delivery)
     {
         var pause = delivery.Failure?.RemainingDelayAt(context.Now) ?? TimeSpan.Zero;
-        (delivery.IsInFlight, delivery.Offers, delivery.DueAt) = (true, delivery.Offers + 1, context.Now + pause);
+        (delivery.IsInFlight, delivery.OfferCount, delivery.AvailableSince) = (true, delivery.OfferCount + 1, context.Now + pause);
         Notify(new MessageDelivered(delivery.Number, delivery.Message, delivery.IsPossibleDuplicate)
         {
-            At = delivery.At,
+            At = delivery.ArrivedAt,
             Failures = delivery.Failure?.Attempts ?? 0,
             RetryDelay = pause,
         });
@@ -218,7 +218,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         _lastProgressAt = window.FailingCount == 0 ? context.Now : _lastProgressAt;
         window.SetFailure(
             delivery, new Failure(stamp.Id, attempts, outcome.Cause, context.Now, outcome.RetryDelay, outcome.Kind == OutcomeKind.Parked));
-        delivery.DueAt = context.Now + outcome.RetryDelay;
+        delivery.AvailableSince = context.Now + outcome.RetryDelay;
         FailureCount++;
         var (kind, consequence) =
             window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")

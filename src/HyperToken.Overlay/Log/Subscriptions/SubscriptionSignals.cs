@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Log;
 /// <param name="Subscriber">The subscriber, or none for a group.</param>
 /// <param name="At">The time of the request, by the peer's clock.</param>
 /// <param name="Lookback">How long before that time the subscription starts if it has no cursor.</param>
-internal sealed record StartSubscription(SubscriptionKey Key, HostRef Subscriber, Instant At, TimeSpan Lookback) : NodeSignal
+internal sealed record StartSubscription(SubscriptionKey Key, HostHandle Subscriber, Instant At, TimeSpan Lookback) : NodeSignal
 {
     /// <inheritdoc cref="DeliveryWindow.Size"/>
     public required int Window { get; init; }
@@ -23,14 +23,14 @@ internal sealed record StartSubscription(SubscriptionKey Key, HostRef Subscriber
 internal sealed record StopSubscriptions(SubscriptionKey? Key) : NodeRequest
 {
     /// <summary>If set, a subscription ends only while it has this subscriber.</summary>
-    public HostRef Subscriber { get; init; }
+    public HostHandle Subscriber { get; init; }
 }
 
 /// <summary>The subscription continues without a subscriber.</summary>
-internal sealed record SubscriberStopped(HostRef Subscriber) : NodeSignal;
+internal sealed record SubscriberStopped(HostHandle Subscriber) : NodeSignal;
 
 /// <summary>Reports the outcome of a <see cref="MessageDelivered"/>.</summary>
-internal sealed record DeliverySettled(SubscriptionKey Key, long Delivery, Outcome Outcome) : NodeSignal;
+internal sealed record DeliverySettled(SubscriptionKey Key, long DeliveryNumber, Outcome Outcome) : NodeSignal;
 
 /// <summary>The subscriber, or a member of the group, has received a <see cref="GapFound"/>.</summary>
 internal sealed record GapDelivered(SubscriptionKey Key, LogGap Gap) : NodeSignal;
@@ -60,10 +60,10 @@ internal abstract record SubscriberSignal : NodeSignal
 {
     public SubscriptionKey Key { get; private set; }
 
-    public HostRef Subscriber { get; private set; }
+    public HostHandle Subscriber { get; private set; }
 
     /// <summary>Addresses the signal, before it is sent.</summary>
-    public SubscriberSignal For(SubscriptionKey key, HostRef subscriber)
+    public SubscriberSignal For(SubscriptionKey key, HostHandle subscriber)
     {
         (Key, Subscriber) = (key, subscriber);
         return this;
@@ -77,10 +77,10 @@ internal sealed record SubscriptionBegun : SubscriberSignal
     public bool HadCursor { get; init; }
 }
 
-/// <param name="Delivery">Identifies the delivery in <see cref="DeliverySettled"/>. A redelivery has the same number.</param>
+/// <param name="DeliveryNumber">Identifies the delivery in <see cref="DeliverySettled"/>. A redelivery has the same number.</param>
 /// <param name="Message">The message.</param>
 /// <param name="MayBeRepeated">Whether the subscription may have delivered it before.</param>
-internal sealed record MessageDelivered(long Delivery, EnvelopeBody Message, bool MayBeRepeated) : SubscriberSignal
+internal sealed record MessageDelivered(long DeliveryNumber, EnvelopeBody Message, bool MayBeRepeated) : SubscriberSignal
 {
     /// <summary>The time of its arrival, since 1970.</summary>
     public Instant At { get; init; }
@@ -93,10 +93,10 @@ internal sealed record MessageDelivered(long Delivery, EnvelopeBody Message, boo
 }
 
 /// <summary>The subscription needs no outcome of a delivery any more.</summary>
-internal sealed record DeliveryWithdrawn(long Delivery) : SubscriberSignal;
+internal sealed record DeliveryWithdrawn(long DeliveryNumber) : SubscriberSignal;
 
 /// <summary>An operator wants the next attempt at a failed message now.</summary>
-internal sealed record RetryRequested(long Delivery) : SubscriberSignal;
+internal sealed record RetryRequested(long DeliveryNumber) : SubscriberSignal;
 
 internal sealed record GapFound(LogGap Gap) : SubscriberSignal;
 

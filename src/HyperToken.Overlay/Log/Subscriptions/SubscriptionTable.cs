@@ -8,7 +8,7 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
     public const int MaxSubscriptions = 256;
 
     private readonly Dictionary<SubscriptionKey, NamedSubscription> _subscriptions = [];
-    private readonly List<(HostRef Caller, NamedSubscription[] Subscriptions)> _stopping = [];
+    private readonly List<(HostHandle Caller, NamedSubscription[] Subscriptions)> _stopping = [];
 
     public IReadOnlyCollection<NamedSubscription> All => _subscriptions.Values;
 
@@ -17,7 +17,7 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
         switch (signal)
         {
             case DeliverySettled settled:
-                _subscriptions.GetValueOrDefault(settled.Key)?.Subscriber.Settle(settled.Delivery, settled.Outcome);
+                _subscriptions.GetValueOrDefault(settled.Key)?.Subscriber.Settle(settled.DeliveryNumber, settled.Outcome);
                 break;
             case GapDelivered delivered:
                 _subscriptions.GetValueOrDefault(delivered.Key)?.Subscriber.Gaps.OnDelivered(delivered.Gap);
@@ -29,7 +29,7 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
                 Stop(stop);
                 break;
             case SubscriberStopped stopped:
-                foreach (var subscription in All.Where(each => each.Subscriber.Is(stopped.Subscriber)))
+                foreach (var subscription in All.Where(each => each.Subscriber.IsAttachedTo(stopped.Subscriber)))
                     subscription.Subscriber.Detach();
 
                 break;
@@ -62,7 +62,7 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
             return;
         }
 
-        var at = request.At + context.Offset;
+        var at = request.At + context.ClockOffset;
         var start = new ReaderStart(Instant.Max(Instant.Zero, Instant.Min(at, at + -request.Lookback)), at);
         if (!_subscriptions.ContainsKey(key))
             _subscriptions.Add(key, new NamedSubscription(context, key, start, catalog, keepers, readers));
@@ -73,7 +73,8 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
     private void Stop(StopSubscriptions request)
     {
         NamedSubscription[] named = [.. All.Where(each => request.Key is { } key ? each.Key == key : !each.Key.IsGroup)];
-        var chosen = Array.FindAll(named, each => request.Subscriber == HostRef.None || each.Subscriber.Is(request.Subscriber));
+        var chosen = Array.FindAll(
+            named, each => request.Subscriber == HostHandle.None || each.Subscriber.IsAttachedTo(request.Subscriber));
         Array.ForEach(chosen, subscription => subscription.Stop());
         _stopping.Add((request.Caller, chosen));
     }

@@ -40,7 +40,7 @@ internal sealed class ChunkReceiver
     public void OnChunk(Contact from, RouteFrame frame, EnvelopeBody chunk, int hops, Turn turn)
     {
         var header = chunk.Chunk!;
-        var id = MessageId.Of(chunk.Origin, Chunk.OtherStream(chunk.Incarnation), header.Message);
+        var id = MessageId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation), header.MessageSequence);
         if (_seen.Contains(id, turn.Now))
         {
             Acknowledge((from, frame.Id), turn.Output);
@@ -62,7 +62,7 @@ internal sealed class ChunkReceiver
         _reassemblies.Remove(id);
         _seen.Add(id, turn.Now);
         _counters.Delivered++;
-        turn.Output.Deliver(reassembly.Chunks.ToWhole(), hops);
+        turn.Output.Deliver(reassembly.Chunks.Reassemble(), hops);
         Acknowledge(reassembly.Last!.Value, turn.Output);
     }
 
@@ -83,7 +83,7 @@ internal sealed class ChunkReceiver
         if (isKnown && reassembly!.Chunks.Header.IsOfSameMessage(chunk.Chunk!))
             return reassembly;
 
-        if (isKnown || chunk.Chunk!.IsParity || chunk.Chunk.Length > _settings.MaxPayloadBytes)
+        if (isKnown || chunk.Chunk!.IsParity || chunk.Chunk.MessageLength > _settings.MaxPayloadBytes)
         {
             _counters.Refused++;
             return null;
@@ -104,7 +104,7 @@ internal sealed class ChunkReceiver
     {
         var all = _reassemblies.Values.Select(reassembly => reassembly.Chunks).ToList();
         var ofOrigin = all.FindAll(message => message.Origin == chunk.Origin);
-        var length = chunk.Chunk!.Length;
+        var length = chunk.Chunk!.MessageLength;
         return Fits(length, all, MaxMessages, _settings.Repair.MaxBytes)
             && Fits(length, ofOrigin, MaxMessages / 2, MaxBytesPerOrigin(_settings));
     }
@@ -113,7 +113,7 @@ internal sealed class ChunkReceiver
     private static bool Fits(int length, List<PartialMessage> others, int maxMessages, long maxBytes) =>
         others.Count == 0 || (others.Count < maxMessages && length + others.Sum(message => (long)message.Length) <= maxBytes);
 
-    private Instant ExpiresAt(Reassembly reassembly) => reassembly.Chunks.LatestAt + _reassemblyTimeout;
+    private Instant ExpiresAt(Reassembly reassembly) => reassembly.Chunks.LastArrivalAt + _reassemblyTimeout;
 
     private static void Acknowledge((Contact From, MessageId Id) frame, IPeerOutput output) =>
         output.Send(frame.From, new RouteResultFrame(frame.Id, RouteOutcome.Delivered));

@@ -38,13 +38,13 @@ public sealed class DirectRouter : IPeerFeature
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(
-        _routes?.NextDeadline ?? Instant.Never, HandOvers?.NextDeadline ?? Instant.Never, _receiver?.NextDeadline ?? Instant.Never);
+        _routes?.NextDeadline ?? Instant.Never, LeafRouter?.NextDeadline ?? Instant.Never, _receiver?.NextDeadline ?? Instant.Never);
 
     /// <summary>The number of messages in flight through this peer.</summary>
     public int Count => _routes?.Count ?? 0;
 
     /// <summary>Delivers messages to leaves. Null if the network has no locate records.</summary>
-    internal HandOvers? HandOvers { get; set; }
+    internal LeafRouter? LeafRouter { get; set; }
 
     /// <summary>
     /// Handles the outcome of a chunk of this peer. The router has forgotten the chunk by then, so the handler may send more.
@@ -101,7 +101,7 @@ public sealed class DirectRouter : IPeerFeature
         Feature.Advance(new Turn(neighbours, now, output));
 
     /// <summary>Starts to find leaves by their locate records.</summary>
-    internal void UseRecords(LeafLocator locator) => HandOvers ??= new HandOvers(_self, locator, _settings, _counters);
+    internal void UseRecords(LeafLocator locator) => LeafRouter ??= new LeafRouter(_self, locator, _settings, _counters);
 
     /// <summary>Sends a message from this peer. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
     internal void Send(EnvelopeBody body, Turn turn)
@@ -156,7 +156,7 @@ public sealed class DirectRouter : IPeerFeature
     {
         var isDelivered = frame.Outcome == RouteOutcome.Delivered;
         if (Find(frame.Id) is not { } route
-            || (route.LastTried?.Id != from.Id && !(isDelivered && route.HandOver is { WasSilent: true } && route.HasTried(from))))
+            || (route.LastTried?.Id != from.Id && !(isDelivered && route.LeafDelivery is { WasSilent: true } && route.HasTried(from))))
             _counters.UnmatchedReplies++;
         else if (isDelivered)
             Close(route, SendOutcome.Delivered, turn);
@@ -179,7 +179,7 @@ public sealed class DirectRouter : IPeerFeature
     void IPeerFeature.Advance(Turn turn)
     {
         _receiver?.Advance(turn.Now);
-        while (HandOvers?.TakeTimedOut(turn.Now) is { } silent)
+        while (LeafRouter?.TakeTimedOut(turn.Now) is { } silent)
             TryNext(silent, turn);
 
         while (_routes?.TakeDueRetry(turn.Now) is { } retry)
@@ -196,7 +196,7 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Continues with the messages that waited for the result of a search for their leaf.</summary>
     internal void OnLeafLocated(LocateResult located, Turn turn)
     {
-        foreach (var route in HandOvers?.TakeLocated(located) ?? [])
+        foreach (var route in LeafRouter?.TakeLocated(located) ?? [])
             TryNext(route, turn);
     }
 
@@ -218,12 +218,12 @@ public sealed class DirectRouter : IPeerFeature
 
     private void TryNext(Route route, Turn turn)
     {
-        if (route.HandOver is null && route.Tried.Count < MaxAttempts && NextHop(route, turn.Neighbours) is { } next)
+        if (route.LeafDelivery is null && route.Tried.Count < MaxAttempts && NextHop(route, turn.Neighbours) is { } next)
         {
             route.Tried.Add(next);
             turn.Send(next, route.Frame);
         }
-        else if (HandOvers?.TryNext(route, turn) != true && !TryScheduleRetry(route, turn.Now))
+        else if (LeafRouter?.TryNextSupernode(route, turn) != true && !TryScheduleRetry(route, turn.Now))
         {
             Close(route, SendOutcome.NoRoute, turn);
         }
@@ -236,7 +236,7 @@ public sealed class DirectRouter : IPeerFeature
     private bool TryScheduleRetry(Route route, Instant now)
     {
         var retryAt = now + (_settings.RouteTimeout / 2);
-        if (HandOvers is null || route.From is not null || route.RetryAt != Instant.Never || retryAt >= route.Deadline)
+        if (LeafRouter is null || route.From is not null || route.RetryAt != Instant.Never || retryAt >= route.Deadline)
             return false;
 
         _routes!.ScheduleRetry(route, retryAt);
@@ -250,7 +250,7 @@ public sealed class DirectRouter : IPeerFeature
     private Contact? NextHop(Route route, PeerNeighbours neighbours)
     {
         var target = route.Frame.Target;
-        if (HandOvers?.IsHandedOver(route, neighbours) == true)
+        if (LeafRouter?.IsHandedOver(route, neighbours) == true)
             return neighbours.Find(target) is { } linked && !route.HasTried(linked) ? linked : null;
         if (neighbours.Role is { IsLeaf: true } leaf)
             return leaf.Supernodes.FirstOrDefault(supernode => supernode.Id == target && !route.HasTried(supernode))
@@ -286,7 +286,7 @@ public sealed class DirectRouter : IPeerFeature
     private void Forget(Route route)
     {
         _routes!.Remove(route);
-        HandOvers?.Forget(route);
+        LeafRouter?.Forget(route);
     }
 
     private void Complete(Route route, SendOutcome outcome, Turn turn)

@@ -19,7 +19,7 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
     public Contact? LastTried => Tried.Count == 0 ? null : Tried[^1];
 
     /// <summary>The delivery through the supernodes of a target that is a leaf, or null while the message is still routed by id.</summary>
-    public HandOver? HandOver { get; set; }
+    public LeafDelivery? LeafDelivery { get; set; }
 
     /// <summary>The time of the second attempt, or <see cref="Instant.Never"/> if none is scheduled.</summary>
     public Instant RetryAt { get; private set; } = Instant.Never;
@@ -28,7 +28,7 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
     public void ScheduleRetry(Instant at)
     {
         RetryAt = at;
-        HandOver = null;
+        LeafDelivery = null;
         Tried.Clear();
     }
 

@@ -21,7 +21,7 @@ public sealed class LookupComponent
     private readonly PeerId _self;
     private readonly LookupRequested _request;
     private readonly KademliaSettings _settings;
-    private readonly RangeResponses? _range;
+    private readonly LookupWidener? _range;
     private NodeLookup _lookup;
 
     /// <summary>Prepares a lookup; <see cref="Start"/> sends its first queries.</summary>
@@ -30,7 +30,7 @@ public sealed class LookupComponent
         ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(settings);
         (_self, _request, _settings, Number) = (self, request, settings, request.Number);
-        _range = request.Range is { } range ? new RangeResponses(self, request, range) : null;
+        _range = request.Range is { } range ? new LookupWidener(self, request, range) : null;
         _lookup = Begin(request.Width);
     }
 
@@ -121,7 +121,7 @@ public sealed class LookupComponent
         _range?.OnFailure(contact.Id);
 
         // A latency-sensitive lookup has not waited long enough to count a failure. The routing table pings the contact.
-        output.Signal(_request.Pace is null ? new ContactFailed(contact, Refused: false) : new ContactSuspected(contact));
+        output.Signal(_request.Timing is null ? new ContactFailed(contact, Refused: false) : new ContactSuspected(contact));
 
         // Neighbours discover each other when a peer looks up its own id. Without these pings, one lost frame could leave two neighbours
         // unknown to each other, and broadcast trees would skip one of them.
@@ -130,7 +130,7 @@ public sealed class LookupComponent
     }
 
     private NodeLookup Begin(int width) =>
-        new(_self, _request.Target, width, _request.Alpha, _settings, _request.Seeds) { Pace = _request.Pace };
+        new(_self, _request.Target, width, _request.Alpha, _settings, _request.Seeds) { Timing = _request.Timing };
 
     private void Query(Instant now, IPeerOutput output)
     {

@@ -37,7 +37,7 @@ internal sealed class LookupConditions(KademliaSettings settings)
 
     public void OnLookupCompleted(LookupResult result)
     {
-        _failedShare = ((HistoryWeight * _failedShare) + result.Failures) / (HistoryWeight + result.Queries - result.Repeated);
+        _failedShare = ((HistoryWeight * _failedShare) + result.Failures) / (HistoryWeight + result.Queries - result.RetriedQueries);
         _lossyLookups = result.HasLateAnswers ? LossMemory : Math.Max(0, _lossyLookups - 1);
     }
 

@@ -52,7 +52,7 @@ internal sealed class LookupStarter
         // contacts, so it does not replace unresponsive ones.
         var pace = purpose == LookupPurpose.Maintenance
             ? null
-            : LookupPace.Of(neighbours.Table, _settings, width) with
+            : LookupTiming.Of(neighbours.Table, _settings, width) with
             {
                 ReplacesSilent = range is null,
                 WaitsForAll = range?.WaitsForAll ?? true,
@@ -86,7 +86,7 @@ internal sealed class LookupStarter
         IReadOnlyList<Contact> seeds,
         IPeerOutput output,
         LookupRange? range = null,
-        LookupPace? pace = null)
+        LookupTiming? pace = null)
     {
         var number = ++_lastNumber;
         Counters.Lookups++;
@@ -100,8 +100,8 @@ internal sealed class LookupStarter
 
         // A latency-sensitive lookup queries k contacts at once. If each listed the whole mesh, the responses would time out on a slow
         // connection.
-        var wanted = Math.Max(pace is null ? _meshReplySize : 0, _settings.WantedFor(width));
-        output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds) { Range = range, Pace = pace });
+        var wanted = Math.Max(pace is null ? _meshReplySize : 0, _settings.ResponseSizeFor(width));
+        output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds) { Range = range, Timing = pace });
         return number;
     }
 }

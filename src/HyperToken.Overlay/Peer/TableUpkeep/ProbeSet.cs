@@ -49,7 +49,7 @@ internal sealed class ProbeSet
     }
 
     /// <summary>Returns the round trip if this answers a ping in flight, otherwise null.</summary>
-    public TimeSpan? TryAnswer(in PeerId contact, ulong request, Instant now)
+    public TimeSpan? TryComplete(in PeerId contact, ulong request, Instant now)
     {
         if (_byContact is null || !_byContact.TryGetValue(contact, out var probe) || probe.Request != request)
             return null;
@@ -66,7 +66,7 @@ internal sealed class ProbeSet
     }
 
     /// <summary>Removes and returns the next contact whose ping has timed out.</summary>
-    public bool TryTimeOut(Instant now, [NotNullWhen(true)] out Contact? silent)
+    public bool TryTakeTimedOut(Instant now, [NotNullWhen(true)] out Contact? silent)
     {
         DropEnded();
         silent = null;
@@ -140,12 +140,12 @@ internal sealed class RoundOfProbes
         while (probes.HasCapacity && TryNext(out var contact))
         {
             if (!probes.Ping(contact, now, output) && !probes.Contains(contact.Id))
-                Done(contact.Id);
+                MarkDone(contact.Id);
         }
     }
 
     /// <summary>Records that a contact answered or could not be pinged.</summary>
-    public void Done(in PeerId contact) => _open.Remove(contact);
+    public void MarkDone(in PeerId contact) => _open.Remove(contact);
 
     /// <summary>
     /// Records that a contact did not answer. The ping may have been lost, so the contact is pinged again unless it is

@@ -141,7 +141,7 @@ public sealed class RoutingTableComponent
     public void Advance(Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
-        while (!_isLeaf && _probes.TryTimeOut(now, out var silent))
+        while (!_isLeaf && _probes.TryTakeTimedOut(now, out var silent))
             OnFailed(silent, refused: false, now, output);
 
         if (!_isLeaf && _nextProbe <= now)
@@ -231,7 +231,7 @@ public sealed class RoutingTableComponent
                     _probes.Ping(oldest.Contact, now, output);
                 break;
             case SeenOutcome.Crowded:
-                output.Signal(new ContactCrowded(contact));
+                output.Signal(new ContactOverNetworkLimit(contact));
                 break;
         }
     }
@@ -261,10 +261,10 @@ public sealed class RoutingTableComponent
 
     private void OnPong(PingAnswered pong, Instant now, IPeerOutput output)
     {
-        if (_probes.TryAnswer(pong.From.Id, pong.Request, now) is { } roundTrip)
+        if (_probes.TryComplete(pong.From.Id, pong.Request, now) is { } roundTrip)
             _table.Measured(pong.From.Id, roundTrip);
 
-        _round?.Done(pong.From.Id);
+        _round?.MarkDone(pong.From.Id);
 
         // The contact has become a leaf and its announcement was lost.
         if (pong.From.Mode == ContactMode.Leaf)

@@ -39,7 +39,7 @@ internal sealed class LetterReceiver(
     /// <summary>Delivers those letters of a relay that need not wait for a presence update any longer.</summary>
     public void DeliverReady(RemoteRelay relay, Instant now)
     {
-        while (relay.EarlyLetters.Next(relay.Version, now) is { } letters)
+        while (relay.EarlyLetters.DequeueReady(relay.RosterVersion, now) is { } letters)
         {
             foreach (var letter in letters.Letters_)
                 Dispatch(letter, relay);
@@ -68,7 +68,7 @@ internal sealed class LetterReceiver(
         var isEcho = letter.Client == receiver.Id;
 
         // Server code and clients under authorization receive letters only from their own room or lobby, or from themselves.
-        var isRestricted = receiver.Permit is not null || receiver.Traits.IsServer;
+        var isRestricted = receiver.Permit is not null || receiver.Traits.IsInProcess;
         if (isRestricted && !isEcho && (!isSameRoom || receiver.Permit?.MayEnter == false))
         {
             counters.Forbidden++;
@@ -95,7 +95,7 @@ internal sealed class LetterReceiver(
 
         if (letter.IsSync)
             sync.Add(relay, letter.Message);
-        else if (RemoteMessage.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes) is not { } message)
+        else if (RemoteMessageReader.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes) is not { } message)
             counters.Refused++;
         else if (clients.Find(letter.Target) is { } receiver)
             Deliver(letter, message, receiver);
@@ -135,7 +135,7 @@ internal sealed class EarlyLetters
     /// </summary>
     /// <param name="version">The known version of the other relay's list of clients.</param>
     /// <param name="now">The current time.</param>
-    public Letters? Next(ulong version, Instant now)
+    public Letters? DequeueReady(ulong version, Instant now)
     {
         if (!_waiting.TryPeek(out var first) || (first.Letters.Version > version && first.Until > now && _bytes <= MaxBytes))
             return null;

@@ -41,7 +41,7 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
     }
 
     /// <summary>Sends a copy to a page that is still waiting for the payload.</summary>
-    public void Repair(TreePage page)
+    public void SendRepair(TreePage page)
     {
         // Read the field first, because releasing the last page clears it.
         var copy = _news;
@@ -49,14 +49,14 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
             return;
 
         context.Counters.ForwardingRepaired++;
-        page.Send(ForwardingNotices.Copy(Number, []));
+        page.Send(ForwardingNotices.PayloadFollows(Number, []));
         page.Send(copy!);
     }
 
     public void RepairAll()
     {
         foreach (var page in _waiting.ToArray())
-            Repair(page);
+            SendRepair(page);
     }
 
     private bool TryRelease(TreePage page)

@@ -16,7 +16,7 @@ internal sealed class ForwardingContext(RoomSettings settings, RelayCounters cou
     /// needs these bytes from another relay's history. So the window is at most half of the history; the rest covers broadcasts during the
     /// reconnection.
     /// </summary>
-    public int Window { get; } = Math.Min(settings.HistoryBytes / 2, MaxWindow);
+    public int MaxLagBytes { get; } = Math.Min(settings.HistoryBytes / 2, MaxWindow);
 
     /// <summary>The total size of the payloads that are retained for repair.</summary>
     public long RetainedBytes { get; set; }
@@ -24,12 +24,12 @@ internal sealed class ForwardingContext(RoomSettings settings, RelayCounters cou
     /// <summary>Lets the relay's actor log a failed link, with the error text from the child's browser.</summary>
     public Action<PageLink, PageLinkFailure, string>? OnFailure { get; set; }
 
-    public bool CanRetain(int length) => length <= Window && RetainedBytes + length <= settings.Memory.Of(MaxRetainedBytes);
+    public bool CanRetain(int length) => length <= MaxLagBytes && RetainedBytes + length <= settings.Memory.Scale(MaxRetainedBytes);
 
     /// <summary>Counts and logs a failure. The detail is untrusted, so it is cut to one short line.</summary>
     public void NoteFailure(PageLink link, PageLinkFailure cause, string detail)
     {
-        counters.Count(cause);
+        counters.CountLinkFailure(cause);
         OnFailure?.Invoke(link, cause, string.Concat(detail.Take(MaxDetailLength).Where(character => char.IsBetween(character, ' ', '~'))));
     }
 

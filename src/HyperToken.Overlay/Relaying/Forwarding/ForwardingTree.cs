@@ -75,7 +75,7 @@ internal sealed class ForwardingTree
             return;
 
         page.UpdateStatistics(statistics);
-        _hasChanged |= page.Tier != PageTier.Leaf && page.Bandwidth < TreePage.Minima.MinBandwidth;
+        _hasChanged |= page.Tier != PageTier.Leaf && page.Bandwidth < TreePage.ScoreThresholds.MinBandwidth;
     }
 
     /// <summary>Checks the links' deadlines and replans the tree, if either is due.</summary>
@@ -100,7 +100,7 @@ internal sealed class ForwardingTree
         switch (linkEvent.Kind)
         {
             case PageLinkEventKind.Signal:
-                _context.Counters.OverLimit += link.TrySignal(page, linkEvent.Text) ? 0 : 1;
+                _context.Counters.OverLimit += link.TryForwardSignal(page, linkEvent.Text) ? 0 : 1;
                 break;
             case PageLinkEventKind.Open:
                 link.NoteOpen(page);

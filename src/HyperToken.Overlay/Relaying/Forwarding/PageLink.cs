@@ -35,7 +35,7 @@ internal sealed class PageLink
     private PageLink(ForwardingContext context, TreePage parent, TreePage child, Instant now)
     {
         (Id, Parent, Child, _openDeadline) = (context.NextNumber(), parent, child, now + OpenTimeout);
-        _window = _maxWindow = context.Window;
+        _window = _maxWindow = context.MaxLagBytes;
     }
 
     public long Id { get; }
@@ -63,7 +63,7 @@ internal sealed class PageLink
 
     /// <summary>Passes a signal to the other end.</summary>
     /// <returns>False if the link's signalling limit would be exceeded.</returns>
-    public bool TrySignal(TreePage from, string text)
+    public bool TryForwardSignal(TreePage from, string text)
     {
         var total = _signalBytes + text.Length + RoomNotices.OverheadBytes;
         if (total > MaxSignalBytes)
@@ -80,7 +80,8 @@ internal sealed class PageLink
     public void ExpectDelivery(ForwardedPayload payload)
     {
         _inFlightBytes += payload.Length;
-        var seconds = Math.Min(_inFlightBytes * Parent.Downlinks.Count / TreePage.Minima.MinBandwidth, MaxSendingTime.TotalSeconds);
+        var seconds = Math.Min(
+            _inFlightBytes * Parent.Downlinks.Count / TreePage.ScoreThresholds.MinBandwidth, MaxSendingTime.TotalSeconds);
 
         // Add the time that the parent itself may wait for a repair, so that the parent is not penalised for a failure upstream.
         var timeout = (Parent.Uplink?._longestTimeout ?? TimeSpan.Zero) + MinConfirmTimeout + TimeSpan.FromSeconds(seconds);
@@ -112,7 +113,7 @@ internal sealed class PageLink
         Child.Send(notice);
         Parent.Send(notice);
         while (_inFlight.TryDequeue(out var oldest))
-            oldest.Payload.Repair(Child);
+            oldest.Payload.SendRepair(Child);
     }
 }
 

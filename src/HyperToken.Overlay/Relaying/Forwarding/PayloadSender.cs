@@ -23,7 +23,7 @@ internal sealed class PayloadSender(ForwardingContext context)
     {
         var length = news.In(MessageFormat.Json).Length;
         (_start, _end) = (_end, _end + length + (items * RoomPost.Overhead));
-        while (_retained.TryPeek(out var oldest) && (!oldest.IsRetained || _end - oldest.Offset > context.Window))
+        while (_retained.TryPeek(out var oldest) && (!oldest.IsRetained || _end - oldest.Offset > context.MaxLagBytes))
             _retained.Dequeue().RepairAll();
 
         // Droppable messages are not forwarded, because a slow page must not be made to wait for them.
@@ -36,19 +36,19 @@ internal sealed class PayloadSender(ForwardingContext context)
         var payload = new ForwardedPayload(news, _start, context);
         var (pages, links) = FindRoutes(receivers, payload.Length);
         var hash = links.Count > 0 ? Convert.ToBase64String(SHA256.HashData(news.In(MessageFormat.Json).Span)) : "";
-        var forLeaves = ForwardingNotices.Expect(payload.Number, payload.Length, hash, []);
+        var forLeaves = ForwardingNotices.ExpectFromParent(payload.Number, payload.Length, hash, []);
         foreach (var page in pages.OrderByDescending(page => page.Tier))
         {
             var onward = page.Downlinks.Where(links.Contains).Select(link => link.Id).ToArray();
             if (page.Uplink is { } uplink && links.Contains(uplink))
             {
                 uplink.ExpectDelivery(payload);
-                page.Send(onward.Length > 0 ? ForwardingNotices.Expect(payload.Number, payload.Length, hash, onward) : forLeaves);
+                page.Send(onward.Length > 0 ? ForwardingNotices.ExpectFromParent(payload.Number, payload.Length, hash, onward) : forLeaves);
                 continue;
             }
 
             if (onward.Length > 0)
-                page.Send(ForwardingNotices.Copy(payload.Number, onward));
+                page.Send(ForwardingNotices.PayloadFollows(payload.Number, onward));
 
             page.Send(news);
         }

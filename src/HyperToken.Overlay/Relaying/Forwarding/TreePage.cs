@@ -9,7 +9,7 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
     /// <summary>
     /// The thresholds for scoring a forwarder. They are lower than for peers, because page visits are short and a leaf has only one link.
     /// </summary>
-    public static readonly SupernodeMinima Minima = new() { MinUptime = TimeSpan.FromMinutes(5), MinConnections = 1 };
+    public static readonly SupernodeMinima ScoreThresholds = new() { MinUptime = TimeSpan.FromMinutes(5), MinConnections = 1 };
 
     /// <summary>
     /// The penalty at which a page may not forward. One failure stays below it, so a single lying child cannot demote a forwarder that
@@ -35,15 +35,15 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
     public List<PageLink> Downlinks { get; } = [];
 
     /// <summary>The id of the parent whose link has failed last.</summary>
-    public string? FailedParent { get; private set; }
+    public string? LastFailedParentId { get; private set; }
 
     /// <summary>The end of the back-off before the page gets another parent.</summary>
     public Instant RetryAt { get; private set; }
 
     /// <summary>In bytes per second. A page that has not forwarded yet has no measurement, and is assumed to have the minimum.</summary>
-    public double Bandwidth { get; private set; } = Minima.MinBandwidth;
+    public double Bandwidth { get; private set; } = ScoreThresholds.MinBandwidth;
 
-    public bool MayForward(Instant now) => client.Forwarding == ForwardingOffer.Forward && _penalty.At(now) < MaxPenalty;
+    public bool MayForward(Instant now) => client.Forwarding == ForwardingRole.Forward && _penalty.At(now) < MaxPenalty;
 
     /// <summary>
     /// Rates the page as a forwarder. The relay observes uptime, links and failures itself. It trusts the page only for bandwidth and loss.
@@ -52,7 +52,7 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
     {
         var failureRate = _loss + _penalty.At(now) + (_lostParents.At(now) / 4);
         var links = Downlinks.Count(link => link.IsOpen) + (Uplink?.IsOpen == true ? 1 : 0);
-        return SupernodeScore.Of(new NodeStats(now - joinedAt, Bandwidth, failureRate, links), Minima);
+        return SupernodeScore.Of(new NodeStats(now - joinedAt, Bandwidth, failureRate, links), ScoreThresholds);
     }
 
     public void UpdateStatistics(PageStatistics statistics) => (Bandwidth, _loss) = (statistics.Bandwidth ?? Bandwidth, statistics.Loss);
@@ -70,18 +70,18 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
         // Spare a parent that serves other children if the link never opened, because many pairs of pages cannot connect. Spare it too if
         // this child's previous failure was with the same parent.
         var served = parent.Downlinks.Count(other => other != link && other.IsOpen);
-        if (served == 0 || (link.IsOpen && FailedParent != parent.Client.Id))
+        if (served == 0 || (link.IsOpen && LastFailedParentId != parent.Client.Id))
             parent._penalty = parent._penalty.Plus(1 / failures, now);
 
         parent.NoteFailedChild(client.Id, served, now);
-        FailedParent = parent.Client.Id;
+        LastFailedParentId = parent.Client.Id;
         RetryAt = now + TimeSpan.FromSeconds(Math.Min(Math.Pow(4, failures - 1), MaxBackoff.TotalSeconds));
     }
 
     public void Send(ServerMessage message)
     {
         // Queue nothing for a disconnected page: links and payload numbers mean nothing on its next connection.
-        if (client.IsListening)
+        if (client.ReceivesNews)
             client.Send(message, Urgency.Certain);
     }
 

@@ -58,7 +58,7 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
         for (var count = present.Length; count < wanted && candidates.TryDequeue(out var best); count++)
             Move(best, tier);
 
-        foreach (var slow in present.Where(page => page.Tier == tier && page.Bandwidth < TreePage.Minima.MinBandwidth))
+        foreach (var slow in present.Where(page => page.Tier == tier && page.Bandwidth < TreePage.ScoreThresholds.MinBandwidth))
         {
             if (!candidates.TryPeek(out var best) || best.Bandwidth <= 2 * slow.Bandwidth)
                 continue;
@@ -79,7 +79,7 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
         {
             if (!parents.TryDequeue(out var parent, out var children))
                 return;
-            if (parent.Client.Id == child.FailedParent && parents.Count > 0)
+            if (parent.Client.Id == child.LastFailedParentId && parents.Count > 0)
                 parent = parents.DequeueEnqueue(parent, children);
 
             PageLink.Begin(context, parent, child, now);

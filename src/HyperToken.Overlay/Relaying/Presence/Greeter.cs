@@ -3,7 +3,7 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Sends each new client a welcome with its id and the addresses of other relays, and then the list of other clients.</summary>
-internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRelayList relays, ModuleRequests module, Func<ulong> secrets)
+internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRelayList relays, JsModuleRequests module, Func<ulong> secrets)
 {
     /// <summary>How many other relays a welcome names. A client needs one that works, and welcomes should stay short.</summary>
     private const int RelaysInWelcome = 5;
@@ -49,7 +49,7 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
         var count = own.Count + remote.Announced.Count;
         client.Send(
             module.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
-        Introduce([client]);
+        SendClientList([client]);
 
         // A member requests its room again, because it has to send its stream positions.
         if (client is { Room: { } room, Member: null })
@@ -57,13 +57,13 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     }
 
     /// <summary>Sends the list of all other clients to the new clients that start in the lobby (outside rooms).</summary>
-    public void Introduce(IReadOnlyList<RelayClient> newcomers)
+    public void SendClientList(IReadOnlyList<RelayClient> newcomers)
     {
         MessageBatch? remotes = null;
         foreach (var client in newcomers.Where(client => client.Traits.StartsInLobby))
         {
             remotes ??= new MessageBatch(remote.Announced.Select(other => other.JoinedNotice));
-            own.Introduce(client);
+            own.SendRosterTo(client);
             if (remotes.Count > 0)
                 client.Send(remotes);
         }

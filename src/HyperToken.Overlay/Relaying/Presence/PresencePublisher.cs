@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Relaying;
 /// Publishes this relay's list of clients to the other relays, as numbered changes. A relay that has missed changes requests the whole
 /// list, the <i>roster</i>. The roster is also broadcast, so it arrives in order with the changes.
 /// </summary>
-internal sealed class PresencePublisher(RelaySettings settings, ClientList clients, OwnStream stream)
+internal sealed class PresencePublisher(RelaySettings settings, ClientList clients, RelaySequencer stream)
 {
     /// <summary>The minimum time between two rosters of one relay.</summary>
     public static readonly TimeSpan RosterInterval = TimeSpan.FromSeconds(1);
@@ -29,7 +29,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     public string Address { get; set; } = settings.Address;
 
     /// <summary>The number of heartbeats that were due.</summary>
-    public long Heartbeats { get; private set; }
+    public long HeartbeatCount { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(Instant.Min(_changesAt, _heartbeatAt), _rosterAt);
@@ -47,7 +47,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     /// Records that a member has re-entered its room on another connection. The old connection is reported as lost rather than closed,
     /// because other relays may receive this before they learn of the new one.
     /// </summary>
-    public void NoteMoved(RelayClient client, Instant now)
+    public void NoteReconnected(RelayClient client, Instant now)
     {
         NoteChange(client, now);
         (_changes[^1].IsLost, _changes[^1].MayReturn) = (true, true);
@@ -80,7 +80,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         if (_heartbeatAt > turn.Now)
             return;
 
-        Heartbeats++;
+        HeartbeatCount++;
         _heartbeatAt = turn.Now + settings.HeartbeatInterval;
         if (!isAlone)
             turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = Address, Place = stream.End } });

@@ -24,7 +24,7 @@ internal sealed class RemoteRelay
     public long LastSeenHeartbeat { get; set; }
 
     /// <summary>The version of <see cref="Clients"/>: that of the last <c>Presence</c> with changes or of the last roster.</summary>
-    public ulong Version { get; set; }
+    public ulong RosterVersion { get; set; }
 
     public Dictionary<string, RemoteClient> Clients { get; } = [];
 
@@ -35,7 +35,7 @@ internal sealed class RemoteRelay
     public Instant NextRosterRequestAt { get; set; }
 
     /// <summary>The pages received so far of an incomplete roster, or null.</summary>
-    public RosterDraft? Draft { get; set; }
+    public PartialRoster? Draft { get; set; }
 
     /// <summary>Direct messages that wait for a presence update about their senders.</summary>
     public EarlyLetters EarlyLetters { get; } = new();
@@ -47,10 +47,10 @@ internal sealed class RemoteRelay
     public ulong? AnnouncedVersion { get; set; }
 
     /// <summary>Whether <see cref="Clients"/> is up to date.</summary>
-    public bool IsUpToDate => AnnouncedVersion <= Version;
+    public bool IsUpToDate => AnnouncedVersion <= RosterVersion;
 
     /// <summary>The last known position in the remote relay's stream. Null if there is none, as with relays that keep no rooms.</summary>
-    public Place? Place { get; set; }
+    public Place? StreamPosition { get; set; }
 
     /// <summary>The id and the remaining pages of the snapshot that the remote relay is fetching from this relay.</summary>
     public (ulong Number, IEnumerator<SyncPage> Pages)? OutgoingSync { get; set; }
@@ -79,7 +79,7 @@ internal sealed class RemoteClient
 }
 
 /// <summary>A relay's roster while some of its pages are missing.</summary>
-internal sealed class RosterDraft
+internal sealed class PartialRoster
 {
     private readonly Dictionary<string, ClientState> _clients = [];
     private readonly ulong _version;
@@ -90,7 +90,7 @@ internal sealed class RosterDraft
     /// <param name="version">The roster's version.</param>
     /// <param name="known">The clients of that relay that are known already.</param>
     /// <param name="maxClients">The maximum number of clients, at least 0.</param>
-    public RosterDraft(ulong version, IReadOnlyDictionary<string, RemoteClient> known, int maxClients)
+    public PartialRoster(ulong version, IReadOnlyDictionary<string, RemoteClient> known, int maxClients)
     {
         _version = version;
         _known = known;
@@ -121,7 +121,7 @@ internal sealed class RosterDraft
 }
 
 /// <summary>Reads messages from clients of other relays.</summary>
-internal static class RemoteMessage
+internal static class RemoteMessageReader
 {
     /// <summary>Reads a message.</summary>
     /// <param name="client">The id of the alleged sender.</param>

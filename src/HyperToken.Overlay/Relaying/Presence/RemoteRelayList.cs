@@ -38,7 +38,7 @@ internal sealed class RemoteRelayList(
     /// Finds or adds the relay that sent a message, and records that it is alive. Null if there are too many relays, if another relay has
     /// the same id prefix, or if the message is from an earlier start of the relay.
     /// </summary>
-    public RemoteRelay? SenderOf(EnvelopeBody message, Instant now)
+    public RemoteRelay? GetOrAddSender(EnvelopeBody message, Instant now)
     {
         var relay = Find(message.Origin.Prefix);
         if (relay?.Id == message.Origin)
@@ -63,7 +63,7 @@ internal sealed class RemoteRelayList(
         }
 
         HasKnownAny = true;
-        relay.LastSeenHeartbeat = publisher.Heartbeats;
+        relay.LastSeenHeartbeat = publisher.HeartbeatCount;
         return relay;
     }
 
@@ -79,7 +79,7 @@ internal sealed class RemoteRelayList(
         // The relay's last writes may have reached only some of the remaining relays. So they synchronize with the relay whose id follows
         // the removed one; the subtraction wraps around.
         sync.Remove(relay);
-        if (relay.Place?.Position > 0 && _relays.Count > 0)
+        if (relay.StreamPosition?.Position > 0 && _relays.Count > 0)
             sync.Schedule(_relays.Values.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);
     }
 
@@ -101,7 +101,7 @@ internal sealed class RemoteRelayList(
 
         if (presence.Changes.Count == 0)
             SetAddress(relay, IsForClients(presence.Address) ? presence.Address : null);
-        else if (presence.Version == relay.Version + 1)
+        else if (presence.Version == relay.RosterVersion + 1)
             Update(relay, presence.Version, presence.Changes.Where(client => IsClientOf(relay, client)), now);
     }
 
@@ -109,11 +109,11 @@ internal sealed class RemoteRelayList(
     public void Receive(Roster page, RemoteRelay relay, Instant now)
     {
         // Newer changes may have overtaken the roster; see OriginOrder.
-        if (page.Version < relay.Version)
+        if (page.Version < relay.RosterVersion)
             return;
 
         if (page.Page == 0)
-            relay.Draft = new RosterDraft(page.Version, relay.Clients, settings.MaxRemoteClients);
+            relay.Draft = new PartialRoster(page.Version, relay.Clients, settings.MaxRemoteClients);
 
         if (relay.Draft?.TryBeginPage(page) != true)
         {
@@ -145,7 +145,7 @@ internal sealed class RemoteRelayList(
 
     private void Update(RemoteRelay relay, ulong version, IEnumerable<ClientState> changes, Instant now)
     {
-        relay.Version = version;
+        relay.RosterVersion = version;
         foreach (var change in changes)
             clients.Apply(change, relay, now);
 
@@ -156,7 +156,7 @@ internal sealed class RemoteRelayList(
     /// Returns the minimum time for which a relay has been silent. It counts this relay's own heartbeats instead of reading the
     /// clock: after this process was suspended, messages from others are still waiting to be read.
     /// </summary>
-    private TimeSpan SilenceOf(RemoteRelay relay) => (publisher.Heartbeats - relay.LastSeenHeartbeat - 1) * settings.HeartbeatInterval;
+    private TimeSpan SilenceOf(RemoteRelay relay) => (publisher.HeartbeatCount - relay.LastSeenHeartbeat - 1) * settings.HeartbeatInterval;
 
     /// <summary>Validates a client's state. A relay may report only on its own clients.</summary>
     private bool IsClientOf(RemoteRelay relay, ClientState state)

@@ -59,7 +59,7 @@ internal sealed class Audience
             if (member == except)
                 continue;
 
-            if (direct is not null && member.HasModule && direct.Contains(member.Id))
+            if (direct is not null && member.UsesJsModule && direct.Contains(member.Id))
                 skipped++;
             else
                 member.Send(message, urgency);

@@ -22,10 +22,10 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     public string Address => address;
 
     /// <summary>The member, serialized for the other members.</summary>
-    public byte[] Json { get; } = RoomNotices.Member(state, address, moduleVersion);
+    public byte[] Json { get; } = RoomNotices.EncodeMember(state, address, moduleVersion);
 
     /// <summary>The memory for the member's profile, which is stored both as a string and in <see cref="Json"/>.</summary>
-    public long Bytes => BytesOf(state.Me);
+    public long Bytes => ProfileBytesOf(state.Me);
 
     /// <summary>The end of the grace period, if the member has lost its relay.</summary>
     public Instant LeavesAt { get; set; } = Instant.Never;
@@ -33,7 +33,7 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     /// <summary>Converts the member for a snapshot that another relay fetches.</summary>
     public ClientState ToSnapshot(string room) => new() { Id = address, Room = room, Module = moduleVersion, Member = state };
 
-    public static long BytesOf(string me) => 3L * me.Length;
+    public static long ProfileBytesOf(string me) => 3L * me.Length;
 
     /// <summary>Whether a member record from another relay is safe to pass on to pages.</summary>
     public static bool IsValid(MemberState member) => ClientId.TryReadHome(member.Id, out _) && member.User.Length <= MaxUserLength
@@ -66,7 +66,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     public IReadOnlyCollection<RoomMember> All => _members.Values;
 
     /// <summary>The page that has been in the room the longest.</summary>
-    public MemberState? Host => _pages.Min;
+    public MemberState? HostPage => _pages.Min;
 
     public double LastRank => _pages.Max?.Rank ?? 0;
 
@@ -82,7 +82,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     public bool HasLeft(string id) => !_members.ContainsKey(id) && _departed.ContainsKey(id);
 
     /// <summary>Whether a member has entered again since the request with this number.</summary>
-    public bool IsOutdated(string id, ulong entry) => entry < (Find(id)?.State.Entry ?? _departed.GetValueOrDefault(id));
+    public bool HasReenteredSince(string id, ulong entry) => entry < (Find(id)?.State.Entry ?? _departed.GetValueOrDefault(id));
 
     /// <summary>Adds a member, or replaces the one with its id.</summary>
     public void Put(RoomMember member)
@@ -132,7 +132,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     private void Remove(RoomMember member, bool isLost)
     {
         Unlist(member);
-        news.AddMemberChange(RoomNotices.Left(member.Id, isLost));
+        news.AddMemberChange(RoomNotices.LeftItem(member.Id, isLost));
         if (!_departed.ContainsKey(member.Id))
             _departures.Enqueue(member.Id);
 

@@ -12,8 +12,8 @@ internal sealed class MemberRequests(
     Func<ulong> secrets,
     RoomList rooms,
     RoomMoves moves,
-    OwnStream stream,
-    ModuleRequests module,
+    RelaySequencer stream,
+    JsModuleRequests module,
     OverlaySender overlay,
     RelayCounters counters)
 {
@@ -22,7 +22,7 @@ internal sealed class MemberRequests(
     public string? TryEnter(RelayClient client, RoomRequest request, Instant now)
     {
         var (entry, permit, known) = (request.Entry!, request.Permit, rooms.Find(request.Code));
-        var keepState = permit?.KeepState ?? (permit?.MayWrite == false ? TimeSpan.Zero : entry.KeepState);
+        var keepState = permit?.StateRetention ?? (permit?.MayWrite == false ? TimeSpan.Zero : entry.StateRetention);
         if (CheckIdentity(client, entry, known) is { } identityError)
         {
             counters.Forged++;
@@ -37,24 +37,24 @@ internal sealed class MemberRequests(
 
         var isKnown = known?.Members.Find(entry.Id) is not null;
         var hasLeft = known?.Members.HasLeft(entry.Id) == true;
-        var lastReceived = known?.History.LastOf(entry.Id, entry.Stay) ?? (isKnown ? 0 : null);
+        var lastReceived = known?.History.LastNumberOf(entry.Id, entry.Stay) ?? (isKnown ? 0 : null);
         var member = new MemberState
         {
             Id = entry.Id,
             Entry = entry.Number,
-            Me = entry.Profile.Me,
+            Me = entry.Profile.Json,
             User = client.Traits.User,
-            Rank = client.Traits.IsServer ? 0 : RankOf(entry, known, hasLeft, now),
+            Rank = client.Traits.IsInProcess ? 0 : RankOf(entry, known, hasLeft, now),
             MayPublish = permit?.MayPublish != false,
             KeepMs = (ulong)Math.Max(0, keepState.TotalMilliseconds),
             FoundState = known?.State.IsEmpty == false,
         };
-        var room = moves.Move(client, request.Code, member, entry.WantsList, now);
-        room.TryKeepState(member.KeepMs, isOwn: true);
-        (client.Permit, client.IsListening) = (permit, true);
+        var room = moves.Move(client, request.Code, member, entry.WantsMemberList, now);
+        room.TryExtendRetention(member.KeepMs, isOwn: true);
+        (client.Permit, client.ReceivesNews) = (permit, true);
         room.News.NoteNewcomer(client.Audience!);
         Welcome(client, room, request, hasLeft, lastReceived);
-        if (client.Forwarding != ForwardingOffer.None)
+        if (client.Forwarding != ForwardingRole.None)
             (client.Audience!.Tree ??= new ForwardingTree(rooms.Forwarding)).Add(client, now);
 
         rooms.AdvanceRoom(room, now);
@@ -65,14 +65,14 @@ internal sealed class MemberRequests(
     /// <returns>False if the message is not a member's request.</returns>
     public bool TryHandle(RelayClient client, ClientMessage message, RelayTurn turn)
     {
-        if (message.Type == ForwardingReport.Type && client.Forwarding != ForwardingOffer.None)
+        if (message.Type == ForwardingReport.Type && client.Forwarding != ForwardingRole.None)
             return TryHandleReport(client, message, turn.Now);
         if (client.Key is null || message.Type is not ("room:me" or "room:write"))
             return false;
 
         var room = client.Member is null ? null : rooms.Find(client.Room!);
         if (room is not null && message.Type == "room:me"
-            && MemberMessage.ReadProfile(message) is { Me.Length: <= MemberMessage.MaxProfileLength } profile)
+            && MemberMessage.ReadProfile(message) is { Json.Length: <= MemberMessage.MaxProfileLength } profile)
         {
             ChangeProfile(client, room, profile, turn.Now);
         }
@@ -98,7 +98,7 @@ internal sealed class MemberRequests(
         {
             place = stream.Next();
             var post = new RoomPost(member.Id, member.User, place, numbers, forwarded.In(MessageFormat.Json).Span);
-            post.Direct = message.DirectPeerIds;
+            post.DirectRecipients = message.DirectPeerIds;
             room.History.Add(post, mayWait: false, turn.Now);
         }
         else
@@ -110,37 +110,37 @@ internal sealed class MemberRequests(
         rooms.AdvanceRoom(room, turn.Now);
     }
 
-    private static string? CheckIdentity(RelayClient client, RoomEntry entry, Room? room) =>
+    private static string? CheckIdentity(RelayClient client, EnterRequest entry, Room? room) =>
         !ClientId.IsProvenBy(entry.Id, entry.Key) ? "The key does not belong to this id"
         : room?.Members.Find(entry.Id) is { } member && member.State.User != client.Traits.User ? "This id belongs to another user"
-        : room?.Members.IsOutdated(entry.Id, entry.Number) == true ? "This client has entered again since"
+        : room?.Members.HasReenteredSince(entry.Id, entry.Number) == true ? "This client has entered again since"
         : null;
 
     private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastReceived)
     {
         var entry = request.Entry!;
-        foreach (var joined in room.Plain.Members.Select(other => other.JoinedNotice)
-            .Concat(room.RemotePlain.Select(other => other.JoinedNotice)))
+        foreach (var joined in room.LocalPlainClients.Members.Select(other => other.JoinedNotice)
+            .Concat(room.RemotePlainClients.Select(other => other.JoinedNotice)))
             client.Send(joined, Urgency.Certain);
         if (!room.State.IsEmpty)
             client.Send(room.State.Snapshot, Urgency.Certain);
 
-        var others = entry.WantsList ? room.Members.All.Where(other => other.Id != entry.Id).ToArray() : [];
+        var others = entry.WantsMemberList ? room.Members.All.Where(other => other.Id != entry.Id).ToArray() : [];
         var response = new JsonWriter(others.Sum(other => other.Json.Length + 1) + (2 * RoomNotices.OverheadBytes));
         response.Raw(request.Response.In(MessageFormat.Json).Span[..^1]);
-        response.Field(",\"member\":{\"rank\":"u8, client.Member!.Rank);
-        response.Field(",\"user\":"u8, client.Member.User);
-        response.Field(",\"mayPublish\":"u8, client.Member.MayPublish);
-        response.Field(",\"mayWrite\":"u8, request.Permit?.MayWrite != false);
-        response.Field(",\"hasLeft\":"u8, hasLeft);
+        response.WriteField(",\"member\":{\"rank\":"u8, client.Member!.Rank);
+        response.WriteField(",\"user\":"u8, client.Member.User);
+        response.WriteField(",\"mayPublish\":"u8, client.Member.MayPublish);
+        response.WriteField(",\"mayWrite\":"u8, request.Permit?.MayWrite != false);
+        response.WriteField(",\"hasLeft\":"u8, hasLeft);
         if (lastReceived is { } last)
-            response.Field(",\"heard\":"u8, last);
+            response.WriteField(",\"heard\":"u8, last);
 
         response.Raw("}"u8);
-        response.List(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
-        response.SizeAndHost(room.Size, room.Members.Host);
+        response.WriteList(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
+        response.WriteSizeAndHost(room.Size, room.Members.HostPage);
         if (entry.Positions is null)
-            response.Positions(room.History.Positions);
+            response.WritePositions(room.History.Positions);
 
         client.Send(response.ToMessage(), Urgency.Certain);
         if (entry.Positions is { } places)
@@ -154,10 +154,10 @@ internal sealed class MemberRequests(
     private static void Replay(RelayClient client, Room room, IReadOnlyDictionary<ulong, ulong> places)
     {
         foreach (var post in room.History.Posts.Where(post => post.IsAfter(places) && post.Author != client.Member!.Id))
-            client.Send(post.Replay, Urgency.Certain);
+            client.Send(post.ReplayMessage, Urgency.Certain);
 
-        var end = RoomNotices.News([]);
-        end.Positions(room.History.Positions);
+        var end = RoomNotices.BeginNews([]);
+        end.WritePositions(room.History.Positions);
         client.Send(end.ToMessage(), Urgency.Certain);
     }
 
@@ -165,16 +165,16 @@ internal sealed class MemberRequests(
     private string? CheckLimits(RelayClient client, RoomRequest request, Room? room, TimeSpan keepState)
     {
         var entry = request.Entry!;
-        var isRequestedByPage = !client.Traits.IsServer && request.Permit?.KeepState is null;
-        if (entry.Profile.Me.Length > MemberMessage.MaxProfileLength)
+        var isRequestedByPage = !client.Traits.IsInProcess && request.Permit?.StateRetention is null;
+        if (entry.Profile.Json.Length > MemberMessage.MaxProfileLength)
             return $"'me' can have {MemberMessage.MaxProfileLength} characters of JSON";
         if (isRequestedByPage && keepState > settings.Rooms.MaxKeepState)
             return $"The relay keeps a room's state for at most {(long)settings.Rooms.MaxKeepState.TotalMilliseconds} ms";
         if (room?.Size >= settings.Rooms.MaxMembers && room.Members.Find(entry.Id) is null)
             return "The room is full";
 
-        return rooms.Budget.CheckProfile(room, entry.Id, entry.Profile.Me, isOwn: true)
-            ?? (room is null || room.TryKeepState((ulong)Math.Max(0, keepState.TotalMilliseconds), isOwn: true)
+        return rooms.Budget.CheckProfile(room, entry.Id, entry.Profile.Json, isOwn: true)
+            ?? (room is null || room.TryExtendRetention((ulong)Math.Max(0, keepState.TotalMilliseconds), isOwn: true)
                 ? null
                 : "The relay has no memory left to keep this room's state");
     }
@@ -183,7 +183,7 @@ internal sealed class MemberRequests(
     /// Returns a member's rank: its seniority, where lowest is oldest. A member keeps its rank unless it was seen to leave. A relay that
     /// has just started has to trust the claimed rank.
     /// </summary>
-    private double RankOf(RoomEntry entry, Room? room, bool hasLeft, Instant now)
+    private double RankOf(EnterRequest entry, Room? room, bool hasLeft, Instant now)
     {
         var (claimed, last) = (entry.Profile.Rank, room?.Members.LastRank ?? 0);
         return hasLeft || !RoomState.IsPlausible(claimed, last)
@@ -212,7 +212,7 @@ internal sealed class MemberRequests(
     private void ChangeProfile(RelayClient client, Room room, Profile profile, Instant now)
     {
         var member = client.Member!;
-        if (rooms.Budget.CheckProfile(room, member.Id, profile.Me, isOwn: true) is { } reason)
+        if (rooms.Budget.CheckProfile(room, member.Id, profile.Json, isOwn: true) is { } reason)
         {
             counters.OverLimit++;
             client.Send(ServerNotices.Error($"{reason}."), Urgency.Certain);
@@ -221,8 +221,8 @@ internal sealed class MemberRequests(
 
         // A page may move behind older pages that exchange their ranks without a relay. It can never move ahead.
         var movesBack = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
-        client.Member = new MemberState(member) { Me = profile.Me, Rank = movesBack ? profile.Rank : member.Rank };
-        moves.Update(client, room, now);
+        client.Member = new MemberState(member) { Me = profile.Json, Rank = movesBack ? profile.Rank : member.Rank };
+        moves.PublishMember(client, room, now);
     }
 
     private void Write(RelayClient client, Room room, StateEntry[] entries, ClientMessage message, RelayTurn turn)
@@ -258,6 +258,6 @@ internal sealed class MemberRequests(
     private static void Refuse(RelayClient client, Room room, IReadOnlyCollection<StateEntry> refused, string reason)
     {
         var valid = refused.Select(entry => entry.Key).Distinct().Select(room.State.Find).OfType<StateEntry>();
-        client.Send(RoomNotices.Refused(reason, refused, valid), Urgency.Certain);
+        client.Send(RoomNotices.WritesRefused(reason, refused, valid), Urgency.Certain);
     }
 }

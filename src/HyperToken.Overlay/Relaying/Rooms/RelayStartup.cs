@@ -70,7 +70,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         return true;
     }
 
-    public void NoteCreated(string code, Instant now)
+    public void NoteRoomCreated(string code, Instant now)
     {
         if (now < _rediscoveryDeadline && _created.Count < MaxCreated)
             _created.Add(code);
@@ -80,6 +80,6 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// Returns until when a relay that knows no other relay waits for an unknown room. A bootstrap relay cannot distinguish a restart from
     /// its first start until the other relays reconnect. The only hint is a request for a generated code that this relay has not issued.
     /// </summary>
-    public Instant DeadlineFor(string code, Instant now) =>
+    public Instant UnknownRoomDeadline(string code, Instant now) =>
         RoomCode.LooksGenerated(code) && !_created.Contains(code) ? _rediscoveryDeadline : now;
 }

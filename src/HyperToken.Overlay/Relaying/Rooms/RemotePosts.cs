@@ -14,7 +14,7 @@ internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
     /// <summary>Adds a post. Call <see cref="RoomList.AdvanceRoom"/> afterwards.</summary>
     public void Add(Room room, RoomPost post, Instant now)
     {
-        if (_deferred is { Count: < MaxDeferred } && (_deferredBytes += post.Cost) <= settings.MaxHistoryBytes)
+        if (_deferred is { Count: < MaxDeferred } && (_deferredBytes += post.MemoryBytes) <= settings.MaxHistoryBytes)
             _deferred.Add((room, post));
         else
             room.History.Add(post, mayWait: true, now);

@@ -39,27 +39,28 @@ internal sealed class Room
     public RoomNews News { get; }
 
     /// <summary>The plain clients of this relay.</summary>
-    public Audience Plain { get; } = new();
+    public Audience LocalPlainClients { get; } = new();
 
     /// <summary>The room's clients at other relays, both members and plain clients.</summary>
-    public HashSet<RemoteClient> Remote { get; } = [];
+    public HashSet<RemoteClient> RemoteClients { get; } = [];
 
     /// <summary>The plain clients of other relays.</summary>
-    public HashSet<RemoteClient> RemotePlain { get; } = [];
+    public HashSet<RemoteClient> RemotePlainClients { get; } = [];
 
-    public IEnumerable<RelayClient> OwnClients => Plain.Members.Concat(News.ListAudience.Members).Concat(News.CountAudience.Members);
+    public IEnumerable<RelayClient> OwnClients =>
+        LocalPlainClients.Members.Concat(News.MemberListAudience.Members).Concat(News.MemberCountAudience.Members);
 
     /// <summary>The number of members and plain clients at all relays.</summary>
-    public int Size => Members.Count + Plain.Count + RemotePlain.Count;
+    public int Size => Members.Count + LocalPlainClients.Count + RemotePlainClients.Count;
 
     /// <summary>Whether nobody is left. <c>Size</c> alone would miss the old connection of a member that has moved and left.</summary>
-    public bool IsEmpty => Size + Remote.Count + News.Listeners == 0;
+    public bool IsEmpty => Size + RemoteClients.Count + News.RecipientCount == 0;
 
     /// <summary>For how long the state outlives the last member.</summary>
-    public TimeSpan KeepState { get; private set; }
+    public TimeSpan StateRetention { get; private set; }
 
     /// <summary>Whether the room has state that outlives its last member.</summary>
-    public bool IsRetained => KeepState > TimeSpan.Zero && !State.IsEmpty;
+    public bool IsRetained => StateRetention > TimeSpan.Zero && !State.IsEmpty;
 
     /// <summary>The time at which the state of an empty room expires.</summary>
     public Instant ExpiresAt { get; set; } = Instant.Never;
@@ -68,33 +69,35 @@ internal sealed class Room
     public Instant ScheduledAt { get; set; } = Instant.Never;
 
     /// <summary>A hash of the room's code, state and retention, by which relays compare their replicas.</summary>
-    public ulong Fingerprint => RoomState.HashOf(Code, State.Digest + (ulong)KeepState.Ticks);
+    public ulong Fingerprint => RoomState.HashOf(Code, State.Digest + (ulong)StateRetention.Ticks);
 
     public Instant NextDeadline => Instant.EarliestOf(
         News.NextDeadline,
-        News.ListAudience.Tree?.NextDeadline ?? Instant.Never,
-        News.CountAudience.Tree?.NextDeadline ?? Instant.Never,
+        News.MemberListAudience.Tree?.NextDeadline ?? Instant.Never,
+        News.MemberCountAudience.Tree?.NextDeadline ?? Instant.Never,
         Members.NextDeadline,
         History.NextDeadline,
         ExpiresAt);
 
-    public static TimeSpan TimeOf(ulong milliseconds) => TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
+    public static TimeSpan RetentionFromMilliseconds(ulong milliseconds) =>
+        TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
 
     /// <summary>Maps .NET's infinite time span to the maximum. It is -1 ms, and would otherwise retain nothing.</summary>
-    public static TimeSpan ClampInfinite(TimeSpan time) => time == TimeSpan.FromMilliseconds(-1) ? TimeOf(MaxKeepMilliseconds) : time;
+    public static TimeSpan ClampInfinite(TimeSpan time) =>
+        time == TimeSpan.FromMilliseconds(-1) ? RetentionFromMilliseconds(MaxKeepMilliseconds) : time;
 
     /// <summary>Retains the state for at least this long after the last member has left.</summary>
     /// <returns>False if the memory budget does not allow it.</returns>
-    public bool TryKeepState(ulong milliseconds, bool isOwn)
+    public bool TryExtendRetention(ulong milliseconds, bool isOwn)
     {
-        var time = TimeOf(milliseconds);
-        if (time <= KeepState)
+        var time = RetentionFromMilliseconds(milliseconds);
+        if (time <= StateRetention)
             return true;
-        if (KeepState == TimeSpan.Zero && !_budget.HasCapacityFor(_stateBytes, isRetained: true, isOwn))
+        if (StateRetention == TimeSpan.Zero && !_budget.HasCapacityFor(_stateBytes, isRetained: true, isOwn))
             return false;
 
         ReleaseState();
-        KeepState = time;
+        StateRetention = time;
         AccountState();
         _stateChanged(this);
         return true;
@@ -109,9 +112,9 @@ internal sealed class Room
         var (taken, refused) = (new List<StateEntry>(), new List<StateEntry>());
         foreach (var entry in entries.Where(State.IsNewer))
         {
-            var growth = State.GrowthBy(entry);
+            var growth = State.CharactersAddedBy(entry);
             var fits = (growth <= 0 || State.Characters + growth <= maxCharacters)
-                && _budget.HasCapacityFor(State.CostOf(entry), KeepState > TimeSpan.Zero, isOwn);
+                && _budget.HasCapacityFor(State.MaxBytesAddedBy(entry), StateRetention > TimeSpan.Zero, isOwn);
             (fits ? taken : refused).Add(entry);
             if (!fits)
                 continue;
@@ -124,8 +127,8 @@ internal sealed class Room
         _counters.OverLimit += refused.Count;
         if (taken.Count > 0)
             _stateChanged(this);
-        if (taken.Count > 0 && News.Listeners > 0)
-            News.Add(RoomNotices.Writes(author, user, taken), author, Urgency.Certain);
+        if (taken.Count > 0 && News.RecipientCount > 0)
+            News.Add(RoomNotices.WritesItem(author, user, taken), author, Urgency.Certain);
 
         return (taken, refused);
     }
@@ -133,36 +136,37 @@ internal sealed class Room
     /// <summary>Gives the memory of the state back to the budget.</summary>
     public void ReleaseState()
     {
-        _budget.Add(-_stateBytes, KeepState > TimeSpan.Zero);
+        _budget.Add(-_stateBytes, StateRetention > TimeSpan.Zero);
         _stateBytes = 0;
     }
 
     /// <summary>Delivers a post that is next in its author's order.</summary>
     public void Deliver(RoomPost post)
     {
-        if (Plain.Count > 0 && !post.Message.IsEmpty)
-            _counters.Direct += Plain.Send(new ServerMessage(MessageFormat.Json, post.Message), Urgency.Broadcast, direct: post.Direct);
+        if (LocalPlainClients.Count > 0 && !post.Message.IsEmpty)
+            _counters.Direct += LocalPlainClients.Send(
+                new ServerMessage(MessageFormat.Json, post.Message), Urgency.Broadcast, direct: post.DirectRecipients);
 
-        News.Add(post.Item, post.Author, Urgency.Certain, post.Place.Stream, post.Direct);
-        post.Direct = null;
+        News.Add(post.NewsItem, post.Author, Urgency.Certain, post.Place.Stream, post.DirectRecipients);
+        post.DirectRecipients = null;
     }
 
     /// <summary>Delivers a member's best-effort broadcast, such as a pointer position or a part of a file.</summary>
     public void Deliver(string author, string user, ServerMessage message, IReadOnlySet<string>? direct)
     {
-        _counters.Direct += Plain.Send(message, Urgency.Broadcast, direct: direct);
-        if (News.Listeners == 0)
+        _counters.Direct += LocalPlainClients.Send(message, Urgency.Broadcast, direct: direct);
+        if (News.RecipientCount == 0)
             return;
 
-        var item = RoomNotices.Broadcast(author, user, post: null, message.In(MessageFormat.Json).Span);
+        var item = RoomNotices.BroadcastItem(author, user, post: null, message.In(MessageFormat.Json).Span);
         News.Add(item, author, Urgency.Broadcast, direct: direct);
     }
 
     /// <summary>Delivers a plain client's broadcast to the room's local clients.</summary>
     /// <returns>The number of clients that received it directly from the sender.</returns>
     public int DeliverToAll(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null) =>
-        Plain.Send(message, urgency, except, direct) + News.ListAudience.Send(message, urgency, except, direct)
-        + News.CountAudience.Send(message, urgency, except, direct);
+        LocalPlainClients.Send(message, urgency, except, direct) + News.MemberListAudience.Send(message, urgency, except, direct)
+        + News.MemberCountAudience.Send(message, urgency, except, direct);
 
     /// <summary>
     /// Sends join or leave notices. Notices about members go to plain clients only, because members get these changes as
@@ -170,17 +174,17 @@ internal sealed class Room
     /// </summary>
     public void Announce(MessageBatch notices, bool areMembers)
     {
-        Plain.Send(notices);
+        LocalPlainClients.Send(notices);
         if (areMembers)
             return;
 
-        News.ListAudience.Send(notices);
-        News.CountAudience.Send(notices);
+        News.MemberListAudience.Send(notices);
+        News.MemberCountAudience.Send(notices);
     }
 
     private void AccountState()
     {
         _stateBytes = State.IsEmpty ? 0 : State.Bytes + Overhead;
-        _budget.Add(_stateBytes, KeepState > TimeSpan.Zero);
+        _budget.Add(_stateBytes, StateRetention > TimeSpan.Zero);
     }
 }

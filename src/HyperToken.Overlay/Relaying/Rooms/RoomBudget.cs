@@ -20,12 +20,12 @@ internal sealed class RoomBudget(RoomSettings settings)
     public long HistoryBytes { get; set; }
 
     /// <summary>The bytes of posts that wait for earlier ones.</summary>
-    public long HeldBytes { get; set; }
+    public long OutOfOrderBytes { get; set; }
 
     /// <summary>Returns the factor for a limit: 1 for this relay's clients, and 2 for data that another relay has accepted.</summary>
     public static long LimitFactor(bool isOwn) => isOwn ? 1 : 2;
 
-    public bool MayHold(long bytes) => HeldBytes + bytes <= settings.Memory.Of(MaxHeldBytes);
+    public bool CanBufferOutOfOrder(long bytes) => OutOfOrderBytes + bytes <= settings.Memory.Scale(MaxHeldBytes);
 
     public bool HasCapacityFor(long bytes, bool isRetained, bool isOwn)
     {
@@ -40,7 +40,7 @@ internal sealed class RoomBudget(RoomSettings settings)
         var total = (room?.Members.ProfileLength ?? 0) + me.Length - known.Length;
         return me.Length > known.Length && total > settings.MaxProfileBytes * LimitFactor(isOwn)
             ? "The room has no space left for this 'me'"
-            : HasCapacityFor(RoomMember.BytesOf(me) - RoomMember.BytesOf(known), isRetained: false, isOwn)
+            : HasCapacityFor(RoomMember.ProfileBytesOf(me) - RoomMember.ProfileBytesOf(known), isRetained: false, isOwn)
                 ? null
                 : "The relay has no memory left for rooms";
     }

@@ -44,7 +44,7 @@ internal sealed class RoomClient
         type is "welcome" or "p2p" || type.Split(':', 2) is ["peer" or "room" or "relay" or "hypertoken", _];
 
     /// <summary>Notes that the connection has ended. The next one begins with a welcome.</summary>
-    public void Disconnect() => IsInRoom = false;
+    public void OnDisconnected() => IsInRoom = false;
 
     /// <summary>Processes a message from the relay. A forwarded message has a <c>fromPeerId</c>, and an error has no <c>type</c>.</summary>
     public void Receive(ReadOnlyMemory<byte> json, Instant now)
@@ -76,10 +76,10 @@ internal sealed class RoomClient
     public void Broadcast(string type, ReadOnlySpan<byte> payload, Instant now)
     {
         var writer = MessageOf(type, payload);
-        writer.Field(",\"room:post\":[1,"u8, _lastPost);
-        writer.Field(","u8, ++_lastPost);
+        writer.WriteField(",\"room:post\":[1,"u8, _lastPost);
+        writer.WriteField(","u8, ++_lastPost);
         writer.Raw("]"u8);
-        var message = writer.End();
+        var message = writer.EndObject();
         _posts.Enqueue((_lastPost, message, now));
         for (_keptBytes += message.Length; _keptBytes > MaxKeptBytes && _posts.Count > 1;)
             _keptBytes -= _posts.Dequeue().Message.Length;
@@ -92,10 +92,10 @@ internal sealed class RoomClient
     public void SendTo(string id, string type, ReadOnlySpan<byte> payload)
     {
         var writer = new JsonWriter(payload.Length + RoomNotices.OverheadBytes);
-        writer.Field("{\"type\":\"p2p\",\"targetPeerId\":"u8, id);
+        writer.WriteField("{\"type\":\"p2p\",\"targetPeerId\":"u8, id);
         writer.Raw(",\"payload\":"u8);
-        writer.Raw(MessageOf(type, payload).End().Span);
-        _output.Send(writer.End());
+        writer.Raw(MessageOf(type, payload).EndObject().Span);
+        _output.Send(writer.EndObject());
     }
 
     /// <summary>Changes a key of the state.</summary>
@@ -107,10 +107,10 @@ internal sealed class RoomClient
     {
         var state = _view.State;
         var entry = new StateEntry { Key = key, Value = value, Stamp = RoomState.StampAfter(state.LastStamp, date, _secrets()) };
-        if (state.GrowthBy(entry) is > 0 and var growth && state.Characters + growth > RoomState.MaxCharacters)
+        if (state.CharactersAddedBy(entry) is > 0 and var growth && state.Characters + growth > RoomState.MaxCharacters)
             return false;
 
-        _view.Set(entry, Id, _view.OwnUser);
+        _view.SetStateEntry(entry, Id, _view.OwnUser);
         if (IsInRoom)
             SendWrites([entry]);
 
@@ -132,22 +132,22 @@ internal sealed class RoomClient
         if (Id.Length == 0)
             (_view.OwnId, _key) = (TextOf(welcome, "peerId")!, TextOf(welcome, "key")!);
 
-        _view.BeginEntry();
-        var writer = new JsonWriter(_joinOptions.Me.Length + RoomNotices.OverheadBytes);
-        writer.Field("{\"type\":\"room:join\",\"create\":true,\"roomCode\":"u8, _joinOptions.Code);
-        writer.Field(",\"member\":{\"id\":"u8, Id);
-        writer.Field(",\"key\":"u8, _key);
-        writer.Field(",\"stay\":1,\"entry\":"u8, ++_entries);
-        writer.Field(",\"rank\":"u8, _rank);
-        writer.Field(",\"memberList\":"u8, _joinOptions.WantsList);
-        writer.Field(",\"keepState\":"u8, _joinOptions.KeepState.TotalMilliseconds);
+        _view.BeginJoin();
+        var writer = new JsonWriter(_joinOptions.ProfileJson.Length + RoomNotices.OverheadBytes);
+        writer.WriteField("{\"type\":\"room:join\",\"create\":true,\"roomCode\":"u8, _joinOptions.Code);
+        writer.WriteField(",\"member\":{\"id\":"u8, Id);
+        writer.WriteField(",\"key\":"u8, _key);
+        writer.WriteField(",\"stay\":1,\"entry\":"u8, ++_entries);
+        writer.WriteField(",\"rank\":"u8, _rank);
+        writer.WriteField(",\"memberList\":"u8, _joinOptions.WantsMemberList);
+        writer.WriteField(",\"keepState\":"u8, _joinOptions.StateRetention.TotalMilliseconds);
         writer.Raw(",\"me\":"u8);
-        writer.Raw(_joinOptions.Me);
+        writer.Raw(_joinOptions.ProfileJson);
         if (_view.Positions is { } places)
-            writer.Positions(places);
+            writer.WritePositions(places);
 
         writer.Raw("}"u8);
-        _output.Send(writer.End());
+        _output.Send(writer.EndObject());
     }
 
     private void Entered(JsonElement response, JsonElement member, Instant now)
@@ -162,7 +162,7 @@ internal sealed class RoomClient
             _output.Send(post.Message);
 
         _lastReceivedAt = now;
-        if (_view.EndEntry(response) is [_, ..] unknown)
+        if (_view.CompleteJoin(response) is [_, ..] unknown)
             SendWrites(unknown);
 
         _output.Entered();
@@ -171,8 +171,8 @@ internal sealed class RoomClient
     private void SendWrites(IEnumerable<StateEntry> entries)
     {
         var writer = new JsonWriter(RoomNotices.OverheadBytes);
-        writer.Entries("{\"type\":\"room:write\",\"entries\":"u8, entries);
-        _output.Send(writer.End());
+        writer.WriteEntries("{\"type\":\"room:write\",\"entries\":"u8, entries);
+        _output.Send(writer.EndObject());
     }
 }
 
@@ -181,15 +181,15 @@ internal sealed class RoomClient
 internal sealed record RoomJoinOptions(string Code)
 {
     /// <summary>The member's profile, in JSON.</summary>
-    public string Me { get; init; } = "null";
+    public string ProfileJson { get; init; } = "null";
 
-    public bool WantsList { get; init; } = true;
+    public bool WantsMemberList { get; init; } = true;
 
-    public TimeSpan KeepState { get; init; }
+    public TimeSpan StateRetention { get; init; }
 }
 
-/// <summary>Another client in a room. <c>Me</c> is its profile in JSON.</summary>
-internal sealed record KnownPeer(string Id, string? User, string Me);
+/// <summary>Another client in a room. <c>ProfileJson</c> is its profile in JSON.</summary>
+internal sealed record KnownPeer(string Id, string? User, string ProfileJson);
 
 /// <summary>
 /// Receives the outgoing messages and the events of a <see cref="RoomClient"/>. JSON values are valid only during the call.

@@ -46,7 +46,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     /// Returns the number of an author's last broadcast in a stay (one visit to the room). It is 0 unless that is the author's latest known
     /// stay, and null for an unknown author.
     /// </summary>
-    public ulong? LastOf(string author, ulong stay) =>
+    public ulong? LastNumberOf(string author, ulong stay) =>
         _authors.TryGetValue(author, out var known) ? known.Stay == stay ? known.Last : 0 : null;
 
     /// <summary>Delivers a post, or holds it back until its predecessor arrives.</summary>
@@ -55,10 +55,10 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     /// <param name="now">The current time.</param>
     public void Add(RoomPost post, bool mayWait, Instant now)
     {
-        if (mayWait && IsEarly(post) && _held.Count < MaxHeld && budget.MayHold(post.Cost))
+        if (mayWait && IsEarly(post) && _held.Count < MaxHeld && budget.CanBufferOutOfOrder(post.MemoryBytes))
         {
             _held.Add((post, now + settings.SilenceLimit));
-            budget.HeldBytes += post.Cost;
+            budget.OutOfOrderBytes += post.MemoryBytes;
         }
         else
         {
@@ -123,7 +123,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     {
         var post = _held[index].Post;
         _held.RemoveAt(index);
-        budget.HeldBytes -= post.Cost;
+        budget.OutOfOrderBytes -= post.MemoryBytes;
         return post;
     }
 
@@ -174,8 +174,8 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         post.History = this;
         author.RetainedCount++;
         _posts.Enqueue(budget.Posts.AddLast(post));
-        _bytes += post.Cost;
-        budget.HistoryBytes += post.Cost;
+        _bytes += post.MemoryBytes;
+        budget.HistoryBytes += post.MemoryBytes;
         while (_bytes > settings.Rooms.HistoryBytes)
             DropOldest();
         while (budget.HistoryBytes > settings.Rooms.MaxHistoryBytes)
@@ -187,8 +187,8 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         var node = _posts.Dequeue();
         var post = node.Value;
         budget.Posts.Remove(node);
-        _bytes -= post.Cost;
-        budget.HistoryBytes -= post.Cost;
+        _bytes -= post.MemoryBytes;
+        budget.HistoryBytes -= post.MemoryBytes;
         var author = _authors[post.Author];
         author.RetainedCount--;
         author.LastEvicted = new RoomPost(post.Author, post.User, post.Place, post.Numbers, message: default);

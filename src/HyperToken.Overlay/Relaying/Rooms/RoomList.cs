@@ -21,7 +21,7 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
     /// <summary>
     /// The codes of rooms whose retained state has changed or expired since it was last saved. Null if the relay saves no rooms.
     /// </summary>
-    public HashSet<string>? Unsaved { get; set; }
+    public HashSet<string>? UnsavedCodes { get; set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _byDeadline.Min?.ScheduledAt ?? Instant.Never;
@@ -54,15 +54,15 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
         room.Members.Advance(now);
         room.History.Advance(now);
         room.News.Advance(now);
-        room.News.ListAudience.Tree?.Advance(room.Size, now);
-        room.News.CountAudience.Tree?.Advance(room.Size, now);
+        room.News.MemberListAudience.Tree?.Advance(room.Size, now);
+        room.News.MemberCountAudience.Tree?.Advance(room.Size, now);
         var isExpired = false;
         if (room.IsEmpty)
         {
             room.History.Clear();
             room.State.DropSnapshot();
             room.News.Flush();
-            room.ExpiresAt = Instant.Min(room.ExpiresAt, now + room.KeepState);
+            room.ExpiresAt = Instant.Min(room.ExpiresAt, now + room.StateRetention);
             isExpired = room.ExpiresAt <= now || !room.IsRetained;
         }
         else
@@ -84,7 +84,7 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
     private void NoteChange(Room room)
     {
         if (room.IsRetained)
-            Unsaved?.Add(room.Code);
+            UnsavedCodes?.Add(room.Code);
     }
 
     private void Schedule(Room room, Instant deadline)

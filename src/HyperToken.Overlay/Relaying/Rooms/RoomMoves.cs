@@ -7,7 +7,8 @@ namespace HyperToken.Overlay.Relaying;
 /// Moves the clients of all relays between rooms and the lobby (outside rooms), and notifies the affected clients and relays. A client in a
 /// room is either a <see cref="RoomMember"/> or <i>plain</i>: without member list, state and history.
 /// </summary>
-internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePublisher presence, OwnStream stream, RelayCounters counters)
+internal sealed class RoomMoves(
+    RoomList rooms, ClientList clients, PresencePublisher presence, RelaySequencer stream, RelayCounters counters)
 {
     /// <summary>
     /// Takes a client of this relay out of its room. The lobby is not notified when a client enters a room or returns from one.
@@ -21,14 +22,14 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
             presence.NoteChange(client, now);
         }
 
-        client.Permit = client.Traits.Lobby;
+        client.Permit = client.Traits.LobbyPermit;
         if (client.Audience is null && client.Permit?.MayEnter != false)
             rooms.Lobby.Add(client);
     }
 
     /// <summary>
     /// Moves a client of this relay to a room, or replaces its member record. A member gets no <see cref="RoomNews"/> until the caller sets
-    /// <see cref="RelayClient.IsListening"/>.
+    /// <see cref="RelayClient.ReceivesNews"/>.
     /// </summary>
     /// <param name="client">The client.</param>
     /// <param name="code">The room.</param>
@@ -49,14 +50,14 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         if (!stays)
             room.Announce(new MessageBatch([client.JoinedNotice]), areMembers: member is not null);
 
-        (client.Room, client.Member, client.IsListening) = (code, member, false);
-        (member is null ? room.Plain : wantsList ? room.News.ListAudience : room.News.CountAudience).Add(client);
-        Update(client, room, now);
+        (client.Room, client.Member, client.ReceivesNews) = (code, member, false);
+        (member is null ? room.LocalPlainClients : wantsList ? room.News.MemberListAudience : room.News.MemberCountAudience).Add(client);
+        PublishMember(client, room, now);
         return room;
     }
 
     /// <summary>Publishes a local client's current record to its room and to the other relays.</summary>
-    public void Update(RelayClient client, Room room, Instant now)
+    public void PublishMember(RelayClient client, Room room, Instant now)
     {
         presence.NoteChange(client, now);
         if (client.Member is { } member)
@@ -91,8 +92,8 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         if (!stays && client.Room is { } from)
         {
             var left = rooms.Find(from)!;
-            left.Remote.Remove(client);
-            left.RemotePlain.Remove(client);
+            left.RemoteClients.Remove(client);
+            left.RemotePlainClients.Remove(client);
             left.Announce(new MessageBatch([ServerNotices.PeerLeft(client.Id)]), areMembers: client.Member is not null);
             if (client.Member is { } former)
                 left.Members.Leave(former.Id, client.Id, departure, now);
@@ -105,10 +106,10 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
             return;
 
         var room = rooms.GetOrCreate(code);
-        if (room.Remote.Add(client))
+        if (room.RemoteClients.Add(client))
             room.Announce(new MessageBatch([client.JoinedNotice]), areMembers: member is not null);
         if (member is null)
-            room.RemotePlain.Add(client);
+            room.RemotePlainClients.Add(client);
         else
             PutRemote(room, client, member, now);
 
@@ -142,8 +143,8 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         }
 
         client.Member = member;
-        room.TryKeepState(member.KeepMs, isOwn: false);
-        if (!room.Members.IsOutdated(member.Id, member.Entry))
+        room.TryExtendRetention(member.KeepMs, isOwn: false);
+        if (!room.Members.HasReenteredSince(member.Id, member.Entry))
             Put(room, new RoomMember(member, client.Id, client.ModuleVersion), now);
     }
 
@@ -161,8 +162,8 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         {
             Leave([left], _ => Departure.Graceful, now);
             (left.Room, left.Member) = (null, null);
-            left.Permit = left.Traits.Lobby;
-            presence.NoteMoved(left, now);
+            left.Permit = left.Traits.LobbyPermit;
+            presence.NoteReconnected(left, now);
         }
     }
 }

@@ -36,12 +36,12 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     private RoomSummary _countSummary;
 
     /// <summary>The members at this relay that get the member list.</summary>
-    public Audience ListAudience { get; } = new();
+    public Audience MemberListAudience { get; } = new();
 
     /// <summary>The members at this relay that get the number of members instead.</summary>
-    public Audience CountAudience { get; } = new();
+    public Audience MemberCountAudience { get; } = new();
 
-    public int Listeners => ListAudience.Count + CountAudience.Count;
+    public int RecipientCount => MemberListAudience.Count + MemberCountAudience.Count;
 
     /// <summary>Whether a member change is waiting to be sent.</summary>
     public bool HasPendingMemberChange { get; private set; }
@@ -56,16 +56,16 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
             var summary = RoomSummary.Of(room);
             return _items.Count > 0
-                || (ListAudience.Count > 0 && _listSummary != summary)
-                || (CountAudience.Count > 0 && _countSummary.Host != summary.Host)
+                || (MemberListAudience.Count > 0 && _listSummary != summary)
+                || (MemberCountAudience.Count > 0 && _countSummary.Host != summary.Host)
                 ? _nextAt
-                : CountAudience.Count > 0 && _countSummary != summary ? _nextCountAt : Instant.Never;
+                : MemberCountAudience.Count > 0 && _countSummary != summary ? _nextCountAt : Instant.Never;
         }
     }
 
     public void AddMemberChange(ReadOnlyMemory<byte> item)
     {
-        if (ListAudience.Count > 0)
+        if (MemberListAudience.Count > 0)
             Add(new NewsItem(item, Author: null, Urgency.Certain, IsMemberChange: true));
     }
 
@@ -77,7 +77,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// <param name="direct">The addresses of members that received the item directly from its author.</param>
     public void Add(ReadOnlyMemory<byte> item, string? author, Urgency urgency, ulong? stream = null, IReadOnlySet<string>? direct = null)
     {
-        if (Listeners == 0)
+        if (RecipientCount == 0)
             return;
 
         var isUnbatched = item.Length > LongBytes || direct?.Count > 0;
@@ -96,7 +96,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// </summary>
     public void NoteNewcomer(Audience audience)
     {
-        ref var lastSent = ref audience == ListAudience ? ref _listSummary : ref _countSummary;
+        ref var lastSent = ref audience == MemberListAudience ? ref _listSummary : ref _countSummary;
         var summary = RoomSummary.Of(room);
         lastSent = audience.Count == 1
             ? summary
@@ -109,12 +109,12 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         if (now < NextDeadline)
             return;
 
-        var isSmall = Listeners <= BatchThreshold;
+        var isSmall = RecipientCount <= BatchThreshold;
         var sendsCount = now >= _nextCountAt;
         Flush(sendsCount);
-        _nextAt = isSmall ? now : now + Min(Listeners * IntervalPerMember, MaxInterval);
+        _nextAt = isSmall ? now : now + Min(RecipientCount * IntervalPerMember, MaxInterval);
         if (sendsCount)
-            _nextCountAt = isSmall ? now : now + (Listeners * CountIntervalPerMember);
+            _nextCountAt = isSmall ? now : now + (RecipientCount * CountIntervalPerMember);
     }
 
     /// <summary>Sends the pending items at once.</summary>
@@ -123,9 +123,9 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         var summary = RoomSummary.Of(room);
         var messages = _items.FindAll(item => !item.IsMemberChange);
         if (_items.Count > 0 || _listSummary != summary)
-            Send(ListAudience, _items, ref _listSummary, summary);
+            Send(MemberListAudience, _items, ref _listSummary, summary);
         if (messages.Count > 0 || _countSummary.Host != summary.Host || (sendsCount && _countSummary != summary))
-            Send(CountAudience, messages, ref _countSummary, summary);
+            Send(MemberCountAudience, messages, ref _countSummary, summary);
 
         _items.Clear();
         _streams.Clear();
@@ -153,11 +153,11 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         if (audience.Count == 0)
             return;
 
-        var writer = RoomNotices.News(items.ConvertAll(item => item.Json));
+        var writer = RoomNotices.BeginNews(items.ConvertAll(item => item.Json));
         if (_streams.Count > 0)
-            writer.Positions(_streams.Select(stream => KeyValuePair.Create(stream, room.History.PositionIn(stream))));
+            writer.WritePositions(_streams.Select(stream => KeyValuePair.Create(stream, room.History.PositionIn(stream))));
         if (isForAll)
-            writer.SizeAndHost(summary.Size, room.Members.Host);
+            writer.WriteSizeAndHost(summary.Size, room.Members.HostPage);
 
         var news = writer.ToMessage();
         var urgency = isForAll || items.Exists(item => item.Urgency == Urgency.Certain) ? Urgency.Certain : Urgency.Broadcast;
@@ -167,7 +167,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         {
             if (!isForAll && _direct?.Contains(client.Id) == true)
                 counters.Direct++;
-            else if (!client.IsListening || client.Member!.Id == onlyAuthor)
+            else if (!client.ReceivesNews || client.Member!.Id == onlyAuthor)
                 continue;
             else if (inTree is not null && audience.Tree!.Find(client) is { } page)
                 inTree.Add(page);
@@ -183,6 +183,6 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
     private readonly record struct RoomSummary(int Size, (string Id, double Rank)? Host)
     {
-        public static RoomSummary Of(Room room) => new(room.Size, room.Members.Host is { } host ? (host.Id, host.Rank) : null);
+        public static RoomSummary Of(Room room) => new(room.Size, room.Members.HostPage is { } host ? (host.Id, host.Rank) : null);
     }
 }

@@ -25,7 +25,7 @@ internal sealed class RoomPost
     public RoomPost(string author, string user, Place place, PostNumbers numbers, ReadOnlySpan<byte> message)
     {
         (Author, User, Place, Numbers, _messageLength) = (author, user, place, numbers, message.Length);
-        _item = message.IsEmpty ? default : RoomNotices.Broadcast(author, user, numbers, message);
+        _item = message.IsEmpty ? default : RoomNotices.BroadcastItem(author, user, numbers, message);
     }
 
     public string Author { get; }
@@ -37,27 +37,28 @@ internal sealed class RoomPost
     public PostNumbers Numbers { get; }
 
     /// <summary>The addresses of clients that received the post directly from its author.</summary>
-    public IReadOnlySet<string>? Direct { get; set; }
+    public IReadOnlySet<string>? DirectRecipients { get; set; }
 
     /// <summary>The history that retains the post.</summary>
     public RoomHistory? History { get; set; }
 
     /// <summary>The post as an item of <see cref="RoomNews"/>.</summary>
-    public ReadOnlyMemory<byte> Item => _item.IsEmpty ? _item = RoomNotices.Broadcast(Author, User, Numbers, message: default) : _item;
+    public ReadOnlyMemory<byte> NewsItem =>
+        _item.IsEmpty ? _item = RoomNotices.BroadcastItem(Author, User, Numbers, message: default) : _item;
 
     /// <summary>The message, which is the last field of the item.</summary>
     public ReadOnlyMemory<byte> Message => _messageLength == 0 ? default : _item[^(_messageLength + 1)..^1];
 
-    public int Cost => _messageLength + Overhead;
+    public int MemoryBytes => _messageLength + Overhead;
 
     /// <summary>The post as a separate news message. It is cached, because thousands of members may reconnect at once.</summary>
-    public ServerMessage Replay => _replay ??= RoomNotices.News([Item]).ToMessage();
+    public ServerMessage ReplayMessage => _replay ??= RoomNotices.BeginNews([NewsItem]).ToMessage();
 
     /// <summary>Converts a post from another relay. The message is null if that relay has evicted it.</summary>
     public static RoomPost Of(RoomBroadcast sent, ServerMessage? message, IReadOnlySet<string>? direct) =>
         new(sent.Author, sent.User, sent.Place, sent.Post, message is null ? default : message.In(MessageFormat.Json).Span)
         {
-            Direct = direct,
+            DirectRecipients = direct,
         };
 
     /// <summary>Whether a member with these positions has not been given the post.</summary>

@@ -20,9 +20,9 @@ internal sealed class RoomRequests(
 
     private readonly HashSet<RelayClient> _waiting = [];
 
-    /// <summary>The time at which <see cref="Decide"/> has to be called next. There is none during start-up.</summary>
+    /// <summary>The time at which <see cref="ResolvePending"/> has to be called next. There is none during start-up.</summary>
     public Instant NextDeadline =>
-        start.IsSynchronizing ? Instant.Never : Instant.EarliestOf(_waiting, client => client.PendingRoom!.Deadline);
+        start.IsSynchronizing ? Instant.Never : Instant.EarliestOf(_waiting, client => client.PendingRoomRequest!.Deadline);
 
     /// <summary>Handles a room request, or makes it pending.</summary>
     /// <returns>False if the message is not about rooms.</returns>
@@ -54,15 +54,15 @@ internal sealed class RoomRequests(
     /// </summary>
     /// <param name="now">The current time.</param>
     /// <param name="handle">Handles the messages that a client has sent since its request. One of them may be another request.</param>
-    public void Decide(Instant now, Action<RelayClient, ClientMessage> handle)
+    public void ResolvePending(Instant now, Action<RelayClient, ClientMessage> handle)
     {
         if (_waiting.Count == 0 || start.IsSynchronizing)
             return;
 
-        foreach (var client in _waiting.Where(client => IsDecided(client.PendingRoom!, now)).ToArray())
+        foreach (var client in _waiting.Where(client => IsDecided(client.PendingRoomRequest!, now)).ToArray())
         {
-            var wait = client.PendingRoom!;
-            client.PendingRoom = null;
+            var wait = client.PendingRoomRequest!;
+            client.PendingRoomRequest = null;
             _waiting.Remove(client);
             Respond(client, wait.Request, now);
             while (wait.QueuedMessages.TryDequeue(out var message))
@@ -77,7 +77,7 @@ internal sealed class RoomRequests(
 
     private void OnRequest(RelayClient client, ClientMessage message, string? code, Instant now)
     {
-        RoomEntry? entry = null;
+        EnterRequest? entry = null;
         if (code is null)
         {
             Refuse(client, NoSuchRoom, now);
@@ -87,7 +87,7 @@ internal sealed class RoomRequests(
             counters.Forbidden++;
             Refuse(client, ServerNotices.RoomError("This client may not enter the room"), now);
         }
-        else if (client.Key is not null && !MemberMessage.TryReadEntry(message, out entry))
+        else if (client.Key is not null && !MemberMessage.TryReadEnterRequest(message, out entry))
         {
             counters.Unreadable++;
             Refuse(client, ServerNotices.RoomError("The relay does not understand this request"), now);
@@ -95,14 +95,16 @@ internal sealed class RoomRequests(
         else
         {
             var isNew = message.Type == "room:create";
-            var mayCreate = isNew || ((client.HasModule || client.Traits.IsServer) && ModuleMessage.WantsRoomCreated(message));
+            var mayCreate = isNew || ((client.UsesJsModule || client.Traits.IsInProcess) && ModuleMessage.WantsRoomCreated(message));
             RespondOrWait(client, new RoomRequest(code, isNew, mayCreate, entry, message.Permit), now);
         }
     }
 
     private void RespondOrWait(RelayClient client, RoomRequest request, Instant now)
     {
-        var until = relays.Count > 0 ? now + settings.RoomPatience : client.HasModule ? now : start.DeadlineFor(request.Code, now);
+        var until = relays.Count > 0 ? now + settings.RoomPatience
+            : client.UsesJsModule ? now
+            : start.UnknownRoomDeadline(request.Code, now);
         var wait = new PendingRoomRequest(request, until);
 
         // A freshly generated code needs nothing from other relays, so only that request is answered during start-up.
@@ -112,7 +114,7 @@ internal sealed class RoomRequests(
         }
         else
         {
-            client.PendingRoom = wait;
+            client.PendingRoomRequest = wait;
             _waiting.Add(client);
         }
     }
@@ -120,7 +122,7 @@ internal sealed class RoomRequests(
     private void Respond(RelayClient client, RoomRequest request, Instant now)
     {
         if (request.IsNew)
-            start.NoteCreated(request.Code, now);
+            start.NoteRoomCreated(request.Code, now);
 
         if (!CanEnter(request))
             Refuse(client, NoSuchRoom, now);
@@ -135,7 +137,7 @@ internal sealed class RoomRequests(
         var room = moves.Move(client, request.Code, member: null, wantsList: false, now);
         client.Permit = request.Permit;
         var others = room.OwnClients.Where(other => other != client).Select(other => other.JoinedNotice);
-        foreach (var joined in others.Concat(room.Remote.Select(other => other.JoinedNotice)))
+        foreach (var joined in others.Concat(room.RemoteClients.Select(other => other.JoinedNotice)))
             client.Send(joined, Urgency.Certain);
 
         client.Send(request.Response, Urgency.Certain);
@@ -147,7 +149,7 @@ internal sealed class RoomRequests(
     /// </summary>
     private void Refuse(RelayClient client, ServerMessage error, Instant now)
     {
-        if (client.Room is null || client is { Member: not null, IsListening: false })
+        if (client.Room is null || client is { Member: not null, ReceivesNews: false })
             moves.MoveToLobby(client, now);
 
         client.Send(error, Urgency.Certain);
@@ -160,7 +162,7 @@ internal sealed class RoomRequests(
 /// <param name="MayCreate">Whether to create the room if it does not exist.</param>
 /// <param name="Entry">The client's identity as a member, or null if it does not enter as a <see cref="RoomMember"/>.</param>
 /// <param name="Permit">The client's permissions in the room, or null if there is no authorization.</param>
-internal sealed record RoomRequest(string Code, bool IsNew, bool MayCreate, RoomEntry? Entry, RoomPermit? Permit)
+internal sealed record RoomRequest(string Code, bool IsNew, bool MayCreate, EnterRequest? Entry, RoomPermit? Permit)
 {
     /// <summary>The response to a successful request.</summary>
     public ServerMessage Response => IsNew ? ServerNotices.RoomCreated(Code) : ServerNotices.RoomJoined(Code);
@@ -195,7 +197,7 @@ internal sealed class PendingRoomRequest
 
     /// <summary>Queues a message until the request is decided. A single message may exceed the total limit.</summary>
     /// <returns>False if the queue is full. All further messages are rejected too.</returns>
-    public bool TryAdd(ClientMessage message)
+    public bool TryQueueMessage(ClientMessage message)
     {
         if (_bytes > MaxBytes || QueuedMessages.Count == MaxMessages)
             return false;

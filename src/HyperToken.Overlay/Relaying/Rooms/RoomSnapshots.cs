@@ -4,13 +4,13 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Takes snapshots of room state for other relays and for files, and merges such snapshots into this relay's rooms.</summary>
-internal sealed class RoomSnapshots(RoomList rooms, OwnStream stream, RelayCounters counters)
+internal sealed class RoomSnapshots(RoomList rooms, RelaySequencer stream, RelayCounters counters)
 {
     /// <summary>Returns a room's state in parts, with its remaining retention time.</summary>
     public static IEnumerable<RoomWrites> Of(Room room, int partBytes, Instant now)
     {
-        var left = room.ExpiresAt == Instant.Never ? room.KeepState : room.ExpiresAt - now;
-        var (keepMs, leftMs) = ((ulong)room.KeepState.TotalMilliseconds, (ulong)Math.Max(0, left.TotalMilliseconds));
+        var left = room.ExpiresAt == Instant.Never ? room.StateRetention : room.ExpiresAt - now;
+        var (keepMs, leftMs) = ((ulong)room.StateRetention.TotalMilliseconds, (ulong)Math.Max(0, left.TotalMilliseconds));
         return Pagination.Split(room.State.Entries.ToArray(), partBytes)
             .Select(entries => new RoomWrites { Room = room.Code, KeepMs = keepMs, LeftMs = leftMs, Entries = { entries } });
     }
@@ -27,11 +27,11 @@ internal sealed class RoomSnapshots(RoomList rooms, OwnStream stream, RelayCount
         if (room is null)
         {
             room = rooms.GetOrCreate(writes.Room);
-            room.ExpiresAt = now + Room.TimeOf(writes.LeftMs);
+            room.ExpiresAt = now + Room.RetentionFromMilliseconds(writes.LeftMs);
         }
 
         stream.IsInUse = true;
-        room.TryKeepState(writes.KeepMs, isOwn: false);
+        room.TryExtendRetention(writes.KeepMs, isOwn: false);
         var valid = writes.Entries.Where(RoomState.IsValid).ToArray();
         counters.Refused += writes.Entries.Count - valid.Length;
         room.Write(valid, writes.Author, writes.User, isOwn: false);

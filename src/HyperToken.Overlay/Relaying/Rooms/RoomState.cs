@@ -45,7 +45,7 @@ internal sealed class RoomState
     public double LastStamp { get; private set; }
 
     /// <summary>All entries as one message. Members that enter share it until the next change.</summary>
-    public ServerMessage Snapshot => _snapshot ??= RoomNotices.State(_entries.Values);
+    public ServerMessage Snapshot => _snapshot ??= RoomNotices.StateSnapshot(_entries.Values);
 
     /// <summary>Returns a stamp above the given one, and near the date. A random fraction breaks ties between writers.</summary>
     public static double StampAfter(double stamp, DateTimeOffset date, ulong random) =>
@@ -75,10 +75,10 @@ internal sealed class RoomState
         || entry.Stamp > known.Stamp || (entry.Stamp == known.Stamp && string.CompareOrdinal(entry.Value, known.Value) > 0);
 
     /// <summary>Returns by how many characters an entry would make the state grow.</summary>
-    public long GrowthBy(StateEntry entry) => LengthOf(entry) - LengthOf(Find(entry.Key));
+    public long CharactersAddedBy(StateEntry entry) => LengthOf(entry) - LengthOf(Find(entry.Key));
 
     /// <summary>Returns by how much memory an entry would make the state grow, at most.</summary>
-    public long CostOf(StateEntry entry) => Find(entry.Key) is { } known
+    public long MaxBytesAddedBy(StateEntry entry) => Find(entry.Key) is { } known
         ? sizeof(char) * (long)(entry.Value.Length - known.Value.Length)
         : EntryCost + (sizeof(char) * ((long)entry.Key.Length + entry.Value.Length));
 

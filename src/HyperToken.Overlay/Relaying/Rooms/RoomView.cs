@@ -29,12 +29,12 @@ internal sealed class RoomView(IRoomClientOutput output)
     public int Size { get; private set; }
 
     /// <summary>The id of the page that has been in the room the longest, or null.</summary>
-    public string? Host { get; private set; }
+    public string? HostPageId { get; private set; }
 
     /// <summary>The position in each relay's stream, or null until the client has first entered the room.</summary>
     public Dictionary<ulong, ulong>? Positions { get; private set; }
 
-    public void BeginEntry()
+    public void BeginJoin()
     {
         _plain.Clear();
         _snapshot = [];
@@ -42,7 +42,7 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     /// <summary>Applies the relay's snapshot of the room.</summary>
     /// <returns>The entries of the state that the relay lacks.</returns>
-    public StateEntry[] EndEntry(JsonElement response)
+    public StateEntry[] CompleteJoin(JsonElement response)
     {
         var listed = response.GetProperty("members").EnumerateArray().Select(PeerOf).Concat(_plain.Select(PlainPeer)).ToArray();
         foreach (var id in _peers.Keys.Except(listed.Select(peer => peer.Id)).ToArray())
@@ -100,7 +100,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     }
 
     /// <summary>Replaces an entry of the state.</summary>
-    public void Set(StateEntry entry, string? from, string? user)
+    public void SetStateEntry(StateEntry entry, string? from, string? user)
     {
         var before = State.Find(entry.Key)?.Value ?? "";
         State.Set(entry);
@@ -123,7 +123,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     private void ApplyHeader(JsonElement message)
     {
         if (message.TryGetProperty("size", out var size))
-            (Size, Host) = (size.GetInt32(), TextOf(FieldOf(message, "host"), "id"));
+            (Size, HostPageId) = (size.GetInt32(), TextOf(FieldOf(message, "host"), "id"));
         if (Positions is null || !message.TryGetProperty("at", out var at))
             return;
 
@@ -200,7 +200,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     private void Merge(StateEntry[] entries, string? from, string? user)
     {
         foreach (var entry in entries.Where(State.IsNewer))
-            Set(entry, from, user);
+            SetStateEntry(entry, from, user);
     }
 
     private void RollBack(JsonElement refusal)
@@ -212,7 +212,7 @@ internal sealed class RoomView(IRoomClientOutput output)
                 continue;
 
             // A refused entry comes back without its value, so setting it reports the key as deleted.
-            Set(valid.GetValueOrDefault(refused.Key) ?? refused, from: null, user: null);
+            SetStateEntry(valid.GetValueOrDefault(refused.Key) ?? refused, from: null, user: null);
             if (!valid.ContainsKey(refused.Key))
                 State.Remove(refused.Key);
         }

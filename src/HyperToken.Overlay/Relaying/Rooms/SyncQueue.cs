@@ -27,11 +27,11 @@ internal sealed class SyncQueue
     /// <param name="isNext">True for the position of a new item, false for the end of the stream.</param>
     public void TrackPosition(RemoteRelay relay, Place place, bool isNext)
     {
-        var known = relay.Place?.Stream == place.Stream ? relay.Place.Position : (ulong?)null;
+        var known = relay.StreamPosition?.Stream == place.Stream ? relay.StreamPosition.Position : (ulong?)null;
         if (known is null || place.Position > known + (isNext ? 1UL : 0))
             Schedule(relay);
         if (known is null || place.Position > known)
-            relay.Place = place;
+            relay.StreamPosition = place;
     }
 
     public void Remove(RemoteRelay relay)
@@ -49,5 +49,5 @@ internal sealed class SyncQueue
     /// <summary>
     /// Whether a relay can be copied from. Its clients have to be known first, because the state of a room without members is dropped.
     /// </summary>
-    private static bool IsReady(RemoteRelay relay) => relay is { IsUpToDate: true, Place: not null };
+    private static bool IsReady(RemoteRelay relay) => relay is { IsUpToDate: true, StreamPosition: not null };
 }

@@ -65,14 +65,14 @@ internal sealed class Candidacy
     public Candidacy(IEnumerable<Contact> asked, Instant until)
     {
         _asked = [.. asked.Select(contact => contact.Id)];
-        Until = until;
+        Deadline = until;
     }
 
     /// <summary>The time at which the vote ends.</summary>
-    public Instant Until { get; }
+    public Instant Deadline { get; }
 
     /// <summary>Whether all supernodes have answered.</summary>
-    public bool IsAnswered => _asked.Count == 0;
+    public bool HasAllVotes => _asked.Count == 0;
 
     /// <summary>Whether the candidate is confirmed by the responses so far.</summary>
     public bool IsConfirmed => _for > _against;

@@ -30,10 +30,10 @@ internal sealed class OwnRole(Contact self)
     public bool HasChanged { get; set; }
 
     /// <summary>This peer as a candidate in an election.</summary>
-    public Rival Rival => new(Self, Score);
+    public Rival AsCandidate => new(Self, Score);
 
     /// <summary>Restores the supernode phase after a restart of the component, without signalling a change of role.</summary>
-    public void StaySupernode() => Phase = RolePhase.Supernode;
+    public void RestoreSupernodePhase() => Phase = RolePhase.Supernode;
 
     public void Enter(RolePhase next, IPeerOutput output)
     {

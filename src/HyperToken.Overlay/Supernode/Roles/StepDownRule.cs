@@ -31,7 +31,7 @@ internal sealed class StepDownRule
     public StepDownRule(SupernodeSettings settings) => _settings = settings;
 
     /// <summary>Starts over, because the peer has just become a supernode.</summary>
-    public void Begin() => _since = _slowSince = null;
+    public void Reset() => _since = _slowSince = null;
 
     /// <summary>
     /// Whether a supernode with a slow uplink should step down, even without a surplus. Most other supernodes must be clearly better: if

@@ -9,24 +9,24 @@ namespace HyperToken.Overlay.Topics;
 /// never dispatch at once. A silent node keeps its claim until its <see cref="Session"/> ends.
 /// </summary>
 internal sealed class GroupDispatcher(
-    TopicContext context, IRouterOutput output, Registry registry, RegistryExchange exchange, GroupTasks tasks, SubscriptionKey key)
+    TopicContext context, IRouterOutput output, Registry registry, RegistryExchange exchange, GroupTaskAssigner tasks, SubscriptionKey key)
 {
     /// <summary>The delay before a retry, after the log has rejected or ended the subscription.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// How long after a dispatcher's last packet another node may take over without a hand-over. It covers two probes of an idle session,
-    /// and the leases that the dispatcher has granted since (see <see cref="GroupTasks"/>).
+    /// and the leases that the dispatcher has granted since (see <see cref="GroupTaskAssigner"/>).
     /// </summary>
-    private static readonly TimeSpan TakeOverAfter = 2 * GroupTasks.LeaseTime;
+    private static readonly TimeSpan TakeOverAfter = 2 * GroupTaskAssigner.LeaseTime;
 
     private readonly Instant _joinedAt = context.Now;
 
     /// <summary>The local members that supply ordering keys. While there is such a member, the group keeps the order per key.</summary>
-    private readonly Dictionary<Registration, HostRef> _ordering = [];
+    private readonly Dictionary<Registration, HostHandle> _ordering = [];
 
     /// <summary>The member whose key function the running subscription uses, or none.</summary>
-    private HostRef _orderedBy;
+    private HostHandle _orderedBy;
     private TimeSpan _lookback;
     private Phase _phase;
     private ulong _claimSync;
@@ -48,7 +48,7 @@ internal sealed class GroupDispatcher(
     public GroupJobs? Jobs { get; private set; }
 
     /// <summary>Whether this node has to dispatch, and has yet to save the group's cursor or to apply a change of ordering.</summary>
-    public bool IsAboutToBegin => IsOldest && (_phase != Phase.Running || HasOrderingChanged);
+    public bool IsStartPending => IsOldest && (_phase != Phase.Running || HasOrderingChanged);
 
     private bool IsStopping => _phase == Phase.Stopping;
 
@@ -63,8 +63,8 @@ internal sealed class GroupDispatcher(
     /// take over.
     /// </summary>
     public Instant ExclusiveUntil =>
-        Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
-        + (context.Self.Member.Length > 0 ? TakeOverAfter : context.Repair.Window);
+        Members.Select(member => member.Node.Session?.LastAckedSendTime ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
+        + (context.Self.ClusterAddress.Length > 0 ? TakeOverAfter : context.RepairSettings.Window);
 
     /// <summary>Whether the jobs are ordered although no local member supplies keys, or the other way round.</summary>
     private bool HasOrderingChanged => Jobs?.IsOrdered == (_ordering.Count == 0);
@@ -76,12 +76,13 @@ internal sealed class GroupDispatcher(
     /// other's cursors.
     /// </summary>
     private bool IsOldest =>
-        Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Incarnation, node.Id.Prefix)) == context.Self;
+        Members.Select(member => member.Node).MinBy(node => (node.ClusterAddress.Length == 0, node.Incarnation, node.Id.Prefix))
+        == context.Self;
 
     public void OnOwnMember(Registration member, AddSubscriber request)
     {
         _lookback = request.Lookback;
-        if (request.IsOrdered)
+        if (request.HasOrderingKeys)
             _ordering[member] = request.Subscriber;
     }
 
@@ -94,10 +95,10 @@ internal sealed class GroupDispatcher(
                 Jobs?.Add(delivered, Jobs.IsOrdered ? output.KeyOf(delivered.Message, _orderedBy) : null);
                 break;
             case DeliveryWithdrawn withdrawn:
-                Jobs?.Withdraw(withdrawn.Delivery);
+                Jobs?.Withdraw(withdrawn.DeliveryNumber);
                 break;
             case RetryRequested retry:
-                Jobs?.RetryNow(retry.Delivery);
+                Jobs?.RetryNow(retry.DeliveryNumber);
                 break;
             case SubscriptionBegun:
                 _phase = _phase == Phase.Starting ? Phase.Running : _phase;
@@ -120,9 +121,9 @@ internal sealed class GroupDispatcher(
 
         switch (_phase)
         {
-            case Phase.Following when IsOldest && context.IsDueElseWake(_retryAt):
+            case Phase.Following when IsOldest && context.IsDueElseSchedule(_retryAt):
                 exchange.Register(Claim, 1);
-                (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.Sync(), Instant.Zero);
+                (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.BeginSync(), Instant.Zero);
                 break;
             case Phase.Stopped when Jobs?.HasAssignments != true:
             case Phase.Claiming when !IsOldest:
@@ -133,7 +134,7 @@ internal sealed class GroupDispatcher(
                 (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, tasks, this) { IsOrdered = _ordering.Count > 0 });
                 _orderedBy = _ordering.Values.FirstOrDefault();
                 context.Signal(
-                    new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, _lookback) { Window = DeliveryWindow.MaxOpen }));
+                    new LogRequest(new StartSubscription(Key, HostHandle.None, _joinedAt, _lookback) { Window = DeliveryWindow.MaxOpen }));
                 break;
 
             // Keys are assigned when messages are queued, so switching ordering on or off needs a restart of the subscription.
@@ -153,8 +154,8 @@ internal sealed class GroupDispatcher(
     /// </summary>
     private bool IsUncontested() =>
         exchange.IsSynced(_claimSync)
-        && !exchange.AwaitsMember
-        && context.IsDueElseWake(registry.LostDispatcherLastSeenAt + TakeOverAfter ?? Instant.Zero)
-        && Members.All(member => member.Node == context.Self || member.Node.Synced >= _claimSync)
+        && !exchange.AwaitsClusterMember
+        && context.IsDueElseSchedule(registry.LostDispatcherLastSeenAt + TakeOverAfter ?? Instant.Zero)
+        && Members.All(member => member.Node == context.Self || member.Node.LastAnsweredSync >= _claimSync)
         && registry.FindAll(RegistrationKind.Dispatcher, key.Topic, key.Name).All(claim => claim.Node == context.Self);
 }

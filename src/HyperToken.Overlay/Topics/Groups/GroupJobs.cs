@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Topics;
 /// The messages of a group that this node dispatches. Each waits here until its retry delay is over, the earlier messages with its ordering
 /// key are done, and a member that can read it has capacity.
 /// </summary>
-internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDispatcher group)
+internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner tasks, GroupDispatcher group)
 {
     private readonly JobQueue<GroupJob> _queue = new();
     private readonly Dictionary<long, GroupJob> _byDelivery = [];
@@ -36,15 +36,15 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     {
         var job = new GroupJob(this, delivered, context.Now)
         {
-            Key = key,
+            OrderingKey = key,
             IsPossibleDuplicate = delivered.MayBeRepeated,
             Failures = delivered.Failures,
             NotBefore = delivered.RetryDelay > TimeSpan.Zero ? context.Now + delivered.RetryDelay : Instant.Zero,
         };
 
         // If the delivery is known, a parked message is being retried.
-        Withdraw(delivered.Delivery);
-        _queue.Add(_byDelivery[delivered.Delivery] = job);
+        Withdraw(delivered.DeliveryNumber);
+        _queue.Add(_byDelivery[delivered.DeliveryNumber] = job);
         if (_isStopping)
             Settle(job, Outcome.Returned);
     }
@@ -86,7 +86,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         if (outcome.Kind is OutcomeKind.Confirmed or OutcomeKind.Parked or OutcomeKind.Failed)
             Settle(job, outcome);
         if (outcome.Kind == OutcomeKind.Failed)
-            (job.Failures, job.FailedOn) = (job.Failures + 1, member);
+            (job.Failures, job.LastFailedMember) = (job.Failures + 1, member);
         if (outcome.Kind == OutcomeKind.Unreadable)
             (job.UnreadableOn ??= []).Add(member.Node);
 
@@ -99,8 +99,8 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     /// <summary>Removes a finished job once no member holds it.</summary>
     public void Release(GroupJob job)
     {
-        if (job is { IsFinished: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.Delivery) == job)
-            _byDelivery.Remove(job.Delivered.Delivery);
+        if (job is { IsFinished: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.DeliveryNumber) == job)
+            _byDelivery.Remove(job.Delivered.DeliveryNumber);
     }
 
     public void Dispatch()
@@ -120,14 +120,15 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     }
 
     private bool HasCapacity(Listener member) =>
-        LoadOf(member) is var load && load.Open < (member.Node.HasWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
+        LoadOf(member) is var load
+        && load.OpenTaskCount < (member.Node.SupportsWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
 
     /// <summary>Returns false if the job has to wait. During a rolling update, a member that can read it may yet join.</summary>
     private bool TryDispatch(GroupJob job, Listener[] members)
     {
         if (Choose(job, members) is { } member)
             tasks.Assign(job, member);
-        else if (context.IsDueElseWake(job.AddedAt + context.LogSettings.GapTimeout)
+        else if (context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
             && group.Members.All(each => job.UnreadableOn?.Contains(each.Node) == true))
             Settle(job, Outcome.Unreadable);
         else
@@ -145,7 +146,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         (Listener? Member, (bool, int, long) Rank) best = default;
         foreach (var member in members)
         {
-            var rank = (member == job.FailedOn, LoadOf(member).Open, member.LastTurn);
+            var rank = (member == job.LastFailedMember, LoadOf(member).OpenTaskCount, member.LastChosenRound);
             if (HasCapacity(member) && job.UnreadableOn?.Contains(member.Node) != true
                 && (best.Member is null || rank.CompareTo(best.Rank) < 0))
                 best = (member, rank);
@@ -159,7 +160,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     /// </summary>
     private void Settle(GroupJob job, Outcome outcome)
     {
-        context.Signal(new DeliverySettled(group.Key, job.Delivered.Delivery, outcome));
+        context.Signal(new DeliverySettled(group.Key, job.Delivered.DeliveryNumber, outcome));
         if (outcome.Kind == OutcomeKind.Parked)
             _queue.Finish(job);
         else if (outcome.Kind != OutcomeKind.Failed)
@@ -189,7 +190,7 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
     public int Failures { get; set; }
 
     /// <summary>The member on which the job last failed.</summary>
-    public Listener? FailedOn { get; set; }
+    public Listener? LastFailedMember { get; set; }
 
     public HashSet<TopicNode>? UnreadableOn { get; set; }
 
@@ -206,7 +207,7 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
 internal sealed class MemberLoad
 {
     /// <summary>The number of its tasks (the messages assigned to it) without a result.</summary>
-    public int Open { get; set; }
+    public int OpenTaskCount { get; set; }
 
     /// <summary>The number of tasks that the member can hold, or null until it has reported one.</summary>
     public int? Capacity { get; set; }

@@ -19,7 +19,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     private Instant _nextExpiryCheckAt;
 
     /// <summary>The messages that members hold and have yet to confirm, unless their dispatcher has revoked them.</summary>
-    public IEnumerable<OpenTask> Open => _open.Values.Where(task => !IsExpired(task));
+    public IEnumerable<OpenTask> OpenTasks => _open.Values.Where(task => !IsExpired(task));
 
     /// <param name="dispatcher">The node that sent the task.</param>
     /// <param name="task">The task.</param>
@@ -34,7 +34,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             Failures = Math.Clamp(task.Failures, 0, int.MaxValue / 2),
             IsOrdered = task.IsOrdered,
             HasLease = task.HasUnmarkedUntil,
-            UnmarkedUntil = task.MayBeRepeated ? Instant.Zero : task.HasUnmarkedUntil ? new Instant(task.UnmarkedUntil) : Instant.Never,
+            LeaseUntil = task.MayBeRepeated ? Instant.Zero : task.HasUnmarkedUntil ? new Instant(task.UnmarkedUntil) : Instant.Never,
         };
         if (message is null || registry.Find(context.Self, open.Member) is null)
         {
@@ -58,7 +58,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
 
         _capacities[member] = known with { Room = capacity };
-        if (known.Dispatcher is { HasWorkers: true, IsGone: false } dispatcher)
+        if (known.Dispatcher is { SupportsWorkers: true, IsGone: false } dispatcher)
             sessions.Send(dispatcher, new SessionItem { Room = new MemberRoom { Member = member.ToMessage(), Room = capacity } });
     }
 
@@ -70,7 +70,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             context.Warn($"waits {task.Group}", $"A member of {task.Group} waits for {task.Dispatcher.Name}: {outcome.Cause}.");
             _delayed.Enqueue((task, Outcome.Returned), context.Now + outcome.RetryDelay);
         }
-        else if (!task.Dispatcher.HasWorkers && outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked or OutcomeKind.Unreadable)
+        else if (!task.Dispatcher.SupportsWorkers && outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked or OutcomeKind.Unreadable)
         {
             context.Warn($"failed {task.Group}",
                 $"A message of {task.Group} has failed or is unreadable here, and will be redelivered. Its dispatcher " +
@@ -87,7 +87,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void Advance()
     {
-        while (_delayed.TryPeek(out var result, out var at) && context.IsDueElseWake(at))
+        while (_delayed.TryPeek(out var result, out var at) && context.IsDueElseSchedule(at))
         {
             _delayed.Dequeue();
             Report(result.Task, result.Outcome);
@@ -96,10 +96,10 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void OnRenewal(TopicNode dispatcher, LeaseRenewal renewal)
     {
-        foreach (var task in _open.Values.Where(each => each.Dispatcher == dispatcher && each.UnmarkedUntil != Instant.Zero))
+        foreach (var task in _open.Values.Where(each => each.Dispatcher == dispatcher && each.LeaseUntil != Instant.Zero))
         {
             if ((task.Member.Name, task.Member.Label) == (renewal.Topic, renewal.Group))
-                task.UnmarkedUntil = Instant.Max(task.UnmarkedUntil, new Instant(renewal.Until));
+                task.LeaseUntil = Instant.Max(task.LeaseUntil, new Instant(renewal.Until));
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         if (!_open.Remove((dispatcher, number), out var task))
             return;
 
-        task.UnmarkedUntil = Instant.Zero;
+        task.LeaseUntil = Instant.Zero;
         output.Withdraw(task);
         sessions.Send(dispatcher, new SessionItem { Result = new GroupTaskResult { Number = number, IsRevoked = true } });
     }
@@ -120,14 +120,14 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// <summary>
     /// Marks a dispatcher's messages as possible duplicates when its session ends, because the next dispatcher redelivers them.
     /// </summary>
-    public void OnGone(TopicNode dispatcher)
+    public void OnDispatcherGone(TopicNode dispatcher)
     {
         foreach (var task in _open.Values.Where(each => each.Dispatcher == dispatcher))
             GiveBack(task);
     }
 
     /// <summary>Hands back the messages of a member that has stopped or left.</summary>
-    public void OnStopped(Registration member)
+    public void OnMemberStopped(Registration member)
     {
         _capacities.Remove(member);
         foreach (var task in _open.Values.Where(each => each.Member == member))
@@ -144,7 +144,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// Whether a task without a lease has timed out. A dispatcher of an earlier version silently revokes a message after the confirmation
     /// time-out.
     /// </summary>
-    private bool IsExpired(OpenTask task) => !task.HasLease && context.Now - task.At >= context.LogSettings.ConfirmTimeout;
+    private bool IsExpired(OpenTask task) => !task.HasLease && context.Now - task.ReceivedAt >= context.LogSettings.ConfirmTimeout;
 
     private void ForgetExpired()
     {
@@ -152,7 +152,8 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
 
         _nextExpiryCheckAt = context.Now + context.LogSettings.ConfirmTimeout;
-        foreach (var task in _open.Values.Where(each => IsExpired(each) && context.Now - each.At >= 4 * context.LogSettings.ConfirmTimeout))
+        foreach (var task in _open.Values.Where(each =>
+            IsExpired(each) && context.Now - each.ReceivedAt >= 4 * context.LogSettings.ConfirmTimeout))
             GiveBack(task);
     }
 
@@ -161,9 +162,9 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     {
         var isConfirmed = outcome.Kind == OutcomeKind.Confirmed;
         if (!isConfirmed)
-            task.UnmarkedUntil = Instant.Zero;
+            task.LeaseUntil = Instant.Zero;
         if ((!task.IsReported || isConfirmed) && !task.Dispatcher.IsGone)
-            sessions.Send(task.Dispatcher, new SessionItem { Result = TaskResults.Of(task.Number, outcome) });
+            sessions.Send(task.Dispatcher, new SessionItem { Result = TaskResultCodec.Of(task.Number, outcome) });
 
         task.IsReported = true;
         _open.Remove((task.Dispatcher, task.Number));
@@ -181,7 +182,7 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
 
     public SubscriptionKey Group => new(member.Name, member.Label) { IsGroup = true };
 
-    public Instant At => at;
+    public Instant ReceivedAt => at;
 
     /// <summary>The number of attempts that have failed, with this member or with others.</summary>
     public int Failures { get; init; }
@@ -190,7 +191,7 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
     public bool IsOrdered { get; init; }
 
     /// <summary>The subscriber that received the message.</summary>
-    public HostRef Subscriber { get; set; }
+    public HostHandle Subscriber { get; set; }
 
     /// <summary>Whether its dispatcher grants leases. An earlier version does not.</summary>
     public bool HasLease { get; init; }
@@ -201,36 +202,36 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
     /// The end of the lease: no other member gets the message before this time. Zero means that the message is permanently marked as a
     /// possible duplicate.
     /// </summary>
-    public Instant UnmarkedUntil
+    public Instant LeaseUntil
     {
         get;
         set
         {
             field = value;
-            Copy?.Update(value);
+            LeaseCopy?.Update(value);
         }
     }
 
     /// <summary>The lease as the member reads it, perhaps in another thread and long after the message has reached its mailbox.</summary>
-    public ILeaseCopy? Copy { private get; set; }
+    public ILeaseCopy? LeaseCopy { private get; set; }
 
-    public bool MayBeRepeatedAt(Instant now) => now >= UnmarkedUntil;
+    public bool MayBeRepeatedAt(Instant now) => now >= LeaseUntil;
 
-    public Job ToJob(HostRef content) => new(new HostRef(this), content)
+    public Job ToJob(HostHandle content) => new(new HostHandle(this), content)
     {
         IsGroupJob = true,
 
         // An earlier version would hand a returned message to the same member again.
-        MayBeReassigned = dispatcher.HasWorkers,
+        MayBeReassigned = dispatcher.SupportsWorkers,
         IsOrdered = IsOrdered,
         Failures = Failures,
     };
 }
 
 /// <summary>
-/// A member's copy of <see cref="OpenTask.UnmarkedUntil"/>. A revocation reaches this copy before the dispatcher gets the response.
+/// A member's copy of <see cref="OpenTask.LeaseUntil"/>. A revocation reaches this copy before the dispatcher gets the response.
 /// </summary>
 internal interface ILeaseCopy
 {
-    void Update(Instant unmarkedUntil);
+    void Update(Instant leaseUntil);
 }

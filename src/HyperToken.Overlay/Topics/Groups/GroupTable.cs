@@ -7,7 +7,7 @@ internal sealed class GroupTable(
     TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry, RegistryExchange exchange)
 {
     private readonly Dictionary<(string Topic, string Name), GroupDispatcher> _groups = [];
-    private readonly GroupTasks _tasks = new(context, sessions);
+    private readonly GroupTaskAssigner _tasks = new(context, sessions);
     private long _version;
 
     public int Count => _groups.Count;

@@ -28,7 +28,7 @@ internal sealed class BroadcastReceiver
         _inbox = new TopicInbox(OrderTimeout, newUntil: context.PeerSettings.Broadcast.CatchUp ? Instant.Zero : context.Now + StartupPeriod)
         {
             StartedAt = context.Now,
-            Memory = context.PeerSettings.Memory,
+            Memory = context.PeerSettings.MemoryShare,
         };
         _deliverInOrder = message => Deliver(message, isAtOnce: false);
     }
@@ -57,8 +57,9 @@ internal sealed class BroadcastReceiver
     /// </summary>
     public void Replay(IReadOnlyList<EnvelopeBody> recent, AddSubscriber request)
     {
-        HostRef[] receiver = [request.Subscriber];
-        foreach (var message in _inbox.Replay(recent, withWaiting: request.IsAtOnce).Where(each => request.To.Covers(each.Topic)))
+        HostHandle[] receiver = [request.Subscriber];
+        foreach (var message in _inbox.Replay(recent, withWaiting: request.IsUnordered).Where(each =>
+            request.Registration.Covers(each.Topic)))
             _output.Deliver(message, receiver);
     }
 

@@ -11,10 +11,10 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class LocalSubscribers(TopicRouter router)
 {
     private readonly Dictionary<Registration, SubscriberSet> _byRegistration = [];
-    private readonly Dictionary<HostRef, HashSet<Registration>> _bySubscriber = [];
+    private readonly Dictionary<HostHandle, HashSet<Registration>> _bySubscriber = [];
     private readonly PatternIndex<Registration> _patterns = new();
-    private readonly List<HostRef> _found = [];
-    private readonly HashSet<HostRef> _foundByPattern = [];
+    private readonly List<HostHandle> _found = [];
+    private readonly HashSet<HostHandle> _foundByPattern = [];
 
     /// <summary>The search whose result <see cref="_found"/> still holds. Objects of one topic mostly come in a row.</summary>
     private (string Topic, bool? IsAtOnce)? _lastSearch;
@@ -26,19 +26,19 @@ internal sealed class LocalSubscribers(TopicRouter router)
     public bool HasUnorderedSubscribers => _unorderedCount > 0;
 
     /// <summary>Every member of a group.</summary>
-    public IEnumerable<(Registration Member, HostRef Subscriber)> Members =>
+    public IEnumerable<(Registration Member, HostHandle Subscriber)> Members =>
         _byRegistration.Where(each => each.Key.Kind == RegistrationKind.Member).Select(each =>
             (each.Key, each.Value.Subscribers.GetAt(0).Key));
 
     /// <summary>Returns one of this node's members of a group, or none.</summary>
-    public HostRef MemberOf(SubscriptionKey group) =>
+    public HostHandle MemberOf(SubscriptionKey group) =>
         Members.FirstOrDefault(each => (each.Member.Name, each.Member.Label) == (group.Topic, group.Name)).Subscriber;
 
     /// <summary>Adds a subscriber, or changes when it gets objects. Returns its registration.</summary>
-    public Registration Add(Registration wanted, HostRef subscriber, bool isAtOnce)
+    public Registration Add(Registration wanted, HostHandle subscriber, bool isUnordered)
     {
         var registration =
-            Find(wanted, subscriber) ?? (wanted.Kind == RegistrationKind.Member ? wanted with { Member = ++_lastMember } : wanted);
+            Find(wanted, subscriber) ?? (wanted.Kind == RegistrationKind.Member ? wanted with { MemberNumber = ++_lastMember } : wanted);
         if (!_byRegistration.TryGetValue(registration, out var subscriberSet))
         {
             _byRegistration.Add(registration, subscriberSet = new SubscriberSet());
@@ -46,15 +46,15 @@ internal sealed class LocalSubscribers(TopicRouter router)
                 _patterns.Add(registration.Name, registration);
         }
 
-        _unorderedCount += (isAtOnce ? 1 : 0) - (subscriberSet.Subscribers.GetValueOrDefault(subscriber) ? 1 : 0);
-        subscriberSet.Subscribers[subscriber] = isAtOnce;
+        _unorderedCount += (isUnordered ? 1 : 0) - (subscriberSet.Subscribers.GetValueOrDefault(subscriber) ? 1 : 0);
+        subscriberSet.Subscribers[subscriber] = isUnordered;
         (_bySubscriber.GetValueOrDefault(subscriber) ?? (_bySubscriber[subscriber] = [])).Add(registration);
         Register(registration, subscriberSet);
         return registration;
     }
 
     /// <summary>Removes a subscriber. Returns its registration, or null if it had none.</summary>
-    public Registration? Remove(Registration wanted, HostRef subscriber)
+    public Registration? Remove(Registration wanted, HostHandle subscriber)
     {
         if (Find(wanted, subscriber) is not { } registration)
             return null;
@@ -72,13 +72,13 @@ internal sealed class LocalSubscribers(TopicRouter router)
     }
 
     /// <summary>Removes a subscriber that has stopped. Other members get its unconfirmed messages.</summary>
-    public void RemoveStopped(HostRef subscriber)
+    public void RemoveStopped(HostHandle subscriber)
     {
         foreach (var registration in _bySubscriber.GetValueOrDefault(subscriber)?.ToArray() ?? [])
         {
             Remove(registration, subscriber);
             if (registration.Kind == RegistrationKind.Member)
-                router.Members.OnStopped(registration);
+                router.Members.OnMemberStopped(registration);
         }
     }
 
@@ -86,21 +86,21 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// Returns the subscribers of a topic, each once however many of its patterns match. The next search overwrites the result.
     /// </summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="isAtOnce">
+    /// <param name="isUnordered">
     /// True selects the subscribers that want objects immediately, false those that want them in order, and null both.
     /// </param>
-    public ReadOnlySpan<HostRef> Of(string topic, bool? isAtOnce)
+    public ReadOnlySpan<HostHandle> Of(string topic, bool? isUnordered)
     {
-        if (_lastSearch == (topic, isAtOnce))
+        if (_lastSearch == (topic, isUnordered))
             return CollectionsMarshal.AsSpan(_found);
 
-        _lastSearch = (topic, isAtOnce);
+        _lastSearch = (topic, isUnordered);
         _found.Clear();
         _foundByPattern.Clear();
         var direct = _byRegistration.GetValueOrDefault(new Registration(RegistrationKind.Topic, topic))?.Subscribers;
         for (var i = 0; i < direct?.Count; i++)
         {
-            if (direct.GetAt(i) is var (subscriber, wanted) && wanted == (isAtOnce ?? wanted))
+            if (direct.GetAt(i) is var (subscriber, wanted) && wanted == (isUnordered ?? wanted))
                 _found.Add(subscriber);
         }
 
@@ -109,7 +109,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
             // A subscription to the topic itself decides how the subscriber gets it.
             foreach (var (subscriber, wanted) in _byRegistration[pattern].Subscribers)
             {
-                if (wanted == (isAtOnce ?? wanted) && direct?.ContainsKey(subscriber) != true && _foundByPattern.Add(subscriber))
+                if (wanted == (isUnordered ?? wanted) && direct?.ContainsKey(subscriber) != true && _foundByPattern.Add(subscriber))
                     _found.Add(subscriber);
             }
         }
@@ -120,7 +120,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <summary>
     /// Returns all subscribers under a registration, or one of them by round robin. The next search overwrites the result.
     /// </summary>
-    public ReadOnlySpan<HostRef> OfRegistration(Registration registration, bool isForAll)
+    public ReadOnlySpan<HostHandle> OfRegistration(Registration registration, bool isForAll)
     {
         _lastSearch = null;
         _found.Clear();
@@ -147,11 +147,11 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <summary>
     /// Returns a subscriber's matching registration, or null. Callers do not know a group member's number, so the search ignores it.
     /// </summary>
-    private Registration? Find(Registration wanted, HostRef subscriber) => _bySubscriber.GetValueOrDefault(subscriber) switch
+    private Registration? Find(Registration wanted, HostHandle subscriber) => _bySubscriber.GetValueOrDefault(subscriber) switch
     {
         { } own when own.Contains(wanted) => wanted,
         { } own when wanted.Kind == RegistrationKind.Member =>
-            own.Where(each => each with { Member = 0 } == wanted).Cast<Registration?>().FirstOrDefault(),
+            own.Where(each => each with { MemberNumber = 0 } == wanted).Cast<Registration?>().FirstOrDefault(),
         _ => null,
     };
 
@@ -160,8 +160,8 @@ internal sealed class LocalSubscribers(TopicRouter router)
         private int _turn;
 
         /// <summary>The subscribers under one registration, and whether each wants objects at once.</summary>
-        public OrderedDictionary<HostRef, bool> Subscribers { get; } = [];
+        public OrderedDictionary<HostHandle, bool> Subscribers { get; } = [];
 
-        public HostRef Next() => Subscribers.GetAt(_turn = (_turn + 1) % Subscribers.Count).Key;
+        public HostHandle Next() => Subscribers.GetAt(_turn = (_turn + 1) % Subscribers.Count).Key;
     }
 }

@@ -25,16 +25,19 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router, ITo
         Drain,
     }
 
-    public void OnAdded(AddSubscriber added)
+    public void OnSubscriberAdded(AddSubscriber added)
     {
-        if (added.Caller != HostRef.None)
-            Begin(new Request(added, added.To) { Step = added.To.Kind == RegistrationKind.Member ? Step.AwaitGroup : Step.AwaitSync });
+        if (added.Caller != HostHandle.None)
+            Begin(new Request(added, added.Registration)
+            {
+                Step = added.Registration.Kind == RegistrationKind.Member ? Step.AwaitGroup : Step.AwaitSync,
+            });
     }
 
     public void OnMemberRemoved(RemoveSubscriber request, Registration member) =>
         Begin(new Request(request, member) { Step = Step.Drain, Deadline = context.Now + NamedSubscription.DrainTimeout });
 
-    public void OnListing(ListListeners listing) => Begin(new Request(listing, Registration: default) { Step = Step.AwaitListeners });
+    public void OnListListeners(ListListeners listing) => Begin(new Request(listing, Registration: default) { Step = Step.AwaitListeners });
 
     public void Advance()
     {
@@ -53,15 +56,15 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router, ITo
         var to = request.Registration;
         switch (request.Step)
         {
-            case Step.AwaitGroup when router.IsReady && router.Groups.Find(to.Name, to.Label)?.IsAboutToBegin != true:
-            case Step.AwaitListeners when router.KnowsListeners:
+            case Step.AwaitGroup when router.IsReady && router.Groups.Find(to.Name, to.Label)?.IsStartPending != true:
+            case Step.AwaitListeners when router.CanRoute:
                 request.Step = Step.AwaitSync;
                 return TryFinish(request);
-            case Step.AwaitSync when router.IsSynced(request.Sync ??= router.Sync()):
+            case Step.AwaitSync when router.IsSynced(request.Sync ??= router.BeginSync()):
                 context.Answer(request.Original.Caller, request.Original is ListListeners listing ? Listeners(listing.Topic) : null);
                 return true;
-            case Step.Drain when !router.Members.Open.Any(task => task.Member == to) || context.IsDueElseWake(request.Deadline):
-                router.Members.OnStopped(to);
+            case Step.Drain when !router.Members.OpenTasks.Any(task => task.Member == to) || context.IsDueElseSchedule(request.Deadline):
+                router.Members.OnMemberStopped(to);
                 output.CloseMember(((RemoveSubscriber)request.Original).Subscriber);
                 context.Answer(request.Original.Caller);
                 return true;

@@ -10,8 +10,8 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 {
-    private readonly List<(HostRef Caller, Instant Deadline)> _leavingGroups = [];
-    private readonly List<HostRef> _callers = [];
+    private readonly List<(HostHandle Caller, Instant Deadline)> _leavingGroups = [];
+    private readonly List<HostHandle> _callers = [];
     private Phase _phase;
     private Instant _deadline = Instant.Never;
     private ulong _sync;
@@ -46,9 +46,9 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
         if (_callers.Count == 0)
             return;
 
-        var isOverdue = context.IsDueElseWake(_deadline);
+        var isOverdue = context.IsDueElseSchedule(_deadline);
         if (_phase == Phase.SendingObjects && (!hasPendingObjects || isOverdue))
-            (_phase, _sync) = (Phase.Syncing, router.Sync());
+            (_phase, _sync) = (Phase.Syncing, router.BeginSync());
 
         if (_phase == Phase.Syncing && (router.IsSynced(_sync) || isOverdue))
         {
@@ -71,8 +71,8 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 
     private void CompleteLeaveGroupsRequests()
     {
-        var isDone = !router.IsReady || (router.Groups.Count == 0 && !router.Members.Open.Any());
-        foreach (var leaving in _leavingGroups.FindAll(each => isDone || context.IsDueElseWake(each.Deadline)))
+        var isDone = !router.IsReady || (router.Groups.Count == 0 && !router.Members.OpenTasks.Any());
+        foreach (var leaving in _leavingGroups.FindAll(each => isDone || context.IsDueElseSchedule(each.Deadline)))
         {
             _leavingGroups.Remove(leaving);
             context.Answer(leaving.Caller);

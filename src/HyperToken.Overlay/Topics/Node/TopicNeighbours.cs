@@ -32,10 +32,10 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
                 _links.Remove(unlinked.Id);
                 return true;
             case NeighbourGone gone:
-                router.ForgetOlderPeer(gone.Id);
+                router.ForgetLegacyPeer(gone.Id);
                 return true;
-            case MembersChanged changed:
-                router.OnMembers(_members = changed.Others);
+            case ClusterMembersChanged changed:
+                router.OnClusterMembers(_members = changed.Others);
                 return true;
             case JoiningChanged changed:
                 _isJoining = changed.IsJoining;
@@ -46,7 +46,7 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
     }
 
     public void Send(PeerId to, SessionPacket packet) =>
-        context.Signal(new SendPacket(to, packet, _links.GetValueOrDefault(to)?.Link ?? HostRef.None));
+        context.Signal(new SendPacket(to, packet, _links.GetValueOrDefault(to)?.Link ?? HostHandle.None));
 
     /// <summary>
     /// Opens a link unless there is one, or the peer is at its limit. Beyond the limit, each new link would close another one.
@@ -70,13 +70,13 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
     {
         if (!router.IsStarted)
             return;
-        if (!router.IsReady && (context.Self.Member.Length == 0 || (_members is not null && !_isJoining)))
+        if (!router.IsReady && (context.Self.ClusterAddress.Length == 0 || (_members is not null && !_isJoining)))
             router.OnJoined(expectsOthers: _members?.Count > 0);
 
         // A session may end while its link stays open, and the neighbour may be back later.
         if (_sessionsEnded != router.SessionsEnded)
             (_sessionsEnded, _greetAt) = (router.SessionsEnded, Instant.Min(_greetAt, context.Now + RetryInterval));
-        if (!context.IsDueElseWake(_greetAt))
+        if (!context.IsDueElseSchedule(_greetAt))
             return;
 
         foreach (var linked in _links.Values)
@@ -93,6 +93,6 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
         if (SupportsSessions(linked))
             router.OnNeighbour(linked.Contact.Id, isNewLink);
         else if (router.IsStarted)
-            router.OnOlderNeighbour(linked.Contact.Id);
+            router.OnLegacyNeighbour(linked.Contact.Id);
     }
 }

@@ -12,8 +12,8 @@ internal sealed record ListenerInfo(PeerId Peer, string Node, Registration Regis
             .Where(
                 each => each.Registration.Kind is not (RegistrationKind.Dispatcher or RegistrationKind.File or RegistrationKind.OlderPeer))
             .GroupBy(
-                each => new ListenerInfo(each.Node.Id, each.Node.Name, each.Registration with { Member = 0 }, Count: 0),
-                (same, all) => same with { Count = all.Sum(each => each.Count) })
+                each => new ListenerInfo(each.Node.Id, each.Node.Name, each.Registration with { MemberNumber = 0 }, Count: 0),
+                (same, all) => same with { Count = all.Sum(each => each.ActorCount) })
             .OrderBy(each => each.Registration.Name, StringComparer.Ordinal).ThenBy(each => each.Node, StringComparer.Ordinal),
     ];
 }

@@ -6,8 +6,8 @@ namespace HyperToken.Overlay.Topics;
 /// <param name="Kind">The kind of subscription or role.</param>
 /// <param name="Name">The topic, the pattern or the actor's name; empty for all topics.</param>
 /// <param name="Label">The name of the group, the queue or the named subscription, or empty.</param>
-/// <param name="Member">Distinguishes the members of a group on one node. Otherwise 0.</param>
-internal readonly record struct Registration(RegistrationKind Kind, string Name, string Label = "", ulong Member = 0)
+/// <param name="MemberNumber">Distinguishes the members of a group on one node. Otherwise 0.</param>
+internal readonly record struct Registration(RegistrationKind Kind, string Name, string Label = "", ulong MemberNumber = 0)
 {
     /// <summary>
     /// Whether the subscriber gets only broadcasts, because it reads from a log or runs a version without <see cref="Session"/> support.
@@ -26,7 +26,7 @@ internal readonly record struct Registration(RegistrationKind Kind, string Name,
         _ => Kind is RegistrationKind.File or RegistrationKind.OlderPeer,
     };
 
-    public RegistrationName ToMessage() => new() { Kind = (uint)Kind, Name = Name, Label = Label, Member = Member };
+    public RegistrationName ToMessage() => new() { Kind = (uint)Kind, Name = Name, Label = Label, Member = MemberNumber };
 }
 
 /// <summary>The kind of a <see cref="Registration"/>. The values are on the wire.</summary>

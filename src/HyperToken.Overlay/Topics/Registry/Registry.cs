@@ -33,7 +33,7 @@ internal sealed class Registry(TopicContext context)
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
     /// <summary>The topics that are broadcast for a log or a peer of an earlier version that is offline, and until when.</summary>
-    public IEnumerable<KeyValuePair<string, Instant>> AbsentLogs => _absentLogs.Where(each => each.Value > context.Now);
+    public IEnumerable<KeyValuePair<string, Instant>> OfflineLogTopics => _absentLogs.Where(each => each.Value > context.Now);
 
     public IEnumerable<Listener> Of(TopicNode node) => _byNode.GetValueOrDefault(node)?.Values ?? Enumerable.Empty<Listener>();
 
@@ -78,11 +78,11 @@ internal sealed class Registry(TopicContext context)
     public bool Set(TopicNode node, Registration registration, int count)
     {
         var known = Find(node, registration);
-        known?.Count = count;
+        known?.ActorCount = count;
         if (known is not null && count == 0)
             Remove(known);
 
-        return known is null && count > 0 && TryAdd(new Listener(node, registration, context.Now) { Count = count });
+        return known is null && count > 0 && TryAdd(new Listener(node, registration, context.Now) { ActorCount = count });
     }
 
     public void Remove(TopicNode node)
@@ -96,7 +96,7 @@ internal sealed class Registry(TopicContext context)
         _byNode.Remove(node);
     }
 
-    public void AddAbsentLog(string topic, TimeSpan stillFor)
+    public void AddOfflineLogTopic(string topic, TimeSpan stillFor)
     {
         if (_absentLogs.Count >= MaxAbsentLogs)
         {
@@ -122,7 +122,7 @@ internal sealed class Registry(TopicContext context)
         var (node, registration) = (listener.Node, listener.Registration);
         if (_count >= MaxListeners && node != context.Self)
         {
-            context.Drop(
+            context.ReportDropped(
                 1,
                 nameof(MaxListeners),
                 $"The network has more than {MaxListeners} subscriptions. Further ones get no selective topics from this node.");
@@ -154,8 +154,9 @@ internal sealed class Registry(TopicContext context)
 
         CountChange(registration);
         if (registration.NeedsBroadcast)
-            AddAbsentLog(
-                registration.Name, registration.Kind == RegistrationKind.OlderPeer ? context.Repair.Window : context.LogSettings.KeepFor);
+            AddOfflineLogTopic(
+                registration.Name,
+                registration.Kind == RegistrationKind.OlderPeer ? context.RepairSettings.Window : context.LogSettings.KeepFor);
     }
 
     private void CountChange(Registration registration) =>
@@ -173,8 +174,8 @@ internal sealed class Listener(TopicNode node, Registration registration, Instan
     public Instant Since => since;
 
     /// <summary>The number of actors under the registration.</summary>
-    public int Count { get; set; }
+    public int ActorCount { get; set; }
 
     /// <summary>The turn in which this listener was last chosen, for round robin.</summary>
-    public long LastTurn { get; set; }
+    public long LastChosenRound { get; set; }
 }

@@ -22,13 +22,13 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
     /// <summary>Whether <see cref="Flush"/> has something to send.</summary>
     public bool HasChanges => _wantsSync || _changed.Count > 0;
 
-    /// <inheritdoc cref="SessionTable.AwaitsMember"/>
-    public bool AwaitsMember => sessions.AwaitsMember;
+    /// <inheritdoc cref="SessionTable.AwaitsClusterMember"/>
+    public bool AwaitsClusterMember => sessions.AwaitsClusterMember;
 
     /// <summary>Sets the number of this node's actors under a registration.</summary>
     public void Register(Registration registration, int count)
     {
-        if (count == (registry.Find(context.Self, registration)?.Count ?? 0))
+        if (count == (registry.Find(context.Self, registration)?.ActorCount ?? 0))
             return;
 
         registry.Set(context.Self, registration, count);
@@ -37,7 +37,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
     }
 
     /// <summary>Begins a sync, and returns its number. Syncs requested before the next <see cref="Flush"/> are coalesced.</summary>
-    public ulong Sync()
+    public ulong BeginSync()
     {
         _lastSync += _wantsSync ? 0UL : 1;
         _wantsSync = true;
@@ -45,7 +45,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
     }
 
     /// <summary>Whether all nodes but the silent ones have answered a sync.</summary>
-    public bool IsSynced(ulong sync) => sessions.Nodes.All(node => node.Synced >= sync || node.IsSilent);
+    public bool IsSynced(ulong sync) => sessions.Nodes.All(node => node.LastAnsweredSync >= sync || node.IsSilent);
 
     /// <summary>Passes the pending changes to the sessions. Call it before anything that must not overtake them.</summary>
     public void Flush()
@@ -69,13 +69,13 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
         var hello = new NodeHello
         {
             Name = context.Self.Name,
-            Member = context.Self.Member,
-            HasWorkers = context.Self.HasWorkers,
+            Member = context.Self.ClusterAddress,
+            HasWorkers = context.Self.SupportsWorkers,
             Contact = ContactCodec.ToRecord(context.Contact).ToByteString(),
             Nodes = { others.Select(other => ByteString.CopyFrom(other.Id.ToByteArray())) },
             AbsentLogs =
             {
-                registry.AbsentLogs.ToDictionary(each => each.Key, each => (ulong)(each.Value - context.Now).TotalMilliseconds),
+                registry.OfflineLogTopics.ToDictionary(each => each.Key, each => (ulong)(each.Value - context.Now).TotalMilliseconds),
             },
         };
         sessions.Send(node, new SessionItem { Hello = hello });
@@ -85,7 +85,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
 
     public void OnHello(TopicNode from, NodeHello hello)
     {
-        (from.Name, from.Member, from.HasWorkers) =
+        (from.Name, from.ClusterAddress, from.SupportsWorkers) =
             (hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)], hello.Member, hello.HasWorkers);
         from.Contact =
             ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify())
@@ -93,9 +93,9 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
                 : null;
         sessions.OnHello(from);
         foreach (var id in hello.Nodes.Where(each => each.Length == PeerId.Size))
-            sessions.Greet(new PeerId(id.Span));
+            sessions.EnsureSession(new PeerId(id.Span));
         foreach (var (topic, milliseconds) in hello.AbsentLogs)
-            registry.AddAbsentLog(topic, TimeSpan.FromMilliseconds(Math.Min(milliseconds, MaxAbsence.TotalMilliseconds)));
+            registry.AddOfflineLogTopic(topic, TimeSpan.FromMilliseconds(Math.Min(milliseconds, MaxAbsence.TotalMilliseconds)));
     }
 
     /// <summary>Applies the changes of another node. Returns the registrations that are new, and when they began.</summary>
@@ -125,7 +125,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
             select new RegistrationCount
             {
                 Name = registration.ToMessage(),
-                Count = (uint)(own?.Count ?? 0),
+                Count = (uint)(own?.ActorCount ?? 0),
                 Since = to.Session!.RemoteTimeOf(own?.Since ?? context.Now),
             };
         sessions.Send(to, new SessionItem { Registrations = new RegistrationList { Changes = { changes } } });

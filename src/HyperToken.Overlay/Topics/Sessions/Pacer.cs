@@ -25,7 +25,7 @@ internal sealed class Pacer
     /// <remarks>
     /// Bare acknowledgements are too rare to show when a queue has drained. If they counted, a lone publisher would pause with idle links.
     /// </remarks>
-    public void OnSegment(TimeSpan delay, Instant now)
+    public void OnSegmentReceived(TimeSpan delay, Instant now)
     {
         var standing = delay < _lastSegment.Delay ? delay : _lastSegment.Delay;
         _pause = standing < MinDelay ? TimeSpan.Zero : standing < MaxPause / DelaysPerPause ? standing * DelaysPerPause : MaxPause;

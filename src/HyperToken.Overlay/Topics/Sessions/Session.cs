@@ -14,7 +14,7 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class Session(TopicContext context, IRouterOutput output, PeerId peer, ulong number)
 {
     /// <summary>A node that leaves a probe unanswered for this long counts as silent, and stops blocking publishers and syncs.</summary>
-    public static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan SilenceThreshold = TimeSpan.FromSeconds(3);
 
     /// <summary>The limits on unacknowledged data. Both are far below a link's queue capacity for frames that it must not drop.</summary>
     private const int WindowSegments = 256, WindowBytes = 256 << 10;
@@ -67,23 +67,23 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// The send time of the latest packet that is known to have arrived. Unlike <see cref="LastReceivedAt"/>, a process pause cannot make
     /// it too recent.
     /// </summary>
-    public Instant ReachedAt { get; private set; }
+    public Instant LastAckedSendTime { get; private set; }
 
-    /// <summary>Whether <see cref="ReachedAt"/> has to stay recent. Otherwise the probes of one side are enough for both.</summary>
+    /// <summary>Whether <see cref="LastAckedSendTime"/> has to stay recent. Otherwise the probes of one side are enough for both.</summary>
     public bool KeepsProbing { get; set; }
 
-    public bool IsSilent => SilentFor >= SilentAfter;
+    public bool IsSilent => SilentFor >= SilenceThreshold;
 
     public TimeSpan SilentFor => context.Now - Instant.Min(_probePendingSince, context.Now);
 
     /// <summary>Whether the other side has acknowledged everything.</summary>
-    public bool IsIdle => _unsent.Count + _unacknowledged.Count == 0;
+    public bool IsAllAcknowledged => _unsent.Count + _unacknowledged.Count == 0;
 
     public Instant NextDeadline =>
-        Instant.EarliestOf(_probeAt, _pendingAck.Since + AckDelay, IsSilent ? Instant.Never : _probePendingSince + SilentAfter);
+        Instant.EarliestOf(_probeAt, _pendingAck.Since + AckDelay, IsSilent ? Instant.Never : _probePendingSince + SilenceThreshold);
 
     /// <summary>The time at which items held back for batching must be sent, or null if there are none.</summary>
-    public Instant? PausedUntil =>
+    public Instant? BatchDeadline =>
         _unsent.Count is > 0 and < BatchThreshold && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt
             ? _pacer.NextSegmentAt
             : null;
@@ -109,7 +109,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     public void Flush()
     {
         // Send nothing new to a silent node: if this session ended, the next session would send the items again.
-        var isPaused = PausedUntil is not null;
+        var isPaused = BatchDeadline is not null;
         while (!isPaused && _unsent.Count > 0 && _unacknowledged.Count < WindowSegments && _unacknowledgedBytes < WindowBytes && !IsSilent)
         {
             if (_unacknowledged.Count == 0 && _probePendingSince == Instant.Never)
@@ -172,7 +172,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         }
 
         _received++;
-        _pacer.OnSegment(TimeSpan.FromMicroseconds(Math.Clamp(_clockOffset.Value.Micros - offset, 0, int.MaxValue)), context.Now);
+        _pacer.OnSegmentReceived(TimeSpan.FromMicroseconds(Math.Clamp(_clockOffset.Value.Micros - offset, 0, int.MaxValue)), context.Now);
         _pendingAck = (_pendingAck.Segments + 1, _pendingAck.Bytes + packet.Segment.Length, Instant.Min(_pendingAck.Since, context.Now));
         return ReadItems(packet.Segment.Memory, onItem);
     }
@@ -183,7 +183,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         while (_unacknowledged.Count > 0 && _sent - (ulong)_unacknowledged.Count < packet.Received)
         {
             var (segment, sentAt) = _unacknowledged.Dequeue();
-            (_unacknowledgedBytes, ReachedAt) = (_unacknowledgedBytes - segment.Length, Instant.Max(ReachedAt, sentAt));
+            (_unacknowledgedBytes, LastAckedSendTime) = (_unacknowledgedBytes - segment.Length, Instant.Max(LastAckedSendTime, sentAt));
         }
 
         while (_inFlight.TryPeek(out var oldest) && oldest.LastSegment <= packet.Received)
@@ -191,11 +191,11 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
 
         // Only a response to a probe or a new acknowledgement proves that our packets arrive.
         if (packet.IsAnswer && _probePendingSince != Instant.Never)
-            ReachedAt = Instant.Max(ReachedAt, _probePendingSince);
-        if (packet.IsAnswer || _unacknowledged.Count < before || (IsIdle && _probePendingSince == Instant.Never))
+            LastAckedSendTime = Instant.Max(LastAckedSendTime, _probePendingSince);
+        if (packet.IsAnswer || _unacknowledged.Count < before || (IsAllAcknowledged && _probePendingSince == Instant.Never))
             (_probePendingSince, _probeAt) = (Instant.Never, context.Now + (_unacknowledged.Count == 0 ? IdleInterval : ProbeInterval));
         if (KeepsProbing && _probePendingSince == Instant.Never)
-            _probeAt = Instant.Min(_probeAt, ReachedAt + IdleInterval);
+            _probeAt = Instant.Min(_probeAt, LastAckedSendTime + IdleInterval);
         if (!packet.HasGap)
             return;
 

@@ -55,13 +55,14 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     public bool HasCapacity => _full.Count == 0;
 
     /// <summary>Whether a node that was greeted has yet to send its registrations, and may be a member of the cluster.</summary>
-    public bool AwaitsMember =>
-        Nodes.Any(node => node.Synced == 0) && _members.Except(Nodes.Where(node => node.Synced > 0).Select(node => node.Member)).Any();
+    public bool AwaitsClusterMember =>
+        Nodes.Any(node => node.LastAnsweredSync == 0)
+        && _members.Except(Nodes.Where(node => node.LastAnsweredSync > 0).Select(node => node.ClusterAddress)).Any();
 
     public bool Contains(PeerId id) => _nodes.ContainsKey(id);
 
     /// <summary>Begins a session with a node, unless there is one.</summary>
-    public void Greet(PeerId id)
+    public void EnsureSession(PeerId id)
     {
         if (!_nodes.ContainsKey(id) && _ended.GetValueOrDefault(id).Until <= context.Now)
             OnLinkOpened(id);
@@ -74,14 +75,14 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             (_nodes.GetValueOrDefault(id) ?? TryAdd(id))?.Session!.Probe();
     }
 
-    public void OnMembers(IReadOnlyCollection<string> members)
+    public void OnClusterMembers(IReadOnlyCollection<string> members)
     {
         _members = members;
-        foreach (var node in Nodes.Where(each => each.Member.Length > 0).ToArray())
+        foreach (var node in Nodes.Where(each => each.ClusterAddress.Length > 0).ToArray())
         {
-            if (members.Contains(node.Member))
-                node.WasMember = true;
-            else if (node.WasMember)
+            if (members.Contains(node.ClusterAddress))
+                node.WasClusterMember = true;
+            else if (node.WasClusterMember)
                 RemoveMember(node);
         }
 
@@ -93,9 +94,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>Ends the session of the process that a node has replaced at its address.</summary>
     public void OnHello(TopicNode from)
     {
-        from.WasMember |= _members.Contains(from.Member);
+        from.WasClusterMember |= _members.Contains(from.ClusterAddress);
         foreach (var earlier in Nodes.Where(each =>
-            each.Member.Length > 0 && each.Member == from.Member && each.Incarnation < from.Incarnation).ToArray())
+            each.ClusterAddress.Length > 0 && each.ClusterAddress == from.ClusterAddress && each.Incarnation < from.Incarnation).ToArray())
             RemoveIncarnation(earlier, hasLeft: false);
     }
 
@@ -115,7 +116,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
         if (!session.OnPacket(packet, item => handler.OnItem(node, item)))
         {
-            context.Drop(1, nameof(OnPacket), $"Node {node.Name} has sent malformed data, and is ignored for a while.");
+            context.ReportDropped(1, nameof(OnPacket), $"Node {node.Name} has sent malformed data, and is ignored for a while.");
             RemoveIncarnation(node, hasLeft: false);
         }
         else if (packet.IsLast)
@@ -139,13 +140,13 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     }
 
     /// <summary>Sends an application's message, unless too many bytes are queued for a silent node.</summary>
-    public void Offer(TopicNode to, byte[] item)
+    public void SendOrDrop(TopicNode to, byte[] item)
     {
-        if (to.Session?.UnsentBytes > context.Repair.MaxBytes + BackPressureBytes)
+        if (to.Session?.UnsentBytes > context.RepairSettings.MaxBytes + BackPressureBytes)
         {
-            context.Drop(
+            context.ReportDropped(
                 1,
-                nameof(Offer),
+                nameof(SendOrDrop),
                 $"Node {to.Name} does not answer, and misses messages: more than hypertoken.broadcast.repair.max-bytes wait for it.");
             return;
         }
@@ -155,7 +156,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     }
 
     /// <summary>Hands over the items that this node has sent to itself. Returns false if there were none.</summary>
-    public bool ReadOwnItems()
+    public bool DeliverLoopbackItems()
     {
         var hadAny = _toSelf.Count > 0;
         while (_toSelf.TryDequeue(out var item))
@@ -169,7 +170,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     {
         while (_paused.TryPeek(out var node, out var until) && until <= context.Now)
         {
-            _paused.Dequeue().IsPaused = false;
+            _paused.Dequeue().IsBatching = false;
             _touched.Add(node);
         }
 
@@ -182,9 +183,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
             node.Session!.Flush();
             _advanceAt = Instant.Min(_advanceAt, node.Session.NextDeadline);
-            if (!node.IsPaused && node.Session.PausedUntil is { } until)
+            if (!node.IsBatching && node.Session.BatchDeadline is { } until)
             {
-                node.IsPaused = true;
+                node.IsBatching = true;
                 _paused.Enqueue(node, until);
             }
         }
@@ -200,12 +201,12 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             return;
 
         // Also end a session whose queue keeps growing: Offer limits the messages that wait for a node, but not the registrations.
-        foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.Repair.Window + Session.SilentAfter
-            || each.Session.UnsentBytes > 4L * (context.Repair.MaxBytes + (64L << 20))).ToArray())
+        foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.RepairSettings.Window + Session.SilenceThreshold
+            || each.Session.UnsentBytes > 4L * (context.RepairSettings.MaxBytes + (64L << 20))).ToArray())
             Remove(node, hasLeft: false);
 
         // A process whose clock was set back has an earlier start time than the process that it has replaced.
-        var silentMembers = Nodes.Where(each => each is { IsSilent: true, Member.Length: > 0 });
+        var silentMembers = Nodes.Where(each => each is { IsSilent: true, ClusterAddress.Length: > 0 });
         foreach (var node in silentMembers.Where(each => Nodes.Any(other => Replaces(other, each))).ToArray())
             RemoveIncarnation(node, hasLeft: false);
         foreach (var id in _ended.Where(each => each.Value.Until <= context.Now).Select(each => each.Key).ToArray())
@@ -217,7 +218,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     }
 
     private static bool Replaces(TopicNode later, TopicNode earlier) =>
-        later.Member == earlier.Member && later.Session!.Number > earlier.Session!.Number && !later.IsSilent;
+        later.ClusterAddress == earlier.ClusterAddress && later.Session!.Number > earlier.Session!.Number && !later.IsSilent;
 
     private void Add(TopicNode to, byte[] item)
     {
@@ -262,7 +263,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         if (_nodes.Count >= MaxNodes)
         {
             HasOverflowed = true;
-            context.Drop(
+            context.ReportDropped(
                 1,
                 nameof(MaxNodes),
                 $"The network has more than {MaxNodes} nodes. Selective topics are broadcast from now on; "
@@ -276,14 +277,14 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
     private void RemoveMember(TopicNode node)
     {
-        _removedMembers[node.Member] = node.Id;
+        _removedMembers[node.ClusterAddress] = node.Id;
         RemoveIncarnation(node, hasLeft: false);
     }
 
     private void RemoveIncarnation(TopicNode node, bool hasLeft)
     {
         if (_ended.Count < 10 * MaxNodes)
-            _ended[node.Id] = (node.Incarnation, context.Now + context.Repair.Window);
+            _ended[node.Id] = (node.Incarnation, context.Now + context.RepairSettings.Window);
 
         Remove(node, hasLeft);
     }

@@ -16,10 +16,10 @@ internal sealed class TopicNode(PeerId id, Session? session)
     public string Name { get; set; } = id.ShortId;
 
     /// <summary>Its address in a cluster, or empty.</summary>
-    public string Member { get; set; } = "";
+    public string ClusterAddress { get; set; } = "";
 
     /// <summary>Whether this node's cluster has listed it. Only then does its absence from that list mean that it is gone.</summary>
-    public bool WasMember { get; set; }
+    public bool WasClusterMember { get; set; }
 
     /// <summary>Its contact, or null until its first message in the session has brought a valid one.</summary>
     public Contact? Contact { get; set; }
@@ -28,13 +28,13 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// Whether the node's group members have a <see cref="Handlers.Worker"/>, and its dispatchers support workers. False for earlier
     /// versions.
     /// </summary>
-    public bool HasWorkers { get; set; } = session is null;
+    public bool SupportsWorkers { get; set; } = session is null;
 
-    /// <summary>The number of the last <see cref="RegistryExchange.Sync"/> that it has answered.</summary>
-    public ulong Synced { get; set; }
+    /// <summary>The number of the last <see cref="RegistryExchange.BeginSync"/> that it has answered.</summary>
+    public ulong LastAnsweredSync { get; set; }
 
     /// <summary>Whether the <see cref="SessionTable"/> waits for the end of this session's batching delay.</summary>
-    public bool IsPaused { get; set; }
+    public bool IsBatching { get; set; }
 
     public bool IsGone { get; set; }
 
@@ -43,5 +43,5 @@ internal sealed class TopicNode(PeerId id, Session? session)
     public bool IsSilent => session?.IsSilent == true;
 
     /// <inheritdoc cref="Session.RemoteTimeOf"/>
-    public long TimeOf(Instant time) => session?.RemoteTimeOf(time) ?? time.Micros;
+    public long RemoteTimeOf(Instant time) => session?.RemoteTimeOf(time) ?? time.Micros;
 }

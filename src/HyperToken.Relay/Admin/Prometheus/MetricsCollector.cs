@@ -44,7 +44,7 @@ internal sealed class MetricsCollector : IDisposable
     {
         lock (_lock)
         {
-            foreach (var series in _series.Values.Where(series => series.IsObserved))
+            foreach (var series in _series.Values.Where(series => series.IsObservable))
                 series.Values.Clear();
 
             _listener.RecordObservableInstruments();
@@ -96,12 +96,12 @@ internal sealed class MetricsCollector : IDisposable
     }
 
     /// <summary>The values of one instrument.</summary>
-    private sealed class Series(string name, PrometheusType type, string help, bool isObserved, bool isSum)
+    private sealed class Series(string name, PrometheusType type, string help, bool isObservable, bool isSum)
     {
         public string Name => name;
 
         /// <summary>Whether the instrument is observable, so that each collection replaces all values.</summary>
-        public bool IsObserved => isObserved;
+        public bool IsObservable => isObservable;
 
         public Dictionary<string, double> Values { get; } = [];
 

@@ -24,7 +24,7 @@ internal sealed record ChurnTrace
             throw file.Error($"has no column {Columns[missing]} in its first row");
 
         var rows = table.Rows().Skip(1);
-        var numbers = new CellNumbers(file, table.Separator, rows, columnIndexes);
+        var numbers = new CellNumberParser(file, table.Separator, rows, columnIndexes);
         _absences = new List<Absence>(numbers.Rows);
         _absences.AddRange(
             rows.Select(row => AbsenceIn(row.Line, row[columnIndexes[0]], row[columnIndexes[1]], row[columnIndexes[2]], numbers)));
@@ -65,7 +65,7 @@ internal sealed record ChurnTrace
     private static int[] ColumnIndexesIn(string[] cells) =>
         [.. Columns.Select(name => Array.FindIndex(cells, cell => cell.Equals(name, StringComparison.OrdinalIgnoreCase)))];
 
-    private Absence AbsenceIn(int line, string peer, string leaves, string returns, CellNumbers numbers) =>
+    private Absence AbsenceIn(int line, string peer, string leaves, string returns, CellNumberParser numbers) =>
         numbers.Read(peer) is >= 0 and < SimulationOptions.MaxPeers and var index && double.IsInteger(index)
         && numbers.ReadTime(leaves, Unit) is >= 0 and var from
         && (returns.Length == 0 ? LongestSeconds : numbers.ReadTime(returns, Unit)) is <= LongestSeconds and var until && from <= until

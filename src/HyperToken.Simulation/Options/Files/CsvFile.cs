@@ -54,7 +54,7 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
         foreach (var (index, line) in AllLines().Index())
         {
             if (line.Contains('\0', StringComparison.Ordinal))
-                throw Error(SavedText.ProblemOf("\0")!.TrimEnd('.'));
+                throw Error(UserTextFile.EncodingProblemOf("\0")!.TrimEnd('.'));
 
             var isComment = line.AsSpan().TrimStart(" \"") is ['#', ..] || line.StartsWith(SeparatorLine, StringComparison.Ordinal);
             if (!isComment && line.AsSpan().ContainsAnyExcept(" \t,;\""))
@@ -64,14 +64,14 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
 
     public SimulationOptionsException Error(string problem)
     {
-        var encoding = SavedText.ProblemOf(problem) is { } cause ? $", and {cause.TrimEnd('.')}" : "";
-        return new(Setting, $"names {Path}, which {SavedText.ReplaceUndecodable(problem)}{encoding}", Allowed);
+        var encoding = UserTextFile.EncodingProblemOf(problem) is { } cause ? $", and {cause.TrimEnd('.')}" : "";
+        return new(Setting, $"names {Path}, which {UserTextFile.ReplaceUndecodable(problem)}{encoding}", Allowed);
     }
 
     public string Warning(string problem) => $"{Path} {problem}.";
 
     /// <summary>Reads the lines. Strips byte-order marks from each, because concatenated files have them in the middle.</summary>
-    private IEnumerable<string> AllLines() => File.ReadLines(Path, SavedText.Utf8).Select(line => line.TrimStart('\uFEFF'));
+    private IEnumerable<string> AllLines() => File.ReadLines(Path, UserTextFile.Utf8).Select(line => line.TrimStart('\uFEFF'));
 
     private CsvFile WithSizeAndHash()
     {

@@ -22,8 +22,8 @@ internal static class FileWarnings
             return [];
 
         var times = new BroadcastTimes(options);
-        var isTooLate = options.Broadcasts == 0 || first >= times.End;
-        if (!isTooLate && first <= times.Last + TypicalDeliveryTime)
+        var isTooLate = options.Broadcasts == 0 || first >= times.LatestEnd;
+        if (!isTooLate && first <= times.EarliestEnd + TypicalDeliveryTime)
             return [];
 
         return

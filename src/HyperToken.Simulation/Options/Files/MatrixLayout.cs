@@ -48,7 +48,8 @@ internal static class MatrixLayout
     private static int ColumnOf(string[] row, string[] names) =>
         row is [var name, ..] ? Array.FindIndex(names, each => each.Equals(name, StringComparison.OrdinalIgnoreCase)) : -1;
 
-    private static double? RoundTripIn(string cell) => CellNumbers.GuessTime(cell, Unit) is >= 0 and <= LongestMs and var ms ? ms : null;
+    private static double? RoundTripIn(string cell) =>
+        CellNumberParser.GuessTime(cell, Unit) is >= 0 and <= LongestMs and var ms ? ms : null;
 
     private static bool HasOnlyRoundTrips(string[] cells) =>
         cells.All(cell => IsBlank(cell) || RoundTripIn(cell) is not null) && !cells.All(IsBlank);

@@ -12,14 +12,14 @@ internal sealed class MatrixReader
     private readonly CsvTable _table;
     private readonly string[]? _names;
     private readonly bool _isHeaderAmbiguous;
-    private readonly CellNumbers _numbers;
+    private readonly CellNumberParser _numbers;
 
     /// <exception cref="SimulationOptionsException">The file is not a valid table.</exception>
     public MatrixReader(CsvFile file)
     {
         (_file, _table) = (file, new CsvTable(file, MatrixLayout.IsFirstRow));
         (_names, _isHeaderAmbiguous) = MatrixLayout.Of(_table.FirstRow, _table.Rows().ElementAtOrDefault(1).Cells ?? []);
-        _numbers = new CellNumbers(
+        _numbers = new CellNumberParser(
             file, _table.Separator, Rows, [.. Enumerable.Range(HeaderSize, _names?.Length ?? _table.FirstRow.Length)]);
     }
 

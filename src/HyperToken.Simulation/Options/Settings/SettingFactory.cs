@@ -186,7 +186,7 @@ internal sealed class SettingFactory(SettingGroup group)
         };
 
     /// <summary>Creates a setting with a text format of its own.</summary>
-    public SimulationSetting Form<TValue>(
+    public SimulationSetting Custom<TValue>(
         string name,
         string valueName,
         string description,
@@ -213,7 +213,7 @@ internal sealed class SettingFactory(SettingGroup group)
         };
 
     /// <summary>Creates a setting with a text format of its own, or none.</summary>
-    public SimulationSetting FormOrNone<TValue>(
+    public SimulationSetting CustomOrNone<TValue>(
         string name,
         string valueName,
         string description,

@@ -29,7 +29,7 @@ internal sealed class PlotData
             .MaxBy(name => results.Select(result => NumberOf(result, name)).Distinct().Count());
         _others = [.. swept.Where(name => name != _axis)];
         _hasCases = results.Any(result => result.Case is not null);
-        _hasNetworks = results.Select(FigureText.Network).Distinct().Skip(1).Any();
+        _hasNetworks = results.Select(FigureText.TopologyAndPlan).Distinct().Skip(1).Any();
         _hasSizes = results.Select(result => result.Peers).Distinct().Skip(1).Any();
 
         // Large networks get generated routing tables by default. So builds get separate lines only if they differ at the same size.
@@ -42,7 +42,7 @@ internal sealed class PlotData
     public IReadOnlyList<PlotLine> Lines { get; }
 
     /// <summary>Whether some runs differ only by their random seed.</summary>
-    public bool HasSeeds => Lines.SelectMany(line => line.Points).Any(point => point.Skip(1).Any());
+    public bool HasMultipleRandomSeeds => Lines.SelectMany(line => line.Points).Any(point => point.Skip(1).Any());
 
     /// <summary>Creates the horizontal axis.</summary>
     public PlotAxis Axis()
@@ -75,7 +75,7 @@ internal sealed class PlotData
         if (_hasCases)
             parts.Add(result.Case ?? "no name");
         if (_hasNetworks || !_hasCases)
-            parts.Add(FigureText.Network(result));
+            parts.Add(FigureText.TopologyAndPlan(result));
         if (_hasSizes && _axis is not null)
             parts.Add(Size(result));
         if (_hasBuilds)

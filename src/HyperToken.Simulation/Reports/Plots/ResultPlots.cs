@@ -112,7 +112,7 @@ public static class ResultPlots
             };
     }
 
-    private static string Averaged(PlotData data) => data.HasSeeds ? "; random seeds averaged" : "";
+    private static string Averaged(PlotData data) => data.HasMultipleRandomSeeds ? "; random seeds averaged" : "";
 
     /// <summary>Averages distributions of runs that differ by their random seed.</summary>
     private static List<PlotPoint> Average(IReadOnlyList<SimulationResult> seeds, double longest)

@@ -52,10 +52,10 @@ public sealed class ChunkTests
         Assert.False((chunk with { Index = chunk.Count }).Matches(bytes));
         Assert.False((chunk with { Count = 1, Index = 0 }).Matches(bytes));
         Assert.False((chunk with { Count = int.MaxValue }).Matches(bytes));
-        Assert.False((chunk with { Length = chunk.Length + chunk.Count }).Matches(bytes));
-        Assert.False((chunk with { Length = -1 }).Matches(bytes));
-        Assert.False((chunk with { Path = chunk.Path[1..] }).Matches(bytes));
-        Assert.False((chunk with { Path = new byte[chunk.Path.Length + 16] }).Matches(bytes));
+        Assert.False((chunk with { MessageLength = chunk.MessageLength + chunk.Count }).Matches(bytes));
+        Assert.False((chunk with { MessageLength = -1 }).Matches(bytes));
+        Assert.False((chunk with { MerklePath = chunk.MerklePath[1..] }).Matches(bytes));
+        Assert.False((chunk with { MerklePath = new byte[chunk.MerklePath.Length + 16] }).Matches(bytes));
         Assert.False(chunk.Matches(bytes[1..]));
     }
 
@@ -65,7 +65,7 @@ public sealed class ChunkTests
         var payload = new byte[3 * (Chunk.MinBytes - 1)];
         var tree = new HashTree(payload, Chunk.MinBytes - 1);
         var chunk = new Chunk(1, 0, 3, payload.Length, tree.Root, tree.PathOf(0));
-        Assert.True(HashTree.IsLeaf(payload.AsSpan(0, Chunk.MinBytes - 1), 0, 3, chunk.Path.Span, chunk.Root.Span));
+        Assert.True(HashTree.VerifyPath(payload.AsSpan(0, Chunk.MinBytes - 1), 0, 3, chunk.MerklePath.Span, chunk.MerkleRoot.Span));
         Assert.False(chunk.Matches(payload.AsSpan(0, Chunk.MinBytes - 1)));
     }
 

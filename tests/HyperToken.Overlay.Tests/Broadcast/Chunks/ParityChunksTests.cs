@@ -54,7 +54,7 @@ public sealed class ParityChunksTests
         var whole = Whole(new RandomSource(1), chunks: 60);
         var chunks = Chunk.Split(whole, 41);
         var forged = ParityChunks.Of(Chunk.Split(whole with { Payload = new byte[whole.Payload.Length] }, 41))[0];
-        forged = forged with { Chunk = forged.Chunk! with { Root = chunks[0].Chunk!.Root } };
+        forged = forged with { Chunk = forged.Chunk! with { MerkleRoot = chunks[0].Chunk!.MerkleRoot } };
         Assert.True(Envelope.FromWire(Envelope.Seal(forged).Bytes).TryOpen(out _));
         foreach (var chunk in (EnvelopeBody[])[forged, .. chunks[..^1]])
             Assert.Null(_partial.Add(chunk, Instant.Zero, _output));

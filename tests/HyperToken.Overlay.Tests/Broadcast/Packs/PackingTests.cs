@@ -79,7 +79,7 @@ public sealed class PackingTests : IDisposable
     [Fact]
     public void A_pack_should_end_where_the_peer_has_taken_a_number_for_itself()
     {
-        var numbers = _alice.Peer.Peer.Messages;
+        var numbers = _alice.Peer.Peer.MessageFactory;
         var admitted = numbers.Compose("line", default, target: null, _now);
         _alice.Peer.Broadcast("own", default, _now);
         _alice.Peer.Peer.Buffer(admitted);

@@ -26,7 +26,7 @@ public sealed class ReceivedPackTests : IDisposable
         _bob.Peer.Receive(_carol.Contact, new PingFrame(1), Now);
         EnvelopeBody[] messages =
             [.. Enumerable.Range(0, Messages).Select(i => new EnvelopeBody(_alice.Keys.Id, 1, (ulong)i + 1, 0, "line", new byte[i]))];
-        var envelope = Envelope.Seal(messages, new MessageSigner(_alice.Keys).Prove(messages));
+        var envelope = Envelope.Seal(messages, new MessageSigner(_alice.Keys).SignNow(messages));
         _pack = new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, TimeToLive: 9, Hops: 1), envelope);
     }
 
@@ -119,9 +119,13 @@ public sealed class ReceivedPackTests : IDisposable
         var verdicts = Enumerable.Range(1, 200).Select(number =>
         {
             EnvelopeBody[] messages = [new(_alice.Keys.Id, Incarnation: 2, (ulong)number, 0, "line", new byte[1])];
-            var envelope = Envelope.Seal([messages[0] with { Type = "other" }], new MessageSigner(_alice.Keys).Prove(messages));
+            var envelope = Envelope.Seal([messages[0] with { Type = "other" }], new MessageSigner(_alice.Keys).SignNow(messages));
             return _bob.Peer.Peer.Receive(
-                _alice.Contact, new BroadcastFrame(_pack.Header with { Id = envelope.Id }, envelope), LinkTrust.Key, Now, _bob.Host);
+                _alice.Contact,
+                new BroadcastFrame(_pack.Header with { Id = envelope.Id }, envelope),
+                LinkTrust.Authenticated,
+                Now,
+                _bob.Host);
         }).ToArray();
 
         var planted = Array.IndexOf(verdicts, FrameVerdict.Malformed);

@@ -33,7 +33,7 @@ public sealed class MessageRingTests
             Assert.Null(
                 window.Find(Envelopes[i + 1 < Envelopes.Length ? i + 1 : 0].Id) is { } found && !model.Contains(found) ? found : null);
             var since = new Instant(i / 4);
-            Assert.Equal(model.Count(message => message.ReceivedAt < since), window.FirstSince(since));
+            Assert.Equal(model.Count(message => message.ReceivedAt < since), window.FirstIndexSince(since));
         }
     }
 }

@@ -212,7 +212,7 @@ public sealed class RepairExchangeTests : RepairTestKit
             Hold(i % 2 == 0 ? here : there, Message(i % 50, i));
 
         Pass(TimeSpan.FromSeconds(2));
-        here.Exchange.OnContactReturned(Other, _now);
+        here.Exchange.OnContactReconnected(Other, _now);
         var rounds = Converse(here, there);
         Assert.InRange(rounds, 5, 60);
         Assert.Equal(3_000, here.Memory.Count);

@@ -98,7 +98,7 @@ public sealed class RepairLimitsTests : RepairTestKit
         var side = new Side();
         for (var i = 0; i < 100; i++)
         {
-            side.Exchange.OnContactReturned(Other, _now);
+            side.Exchange.OnContactReconnected(Other, _now);
             Pass(TimeSpan.FromMilliseconds(500));
             side.Exchange.Advance(Turn);
         }
@@ -124,7 +124,7 @@ public sealed class RepairLimitsTests : RepairTestKit
     {
         var side = new Side();
         foreach (var other in Others)
-            side.Exchange.OnContactReturned(other, _now);
+            side.Exchange.OnContactReconnected(other, _now);
 
         var told = Told(side, seconds: 10);
         Assert.Equal(4, told.Count);

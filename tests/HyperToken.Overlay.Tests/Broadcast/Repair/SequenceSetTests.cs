@@ -32,7 +32,7 @@ public sealed class SequenceSetTests
 
             set.Add(1 + (ulong)step);
             while (set.GapCount > limit % 16)
-                set.CloseOldestGap();
+                set.AbandonOldestGap();
         }
 
         var missing = new List<ulong>();
@@ -64,7 +64,7 @@ public sealed class SequenceSetTests
 
             Assert.Equal(model.Add(sequence), set.Add(sequence));
             while (set.GapCount > limit % 8)
-                set.CloseOldestGap();
+                set.AbandonOldestGap();
 
             for (var i = set.Floor + 1; i <= 256; i++)
                 Assert.Equal(model.Contains(i), set.Contains(i));
@@ -78,7 +78,7 @@ public sealed class SequenceSetTests
         for (var i = 57UL; i < 10_000; i++)
             Assert.True(set.Add(i));
 
-        Assert.Equal((57UL, 9_999UL, 0), (set.First, set.Last, set.GapCount));
+        Assert.Equal((57UL, 9_999UL, 0), (set.HighestRangeStart, set.Last, set.GapCount));
         Assert.False(set.Contains(56));
         Assert.False(set.Contains(10_000));
     }
@@ -90,7 +90,7 @@ public sealed class SequenceSetTests
         foreach (var i in new ulong[] { 1, 2, 5, 9, 4, 3, 7, 6, 8 })
             Assert.True(set.Add(i));
 
-        Assert.Equal((1UL, 9UL, 0), (set.First, set.Last, set.GapCount));
+        Assert.Equal((1UL, 9UL, 0), (set.HighestRangeStart, set.Last, set.GapCount));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class SequenceSetTests
         AddAt(ref set, 10, 492);
         Assert.Equal(7UL, set.Floor);
         Assert.True(set.Add(8));
-        Assert.Equal((8UL, 10UL), (set.First, set.Last));
+        Assert.Equal((8UL, 10UL), (set.HighestRangeStart, set.Last));
     }
 
     private static void AddAt(ref SequenceSet set, ulong sequence, int seconds)
@@ -129,9 +129,9 @@ public sealed class SequenceSetTests
         for (var i = 0UL; i <= 258; i++)
             Assert.Equal(model.Contains(i), set.Contains(i));
 
-        var runs = Enumerable.Range(0, set.GapCount + 1).Select(index => set.Run(index)).ToList();
+        var runs = Enumerable.Range(0, set.GapCount + 1).Select(index => set.RangeAt(index)).ToList();
         Assert.Equal(model.Count, runs.Sum(run => (int)(run.Last - run.First + 1)));
         Assert.All(runs.Zip(runs.Skip(1)), pair => Assert.True(pair.First.Last + 1 < pair.Second.First));
-        Assert.Equal((set.First, set.Last), runs[^1]);
+        Assert.Equal((set.HighestRangeStart, set.Last), runs[^1]);
     }
 }

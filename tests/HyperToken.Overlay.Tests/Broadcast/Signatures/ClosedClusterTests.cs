@@ -41,7 +41,7 @@ public sealed class ClosedClusterTests : IDisposable
         var frame = Publish();
         Link(_bob, _olga, LinkTrust.Cluster, LinkAbilities.All);
         Give(_bob, _olga, frame, LinkTrust.Cluster);
-        Give(_bob, _alice, frame, LinkTrust.Key);
+        Give(_bob, _alice, frame, LinkTrust.Authenticated);
 
         Assert.Empty(_bob.Host.Delivered);
     }
@@ -82,7 +82,7 @@ public sealed class ClosedClusterTests : IDisposable
     [InlineData(false)]
     public void A_member_that_is_linked_to_somebody_else_should_make_the_others_sign(bool isReleasedMember)
     {
-        Link(_bob, _olga, isReleasedMember ? LinkTrust.Cluster : LinkTrust.Key, LinkAbilities.All);
+        Link(_bob, _olga, isReleasedMember ? LinkTrust.Cluster : LinkTrust.Authenticated, LinkAbilities.All);
         _bob.Carry<HelloFrame>(_alice, Now);
 
         Assert.True(IsSigned(Publish()));
@@ -101,7 +101,7 @@ public sealed class ClosedClusterTests : IDisposable
         Link(_alice, _olga, LinkTrust.Cluster, LinkAbilities.All);
         Link(_bob, _olga, LinkTrust.Cluster, LinkAbilities.All);
         Assert.Equal([true, false],
-            ((SignedPeer[])[_alice, _bob]).Select(each => each.Memory.Window[0].IsFor(each.Memory.RecipientOf(_olga.Contact))));
+            ((SignedPeer[])[_alice, _bob]).Select(each => each.Memory.Window[0].MaySendTo(each.Memory.FormsAcceptedBy(_olga.Contact))));
 
         _alice.Peer.Receive(_olga.Contact, new FetchFrame([new StreamRanges(frame.Envelope.Stream, 0, [frame.Envelope.Range])]), Now);
         Give(_olga, _alice, Assert.Single(_alice.TakePayloads()), LinkTrust.Cluster);

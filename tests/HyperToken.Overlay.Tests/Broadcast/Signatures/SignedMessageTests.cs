@@ -156,13 +156,13 @@ public sealed class SignedMessageTests : IDisposable
         using var carol = new SignedPeer("carol");
         _alice.Meet(carol.Contact, _now);
         _bob.Meet(carol.Contact, _now);
-        for (var i = 0; i <= CheckBudget.Burst; i++)
+        for (var i = 0; i <= PeerRateLimiter.Burst; i++)
             _alice.Peer.Send(carol.Contact.Id, "note", BitConverter.GetBytes(i), _now);
 
         _alice.Peer.Advance(_now + MessageSigner.MaxBatchDelay);
         var frames = _alice.Host.TakeSent<RouteFrame>().ConvertAll(sent => sent.Frame);
         Assert.All(frames.SkipLast(1), frame => Assert.Equal(FrameVerdict.Accepted, PassOn(frame)));
-        Assert.Equal(CheckBudget.Burst, _bob.Host.TakeSent<RouteFrame>().Count);
+        Assert.Equal(PeerRateLimiter.Burst, _bob.Host.TakeSent<RouteFrame>().Count);
 
         var last = frames[^1];
         Assert.True(last.Envelope.TryOpen(out var body));

@@ -32,7 +32,7 @@ public sealed class OfferRoundTests
 
         _round.Begin(new Instant(5));
         Assert.Equal(0, _round.RecordResponse(Contacts[1], OfferRound.Response.Want));
-        Assert.Equal((0, new Instant(5)), (_round.Pending, _round.Since));
+        Assert.Equal((0, new Instant(5)), (_round.Pending, _round.StartedAt));
         Assert.Null(_round.First(OfferRound.Response.ServesPart));
     }
 
@@ -63,8 +63,8 @@ public sealed class OfferRoundTests
     public void An_unreachable_contact_should_not_be_pending_and_should_have_no_tries_left()
     {
         Ask(0, 1);
-        _round.Unreachable(Contacts[0]);
-        _round.Unreachable(Contacts[3]);
+        _round.MarkUnreachable(Contacts[0]);
+        _round.MarkUnreachable(Contacts[3]);
         Assert.Equal((1, byte.MaxValue, 0), (_round.Pending, _round.TriesOf(Contacts[0]), _round.TriesOf(Contacts[3])));
     }
 

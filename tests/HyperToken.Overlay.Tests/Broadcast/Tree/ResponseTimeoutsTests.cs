@@ -23,7 +23,7 @@ public sealed class ResponseTimeoutsTests
     public ResponseTimeoutsTests()
     {
         _neighbours = new PeerNeighbours(_table.Snapshot());
-        _neighbours.Opened(Contact);
+        _neighbours.OnLinkOpened(Contact);
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed class ResponseTimeoutsTests
     public void A_link_to_be_opened_should_be_given_its_round_trips()
     {
         Measure(100);
-        _neighbours.Closed(Contact.Id);
+        _neighbours.OnLinkClosed(Contact.Id);
         AssertMillis(200 + (Settings.DialRoundTrips * 100));
     }
 
@@ -219,7 +219,7 @@ public sealed class ResponseTimeoutsTests
             _timeouts.RecordRoundTrip(
                 Contact, TimeSpan.FromMilliseconds(300), _neighbours.Table, Instant.Zero + TimeSpan.FromSeconds(second));
 
-        Assert.Equal(areLate, _timeouts.AreLate);
+        Assert.Equal(areLate, _timeouts.AreResponsesLate);
     }
 
     private void Measure(int millis) =>
@@ -237,8 +237,8 @@ public sealed class ResponseTimeoutsTests
 
     private (int Micros, float Load) Assess()
     {
-        var candidate = _timeouts.Assess(Ids.Of(0), Tables.All(_neighbours.Table).Single());
-        return (candidate.Micros, candidate.Load);
+        var candidate = _timeouts.ToCandidate(Ids.Of(0), Tables.All(_neighbours.Table).Single());
+        return (candidate.RoundTripMicros, candidate.Load);
     }
 
     private void AssertMillis(double expected) => Assert.Equal(TimeSpan.FromMilliseconds(expected), _timeouts.Of(Contact, _neighbours));

@@ -134,7 +134,7 @@ public sealed class SubtreeFailoverTests
     public void An_answer_that_had_to_wait_for_a_link_should_not_be_taken_for_a_round_trip()
     {
         foreach (var contact in TreeTables.InBucket(255, 6))
-            _rig.Neighbours.Closed(contact.Id);
+            _rig.Neighbours.OnLinkClosed(contact.Id);
 
         _rig.Publish();
         var (to, payload) = _rig.TakePayload();

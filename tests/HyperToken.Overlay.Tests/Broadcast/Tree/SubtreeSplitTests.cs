@@ -63,7 +63,7 @@ public sealed class SubtreeSplitTests
         Divide(table, 0, PeerId.Bits, fanOut);
         foreach (var part in Parts())
         {
-            if (part.IsComplete || PeerId.Bits - part.Length == BucketOf(part, table))
+            if (part.AreAllPeersKnown || PeerId.Bits - part.PrefixLength == BucketOf(part, table))
                 continue;
 
             Assert.True(_split.CandidatesOf(part).ToArray().Count(candidate => candidate.Trust == Trust.Trusted) >= Settings.MinPerHalf);
@@ -76,7 +76,7 @@ public sealed class SubtreeSplitTests
         var table = TreeTables.Random(seed, 20);
         Divide(table, 0, PeerId.Bits, fanOut: 24);
         Assert.Equal(20, Parts().Length);
-        Assert.All(Parts(), part => Assert.True(part.IsComplete));
+        Assert.All(Parts(), part => Assert.True(part.AreAllPeersKnown));
         Assert.All(Parts(), part => Assert.Equal(1, part.Count));
     }
 
@@ -104,7 +104,7 @@ public sealed class SubtreeSplitTests
         Divide(table, 0, PeerId.Bits, fanOut: 1);
         Assert.Equal(
             [(252, true), (253, true), (254, false), (255, false)],
-            Parts().Select(part => (BucketOf(part, table), part.IsComplete)).Order());
+            Parts().Select(part => (BucketOf(part, table), part.AreAllPeersKnown)).Order());
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class SubtreeSplitTests
         }
 
         Divide(table.Snapshot(), 0, PeerId.Bits, fanOut: 1);
-        Assert.All(Parts(), part => Assert.True(part.IsComplete));
+        Assert.All(Parts(), part => Assert.True(part.AreAllPeersKnown));
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class SubtreeSplitTests
             table.Failed(suspect.Id, refused: false, Instant.Zero);
 
         Divide(table.Snapshot(), 0, PeerId.Bits, fanOut: 24);
-        Assert.Equal(20, Assert.Single(Parts(), part => !part.IsComplete).Count);
+        Assert.Equal(20, Assert.Single(Parts(), part => !part.AreAllPeersKnown).Count);
     }
 
     [Fact]
@@ -177,14 +177,14 @@ public sealed class SubtreeSplitTests
         Tables.Snapshot(TreeTables.Self, buckets.SelectMany(bucket => TreeTables.InBucket(bucket.Bucket, bucket.Count)));
 
     private void Divide(NeighbourSnapshot table, int from, int below, int fanOut) =>
-        _split.Divide(table, new ResponseTimeouts(Settings), from, below, Settings, fanOut, new Receivers(PlanSet.Tree));
+        _split.Divide(table, new ResponseTimeouts(Settings), from, below, Settings, fanOut, new ReceiverFilter(PlanSet.Tree));
 
     private SubtreeSplit.Part[] Parts() => _split.Parts.ToArray();
 
     private PeerId[] Contacts(SubtreeSplit.Part part) =>
         _split.CandidatesOf(part).ToArray().Select(candidate => candidate.Contact.Id).ToArray();
 
-    private Subtree SubtreeOf(SubtreeSplit.Part part) => new(Contacts(part)[0], part.Length);
+    private Subtree SubtreeOf(SubtreeSplit.Part part) => new(Contacts(part)[0], part.PrefixLength);
 
     private int BucketOf(SubtreeSplit.Part part, NeighbourSnapshot table) => table.Self.DistanceTo(Contacts(part)[0]).BucketIndex;
 }

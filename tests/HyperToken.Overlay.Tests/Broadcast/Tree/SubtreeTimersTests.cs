@@ -54,7 +54,7 @@ public sealed class SubtreeTimersTests
 
     private SubtreeTask Subtree(int deadline)
     {
-        var subtree = new SubtreeTask(_message, Ids.Peer(deadline), PeerId.Bits, isComplete: true);
+        var subtree = new SubtreeTask(_message, Ids.Peer(deadline), PeerId.Bits, areAllPeersKnown: true);
         _timers.Set(subtree, new Instant(deadline));
         return subtree;
     }

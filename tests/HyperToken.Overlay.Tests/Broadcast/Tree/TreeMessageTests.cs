@@ -56,7 +56,7 @@ public sealed class TreeMessageTests
 
     private SubtreeTask Subtree(Contact anchor, int length)
     {
-        var subtree = new SubtreeTask(_message, anchor, length, isComplete: true);
+        var subtree = new SubtreeTask(_message, anchor, length, areAllPeersKnown: true);
         _message.Subtrees.Add(subtree);
         return subtree;
     }

@@ -20,7 +20,7 @@ internal sealed class TreeRig
             new BroadcastSettings { Tree = tree ?? new TreeSettings { PeersPerCheck = 0 }, Repair = repair ?? new RepairSettings() };
         Neighbours = new PeerNeighbours(Tables.Snapshot(TreeTables.Self, contacts));
         foreach (var entry in Tables.All(Neighbours.Table))
-            Neighbours.Opened(entry.Contact);
+            Neighbours.OnLinkOpened(entry.Contact);
 
         Memory = new MessageMemory(settings.Repair);
         Router = new BroadcastRouter(settings, Memory, new RandomSource(1), Counters);

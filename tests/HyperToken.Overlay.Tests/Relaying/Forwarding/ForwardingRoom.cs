@@ -20,7 +20,7 @@ internal sealed class ForwardingRoom
         Network = VirtualNetwork.ForRelays(seed, settings);
         Relays = [.. Enumerable.Range(0, relays).Select(index => Network.Start((ulong)index))];
         Wait(2);
-        Publisher = Enter(1, ForwardingOffer.None, Relays[^1])[0];
+        Publisher = Enter(1, ForwardingRole.None, Relays[^1])[0];
     }
 
     public VirtualNetwork Network { get; }
@@ -47,9 +47,9 @@ internal sealed class ForwardingRoom
 
     /// <summary>Lets pages enter, and waits until their links are open.</summary>
     public VirtualVisitor[] Enter(
-        int count, ForwardingOffer offer = ForwardingOffer.Forward, RelayMachine? relay = null, bool wantsList = false)
+        int count, ForwardingRole offer = ForwardingRole.Forward, RelayMachine? relay = null, bool wantsList = false)
     {
-        var wish = new RoomJoinOptions("HALL") { WantsList = wantsList };
+        var wish = new RoomJoinOptions("HALL") { WantsMemberList = wantsList };
         var entered = Enumerable.Range(0, count).Select(_ => new VirtualVisitor(this, relay ?? Relays[0], wish, offer)).ToArray();
         Visitors.AddRange(entered);
         Wait(2);

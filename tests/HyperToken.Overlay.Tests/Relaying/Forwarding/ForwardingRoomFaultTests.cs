@@ -130,7 +130,7 @@ public sealed class ForwardingRoomFaultTests
         foreach (var relay in room.Relays)
         {
             room.Enter(20 + random.Next(20), relay: relay, wantsList: seed % 3 == 0);
-            room.Enter(random.Next(6), (ForwardingOffer)random.Next(3), relay, wantsList: seed % 2 == 0);
+            room.Enter(random.Next(6), (ForwardingRole)random.Next(3), relay, wantsList: seed % 2 == 0);
         }
 
         var deathAt = random.Next(200);

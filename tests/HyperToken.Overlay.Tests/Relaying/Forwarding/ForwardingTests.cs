@@ -11,12 +11,12 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     public void A_relay_sends_a_thousand_pages_less_than_a_tenth_of_the_bytes()
     {
-        var plain = Measure(ForwardingOffer.None, hasFaults: false);
+        var plain = Measure(ForwardingRole.None, hasFaults: false);
 
-        Assert.InRange(Measure(ForwardingOffer.Forward, hasFaults: false), 0, plain / 10);
-        Assert.InRange(Measure(ForwardingOffer.Forward, hasFaults: true), 0, plain / 10);
+        Assert.InRange(Measure(ForwardingRole.Forward, hasFaults: false), 0, plain / 10);
+        Assert.InRange(Measure(ForwardingRole.Forward, hasFaults: true), 0, plain / 10);
 
-        long Measure(ForwardingOffer offer, bool hasFaults)
+        long Measure(ForwardingRole offer, bool hasFaults)
         {
             var room = new ForwardingRoom();
             var visitors = room.Enter(1000, offer);
@@ -48,7 +48,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     public void Pages_do_only_what_they_have_offered()
     {
         var room = new ForwardingRoom();
-        var (plain, receiving) = (room.Enter(5, ForwardingOffer.None), room.Enter(18, ForwardingOffer.Receive));
+        var (plain, receiving) = (room.Enter(5, ForwardingRole.None), room.Enter(18, ForwardingRole.Receive));
         room.Enter(5);
 
         Assert.InRange(room.Publish(3), 6, 6.1);

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>A page in a <see cref="ForwardingRoom"/>. Its fault outlasts its connections.</summary>
 internal sealed class VirtualVisitor
 {
-    public VirtualVisitor(ForwardingRoom room, RelayMachine relay, RoomJoinOptions wish, ForwardingOffer offer) => Page = new VirtualPage(
+    public VirtualVisitor(ForwardingRoom room, RelayMachine relay, RoomJoinOptions wish, ForwardingRole offer) => Page = new VirtualPage(
         room.Network, relay, wish, new ClientTraits { Forwarding = offer }, page => Socket = new VirtualForwarder(room, this, page));
 
     public VirtualPage Page { get; }

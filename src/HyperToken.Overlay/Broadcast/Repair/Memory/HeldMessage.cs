@@ -23,7 +23,7 @@ public sealed class HeldMessage
     public MessageId Id => _envelope.Id;
 
     /// <summary>The encoded message.</summary>
-    public Envelope Envelope => Restore();
+    public Envelope Envelope => RestoreFromArchive();
 
     /// <summary>The message's stream.</summary>
     public StreamId Stream => _envelope.Stream;
@@ -76,7 +76,7 @@ public sealed class HeldMessage
     internal byte Hops { get; set; }
 
     /// <summary>The number of this peer's leaves that the message was sent to.</summary>
-    internal ushort Leaves { get; set; }
+    internal ushort LeavesReached { get; set; }
 
     /// <summary>Tree plan: this peer forwards or has forwarded the message to its routing table's buckets below this index.</summary>
     internal ushort ServedHeight { get; set; }
@@ -88,17 +88,17 @@ public sealed class HeldMessage
     internal object? ForwardingState { get; set; }
 
     /// <summary>Moves the bytes into a <see cref="MessageArchive"/>, where they stay until <see cref="Envelope"/> is read.</summary>
-    internal void MoveTo(Memory<byte> destination)
+    internal void MoveToArchive(Memory<byte> destination)
     {
         _envelope.Bytes.CopyTo(destination);
         _envelope = _envelope.WithBuffer(destination, isArchived: true);
     }
 
     /// <summary>Drops the decoded content, and leaves the encoded bytes in place.</summary>
-    internal void DropContent() => _envelope = _envelope.WithoutContent();
+    internal void DropDecodedContent() => _envelope = _envelope.WithoutDecodedContent();
 
     /// <summary>Takes the bytes out of the archive, if they are there.</summary>
-    internal Envelope Restore() =>
+    internal Envelope RestoreFromArchive() =>
         _envelope.IsArchived ? _envelope = _envelope.WithBuffer(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
 
     /// <summary>Records the result of a postponed check of the signature.</summary>
@@ -117,16 +117,16 @@ public sealed class HeldMessage
     internal void LeaveArchive()
     {
         if (_envelope.IsArchived)
-            _envelope = ForwardingState is null ? _envelope.WithBuffer(default, isArchived: false) : Restore();
+            _envelope = ForwardingState is null ? _envelope.WithBuffer(default, isArchived: false) : RestoreFromArchive();
     }
 
     /// <summary>Whether a contact may get the message in this form. A contact gets a large message either in chunks or whole.</summary>
-    internal bool IsFor(Recipient contact) => Form switch
+    internal bool MaySendTo(AcceptedForms contact) => Form switch
     {
         MessageForm.Unsigned => contact.AcceptsUnsigned,
         MessageForm.Chunk => (contact.Plans & PlanSet.Chunks) != 0,
         MessageForm.Parity => (contact.Plans & PlanSet.Parity) != 0,
-        MessageForm.Copy => (contact.Plans & PlanSet.Chunks) == 0,
+        MessageForm.Reassembled => (contact.Plans & PlanSet.Chunks) == 0,
         MessageForm.Forged => false,
         _ => true,
     };
@@ -134,7 +134,7 @@ public sealed class HeldMessage
     /// <summary>
     /// Returns the header for sending the message by repair. It carries the age, so that no peer treats the message as new.
     /// </summary>
-    internal HopHeader ForRepair(Instant now) =>
+    internal HopHeader RepairHeader(Instant now) =>
         new(Id, BroadcastPlan.Repair, (byte)Math.Min(byte.MaxValue, (long)Math.Ceiling(AgeAt(now).TotalSeconds)), Hops: 1);
 
     /// <summary>
@@ -162,7 +162,7 @@ internal enum MessageForm : byte
     Chunk,
 
     /// <summary>A reassembled large message, kept for peers without chunk support.</summary>
-    Copy,
+    Reassembled,
 
     /// <summary>A parity chunk of a large message.</summary>
     Parity,
@@ -185,7 +185,7 @@ internal enum MessageForm : byte
 }
 
 /// <summary>The forms of messages that a contact accepts.</summary>
-internal readonly record struct Recipient(PlanSet Plans, bool AcceptsUnsigned)
+internal readonly record struct AcceptedForms(PlanSet Plans, bool AcceptsUnsigned)
 {
-    public static implicit operator Recipient(PlanSet plans) => new(plans, AcceptsUnsigned: false);
+    public static implicit operator AcceptedForms(PlanSet plans) => new(plans, AcceptsUnsigned: false);
 }

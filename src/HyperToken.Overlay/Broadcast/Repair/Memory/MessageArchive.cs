@@ -53,9 +53,9 @@ internal sealed class MessageArchive(MessageRing window)
             var message = window[(int)(_firstYoung++ - window.RemovedCount)];
             _youngBytes -= message.Length;
             if (!areShared && message.Length <= MaxEnvelopeBytes)
-                message.MoveTo(Reserve(message.Envelope.Bytes.Length));
+                message.MoveToArchive(Reserve(message.Envelope.Bytes.Length));
             else
-                message.DropContent();
+                message.DropDecodedContent();
         }
     }
 

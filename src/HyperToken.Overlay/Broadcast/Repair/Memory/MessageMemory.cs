@@ -84,7 +84,7 @@ public sealed class MessageMemory
     /// <summary>
     /// The peer's own unsent messages, or null before it first publishes. They are stored here to outlive a crash of the peer.
     /// </summary>
-    internal SendBuffer? Unsent { get; set; }
+    internal SendBuffer? SendBuffer { get; set; }
 
     /// <summary>Collects each newly kept message for the peer's log, or null while the log is not running.</summary>
     internal List<HeldMessage>? NewForLog { get; set; }
@@ -105,7 +105,7 @@ public sealed class MessageMemory
     internal PendingFetches PendingFetches { get; }
 
     /// <summary>The time at which the latest kept message arrived, or zero if none is kept.</summary>
-    internal Instant LatestAt => _window.Count == 0 ? Instant.Zero : _window.EntryAt(_window.Count - 1).ReceivedAt;
+    internal Instant LastArrivalAt => _window.Count == 0 ? Instant.Zero : _window.EntryAt(_window.Count - 1).ReceivedAt;
 
     /// <summary>The kept messages in order of arrival.</summary>
     internal MessageRing Window => _window;
@@ -122,14 +122,14 @@ public sealed class MessageMemory
     /// </summary>
     public IReadOnlyList<Envelope> Recent() =>
     [
-        .. RecentInPacks().SelectMany(envelope =>
+        .. RecentEnvelopes().SelectMany(envelope =>
             envelope.IsPack ? envelope.OpenAll().Select(message => Envelope.Seal(message with { Proof = null })) : [envelope]),
     ];
 
     /// <summary>
     /// Like <see cref="Recent"/>, but does not decode packs. Packs can hold millions of short messages, so only the newest are returned.
     /// </summary>
-    internal List<Envelope> RecentInPacks()
+    internal List<Envelope> RecentEnvelopes()
     {
         var first = 0;
         for (var left = Count; left > _settings.MaxMessages; first++)
@@ -146,7 +146,7 @@ public sealed class MessageMemory
                 recent.Add(Envelope.Seal(whole));
         }
 
-        recent.AddRange(Unsent?.Messages.Select(Envelope.Seal) ?? []);
+        recent.AddRange(SendBuffer?.Messages.Select(Envelope.Seal) ?? []);
         return recent;
     }
 
@@ -215,7 +215,7 @@ public sealed class MessageMemory
 
         var first = messages[0];
         _streams.OwnPosition = _streams.Find(
-            first.Chunk is null ? envelope.Stream : StreamId.Of(first.Origin, Chunk.OtherStream(first.Incarnation)));
+            first.Chunk is null ? envelope.Stream : StreamId.Of(first.Origin, Chunk.PairedIncarnation(first.Incarnation)));
         return held!;
     }
 
@@ -225,7 +225,7 @@ public sealed class MessageMemory
         if (held.Form == MessageForm.Unchecked)
         {
             held.RecordVerification(Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()));
-            held.Envelope.DropContent();
+            held.Envelope.DropDecodedContent();
         }
         else if (held.Form == MessageForm.OwnUnsigned && Cluster!.MustSign)
         {
@@ -235,10 +235,10 @@ public sealed class MessageMemory
         return held.Form != MessageForm.Forged;
     }
 
-    internal Recipient RecipientOf(Contact contact) => new(contact.Plans, AcceptsUnsigned: Cluster?.Includes(contact.Id) == true);
+    internal AcceptedForms FormsAcceptedBy(Contact contact) => new(contact.Plans, AcceptsUnsigned: Cluster?.Includes(contact.Id) == true);
 
     /// <summary>Records a message as received without keeping it, so that repair does not ask for it again.</summary>
-    internal void Skip(in StreamId stream, EnvelopeBody message, Instant now)
+    internal void MarkReceived(in StreamId stream, EnvelopeBody message, Instant now)
     {
         CompleteRequests(stream, [message], now);
         Admit(stream, message, CoarseTime.Of(now));
@@ -248,11 +248,11 @@ public sealed class MessageMemory
     /// <param name="whole">The message.</param>
     /// <param name="now">The current time.</param>
     /// <param name="copy">The whole envelope, if it is to be kept for peers without chunk support, or null.</param>
-    internal MemoryVerdict TryComplete(EnvelopeBody whole, Instant now, Envelope? copy)
+    internal MemoryVerdict TryRecordReassembled(EnvelopeBody whole, Instant now, Envelope? copy)
     {
         var verdict = Admit(StreamId.Of(whole.Origin, whole.Incarnation), whole, CoarseTime.Of(now));
         if (verdict == MemoryVerdict.New && copy is not null)
-            Keep(new HeldMessage(copy, now, TimeSpan.Zero, MessageForm.Copy));
+            Keep(new HeldMessage(copy, now, TimeSpan.Zero, MessageForm.Reassembled));
 
         return verdict;
     }
@@ -261,7 +261,7 @@ public sealed class MessageMemory
     internal bool Knows(in StreamId stream) => _streams.Find(stream) >= 0;
 
     /// <summary>Whether a message was received. Very old messages may have been forgotten.</summary>
-    internal bool Has(in StreamId stream, ulong sequence) =>
+    internal bool HasReceived(in StreamId stream, ulong sequence) =>
         _streams.Find(stream) is var index && index >= 0 && _streams[index].Received.Contains(sequence);
 
     /// <summary>Finds the next missing messages of a stream that would still be accepted.</summary>
@@ -282,7 +282,7 @@ public sealed class MessageMemory
 
         ref readonly var received = ref _streams[index].Received;
         if (onlyLater)
-            from = Math.Max(from, received.Run(0).First + 1);
+            from = Math.Max(from, received.RangeAt(0).First + 1);
 
         return received.TryNextMissing(from, to, out missing);
     }
@@ -312,12 +312,12 @@ public sealed class MessageMemory
 
     private static EnvelopeBody? TryReassemble(Dictionary<(StreamId, ulong), PartialMessage> large, EnvelopeBody chunk)
     {
-        var key = (StreamId.Of(chunk.Origin, chunk.Incarnation), chunk.Chunk!.Message);
+        var key = (StreamId.Of(chunk.Origin, chunk.Incarnation), chunk.Chunk!.MessageSequence);
         if (!large.TryGetValue(key, out var message))
             large.Add(key, message = new PartialMessage(chunk, Instant.Zero));
 
         message.Add(chunk, Instant.Zero);
-        return message.Missing == 0 ? message.ToWhole() : null;
+        return message.Missing == 0 ? message.Reassemble() : null;
     }
 
     /// <summary>
@@ -354,7 +354,7 @@ public sealed class MessageMemory
         var gaps = record.Received.GapCount;
         if (gaps > _settings.MaxStreamGaps || (gaps > 0 && _streams.Gaps > _settings.MaxGaps))
         {
-            record.Received.CloseOldestGap();
+            record.Received.AbandonOldestGap();
             _streams.Gaps--;
             Counters.GapsGivenUp++;
         }
@@ -369,7 +369,7 @@ public sealed class MessageMemory
         Count += message.Count;
         Bytes += message.Length;
         _archive?.OnAdded(message);
-        message.Envelope.DropContent();
+        message.Envelope.DropDecodedContent();
         var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan
             ? MaxInFlood
             : _settings.MaxMessages;

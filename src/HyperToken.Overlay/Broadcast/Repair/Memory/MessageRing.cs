@@ -38,7 +38,7 @@ internal sealed class MessageRing
         for (var slot = SlotOf(hash); _table[slot] != 0; slot = Next(slot))
         {
             ref readonly var entry = ref _ring[_table[slot] - 1];
-            if (entry.Hash == hash && entry.Id == id)
+            if (entry.IdHashCode == hash && entry.Id == id)
                 return entry.Message;
         }
 
@@ -72,7 +72,7 @@ internal sealed class MessageRing
     }
 
     /// <summary>Returns the index of the first message that arrived at or after a time, or the count if there is none.</summary>
-    public int FirstSince(Instant time)
+    public int FirstIndexSince(Instant time)
     {
         var (low, high) = (0, Count);
         while (low < high)
@@ -100,7 +100,7 @@ internal sealed class MessageRing
 
     private void AddToIndex(int position)
     {
-        var slot = SlotOf(_ring[position].Hash);
+        var slot = SlotOf(_ring[position].IdHashCode);
         while (_table[slot] != 0)
             slot = Next(slot);
 
@@ -109,14 +109,14 @@ internal sealed class MessageRing
 
     private void RemoveFromIndex(int position)
     {
-        var hole = SlotOf(_ring[position].Hash);
+        var hole = SlotOf(_ring[position].IdHashCode);
         while (_table[hole] != position + 1)
             hole = Next(hole);
 
         // Move later entries into the hole if a search would otherwise stop there before it finds them.
         for (var slot = Next(hole); _table[slot] != 0; slot = Next(slot))
         {
-            if (Distance(SlotOf(_ring[_table[slot] - 1].Hash), slot) < Distance(hole, slot))
+            if (Distance(SlotOf(_ring[_table[slot] - 1].IdHashCode), slot) < Distance(hole, slot))
                 continue;
 
             _table[hole] = _table[slot];
@@ -134,7 +134,7 @@ internal sealed class MessageRing
 }
 
 /// <summary>The neighbours that are receiving a digest of the whole window, or have recently received one.</summary>
-internal sealed class WindowReaders
+internal sealed class FullDigestCursors
 {
     /// <summary>
     /// The maximum number of readers: enough for all leaves that may switch to one supernode at once. Beyond it, the oldest reader is
@@ -142,27 +142,27 @@ internal sealed class WindowReaders
     /// </summary>
     private const int MaxReaders = 512;
 
-    private readonly OrderedDictionary<PeerId, WindowReader> _readers = [];
+    private readonly OrderedDictionary<PeerId, FullDigestCursor> _readers = [];
 
-    public WindowReader? Find(in PeerId id) => _readers.GetValueOrDefault(id);
+    public FullDigestCursor? Find(in PeerId id) => _readers.GetValueOrDefault(id);
 
     /// <summary>Starts at the beginning of the window for a contact.</summary>
-    public WindowReader Begin(Contact contact, Instant now)
+    public FullDigestCursor Begin(Contact contact, Instant now)
     {
         _readers.Remove(contact.Id);
         if (_readers.Count == MaxReaders)
             _readers.RemoveAt(0);
 
-        var reader = new WindowReader(contact, now);
+        var reader = new FullDigestCursor(contact, now);
         _readers.Add(contact.Id, reader);
         return reader;
     }
 }
 
 /// <summary>How much of the window the digests for one neighbour have covered.</summary>
-internal sealed class WindowReader
+internal sealed class FullDigestCursor
 {
-    public WindowReader(Contact contact, Instant now)
+    public FullDigestCursor(Contact contact, Instant now)
     {
         Contact = contact;
         StartedAt = now;

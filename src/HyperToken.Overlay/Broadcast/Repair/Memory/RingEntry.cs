@@ -15,7 +15,7 @@ internal readonly struct RingEntry(HeldMessage message)
     public HeldMessage Message { get; } = message;
 
     /// <summary>The hash code of the id, so that a search reads only the message that it finds.</summary>
-    public int Hash { get; } = message.Id.GetHashCode();
+    public int IdHashCode { get; } = message.Id.GetHashCode();
 
     public Instant ReceivedAt { get; } = message.ReceivedAt;
 
@@ -28,8 +28,8 @@ internal readonly struct RingEntry(HeldMessage message)
     /// <inheritdoc cref="EnvelopeIds.RangeAsArray"/>
     public SequenceRange[] RangeAsArray => _ids.RangeAsArray;
 
-    /// <inheritdoc cref="HeldMessage.IsFor"/>
-    public bool IsFor(Recipient contact) => _isForAll || Message.IsFor(contact);
+    /// <inheritdoc cref="HeldMessage.MaySendTo"/>
+    public bool MaySendTo(AcceptedForms contact) => _isForAll || Message.MaySendTo(contact);
 
     /// <inheritdoc cref="HeldMessage.AgeAt"/>
     public TimeSpan AgeAt(Instant now) => now - ReceivedAt + HeldMessage.FromTenths(_arrivalAgeTenths);

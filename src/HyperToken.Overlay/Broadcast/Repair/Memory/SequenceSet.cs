@@ -8,10 +8,10 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal struct SequenceSet
 {
-    private EarlierRuns? _earlier;
+    private EarlierRanges? _earlier;
 
     /// <summary>The start of the highest run, or 0 if the set is empty.</summary>
-    public ulong First { get; private set; }
+    public ulong HighestRangeStart { get; private set; }
 
     /// <summary>The highest number, or 0 if the set is empty.</summary>
     public ulong Last { get; private set; }
@@ -24,17 +24,17 @@ internal struct SequenceSet
 
     /// <summary>Whether a number was received. Numbers below the floor may be forgotten.</summary>
     public readonly bool Contains(ulong sequence) =>
-        sequence >= First ? sequence <= Last && Last != 0 : _earlier?.Contains(sequence) == true;
+        sequence >= HighestRangeStart ? sequence <= Last && Last != 0 : _earlier?.Contains(sequence) == true;
 
     /// <summary>Adds a number, at least 1.</summary>
     /// <returns>False if it was already present.</returns>
     public bool Add(ulong sequence)
     {
         if (Last == 0)
-            First = sequence;
+            HighestRangeStart = sequence;
         else if (sequence > Last + 1)
             AddAbove(sequence);
-        else if (sequence < First)
+        else if (sequence < HighestRangeStart)
             return AddBelow(sequence);
         else if (sequence <= Last)
             return false;
@@ -44,10 +44,10 @@ internal struct SequenceSet
     }
 
     /// <summary>Abandons the oldest gap, so that its numbers are rejected from now on.</summary>
-    public void CloseOldestGap()
+    public void AbandonOldestGap()
     {
         if (_earlier is { Count: > 0 } earlier)
-            earlier.RaiseFloor((earlier.Count > 1 ? earlier[1].First : First) - 1);
+            earlier.RaiseFloor((earlier.Count > 1 ? earlier[1].First : HighestRangeStart) - 1);
     }
 
     /// <summary>
@@ -70,20 +70,20 @@ internal struct SequenceSet
     public readonly bool TryNextMissing(ulong from, ulong to, out SequenceRange missing)
     {
         from = Math.Max(from, Floor + 1);
-        if (_earlier is { } earlier && from < First)
+        if (_earlier is { } earlier && from < HighestRangeStart)
         {
-            var (next, end) = earlier.NextMissing(from, First - 1);
+            var (next, end) = earlier.NextMissing(from, HighestRangeStart - 1);
             if (next <= end)
             {
                 missing = new SequenceRange(next, Math.Min(to, end));
                 return next <= to;
             }
 
-            from = First;
+            from = HighestRangeStart;
         }
-        else if (from < First)
+        else if (from < HighestRangeStart)
         {
-            missing = new SequenceRange(from, Math.Min(to, First - 1));
+            missing = new SequenceRange(from, Math.Min(to, HighestRangeStart - 1));
             return from <= to;
         }
 
@@ -92,29 +92,29 @@ internal struct SequenceSet
     }
 
     /// <summary>Returns a run by its index, lowest first.</summary>
-    public readonly (ulong First, ulong Last) Run(int index) => index < GapCount ? _earlier![index] : (First, Last);
+    public readonly (ulong First, ulong Last) RangeAt(int index) => index < GapCount ? _earlier![index] : (HighestRangeStart, Last);
 
     private void AddAbove(ulong sequence)
     {
-        _earlier ??= new EarlierRuns();
-        _earlier.Push(First, Last);
-        First = sequence;
+        _earlier ??= new EarlierRanges();
+        _earlier.Push(HighestRangeStart, Last);
+        HighestRangeStart = sequence;
     }
 
     private bool AddBelow(ulong sequence)
     {
-        if (sequence == First - 1 && GapCount == 0)
+        if (sequence == HighestRangeStart - 1 && GapCount == 0)
         {
-            First = sequence;
+            HighestRangeStart = sequence;
             return true;
         }
 
-        _earlier ??= new EarlierRuns();
+        _earlier ??= new EarlierRanges();
         if (!_earlier.Add(sequence))
             return false;
 
-        if (_earlier[_earlier.Count - 1].Last + 1 == First)
-            First = _earlier.Pop().First;
+        if (_earlier[_earlier.Count - 1].Last + 1 == HighestRangeStart)
+            HighestRangeStart = _earlier.Pop().First;
         if (_earlier is { Count: 0, Floor: 0 })
             _earlier = null;
 

@@ -34,7 +34,7 @@ internal static class NumberText
 internal sealed record NumberRange(double Min, double Max)
 {
     /// <summary>Shares below 1, which leave some peers or frames unaffected.</summary>
-    public static readonly NumberRange PartialShare = new(0, 0.99);
+    public static readonly NumberRange ShareBelowOne = new(0, 0.99);
 
     /// <summary>Spans of virtual time in seconds. The maximum is the time for 100,000 broadcasts at the lowest rate.</summary>
     public static readonly NumberRange Seconds = new(0, 100_000_000);

@@ -64,7 +64,7 @@ internal static class LinkSettings
 {
     public static IEnumerable<SimulationSetting> Make(SettingFactory make) =>
     [
-        make.Form(
+        make.Custom(
             "latency",
             "MIN..MAX|lognormal:MEDIAN,SIGMA|regions|file:PATH",
             "One-way latency of a frame in ms: uniform between MIN and MAX, log-normal, typical values between five world regions, "
@@ -98,7 +98,7 @@ internal static class LinkSettings
             "loss",
             "P",
             "Share of the frames that get lost",
-            NumberRange.PartialShare,
+            NumberRange.ShareBelowOne,
             o => o.Loss,
             (o, loss) => o with { Loss = loss }),
         make.WholeOrNone(
@@ -172,7 +172,7 @@ internal static class BroadcastSettings
             new(0, SimulationOptions.MaxSize) { IsByteCount = true },
             o => o.Size,
             (o, n) => o with { Size = (int)n }),
-        make.FormOrNone(
+        make.CustomOrNone(
             "large",
             "SIZE@N",
             "Every N-th broadcast has SIZE bytes instead of --size; the latency of these large broadcasts is reported separately",
@@ -216,7 +216,7 @@ internal static class LookupSettings
             "stale",
             "P",
             "Share of routing table entries that are dead during the lookups; this share of the peers crashes beforehand",
-            NumberRange.PartialShare,
+            NumberRange.ShareBelowOne,
             o => o.Stale,
             (o, share) => o with { Stale = share }),
     ];
@@ -231,14 +231,14 @@ internal static class FaultSettings
             "crash",
             "P",
             "Share of the peers that crash without notice",
-            NumberRange.PartialShare,
+            NumberRange.ShareBelowOne,
             o => o.Crash,
             (o, share) => o with { Crash = share }),
         make.Number(
             "crashSupernodes",
             "P",
             "Share of the supernodes that crash without notice; no other peers crash",
-            NumberRange.PartialShare,
+            NumberRange.ShareBelowOne,
             o => o.CrashSupernodes,
             (o, share) => o with { CrashSupernodes = share }),
         make.Flag(
@@ -246,7 +246,7 @@ internal static class FaultSettings
             "All peers in the first of the --regions crash without notice; no other peers crash",
             o => o.CrashRegion,
             (o, on) => o with { CrashRegion = on }),
-        make.Form(
+        make.Custom(
             "crashWindow",
             "A..B",
             "Period in which the crashes happen, in ms after the first broadcast; 0..0 is the moment that broadcast is sent",
@@ -265,10 +265,10 @@ internal static class FaultSettings
             "holes",
             "P",
             "Share of nearby contacts removed from every routing table; applies to the ten lowest used buckets, after the network is built",
-            NumberRange.PartialShare,
+            NumberRange.ShareBelowOne,
             o => o.Holes,
             (o, share) => o with { Holes = share }),
-        make.FormOrNone(
+        make.CustomOrNone(
             "partition",
             "P@START+LENGTH[,oneway]",
             "Network partition: cuts off a share P of the peers for LENGTH ms, beginning START ms after the first broadcast; with "
@@ -279,7 +279,7 @@ internal static class FaultSettings
             PartitionText.Read,
             PartitionText.Write,
             PartitionText.IsAllowed),
-        make.FormOrNone(
+        make.CustomOrNone(
             "churn",
             "SESSION[,DOWNTIME[,SHAPE]]",
             "Peers leave without notice and return with empty routing tables. SESSION is the mean uptime in s, DOWNTIME the mean "
@@ -290,7 +290,7 @@ internal static class FaultSettings
             ChurnText.Read,
             ChurnText.Write,
             ChurnText.IsAllowed),
-        make.FormOrNone(
+        make.CustomOrNone(
             "churnTrace",
             "FILE",
             "Replays churn from a CSV file: at the listed times, peers leave without notice and return with empty routing tables",
@@ -300,7 +300,7 @@ internal static class FaultSettings
             ChurnTrace.Read,
             trace => trace.Path,
             _ => true),
-        make.FormOrNone(
+        make.CustomOrNone(
             "slow",
             "P@FACTOR",
             "Multiplies the latency of all frames from and to a share P of the peers by FACTOR",
@@ -310,7 +310,7 @@ internal static class FaultSettings
             SlowPeersText.Read,
             SlowPeersText.Write,
             SlowPeersText.IsAllowed),
-        make.FormOrNone(
+        make.CustomOrNone(
             "slowLines",
             "P@BYTES",
             "Limits the bandwidth of a share P of the peers to BYTES per second in each direction",
@@ -320,7 +320,7 @@ internal static class FaultSettings
             SlowLinesText.Read,
             SlowLinesText.Write,
             SlowLinesText.IsAllowed),
-        make.FormOrNone(
+        make.CustomOrNone(
             "hostile",
             "P[@CONDUCT]",
             "Share of the peers that are hostile; CONDUCT selects their behaviour, as in 0.2@drop+lie: drop discards broadcasts, "

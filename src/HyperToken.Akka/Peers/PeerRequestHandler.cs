@@ -1,0 +1,232 @@
+using Akka.Actor;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Peer;
+using HyperToken.Peers.Arriving;
+using HyperToken.Publishing;
+
+namespace HyperToken.Peers;
+
+/// <summary>Handles the application's requests inside the peer's actor, and tracks the callers that await a response.</summary>
+internal sealed class PeerRequestHandler
+{
+    private readonly PeerComponent _peer;
+    private readonly Publisher _publisher;
+    private readonly PeerMemory _memory;
+    private readonly Func<PeerReport> _createReport;
+    private readonly Dictionary<uint, IActorRef> _lookups = [];
+    private readonly Dictionary<uint, IActorRef> _locates = [];
+    private readonly Dictionary<uint, IActorRef> _claims = [];
+    private readonly Dictionary<MessageId, IActorRef> _sends = [];
+    private readonly List<IActorRef> _joins = [];
+    private readonly List<IActorRef> _maintenance = [];
+    private readonly List<IActorRef> _reports = [];
+    private readonly ArrivingMessages _arriving = new();
+
+    public PeerRequestHandler(PeerComponent peer, Publisher publisher, PeerMemory memory, Func<PeerReport> createReport)
+    {
+        _peer = peer;
+        _publisher = publisher;
+        _memory = memory;
+        _createReport = createReport;
+    }
+
+    /// <summary>Starts a request, and responds when its outcome is known. Returns false if the message is not a request.</summary>
+    public bool TryHandle(object request, IActorRef caller, Instant now, IPeerOutput output)
+    {
+        try
+        {
+            return Dispatch(request, caller, now, output);
+        }
+        catch (ArgumentException invalid)
+        {
+            caller.Tell(new Status.Failure(invalid));
+            return true;
+        }
+        catch (Exception crash)
+        {
+            // The caller may not be registered yet, so FailAll would miss it.
+            caller.Tell(CrashResponse(crash));
+            throw;
+        }
+    }
+
+    public void AnswerReportRequests()
+    {
+        if (_reports.Count > 0)
+            Answer(_reports, _createReport());
+    }
+
+    /// <summary>Repeats the request that pending reports wait for, because the routing table has crashed and may have lost it.</summary>
+    public void RetryReportRequests(IPeerOutput output)
+    {
+        if (_reports.Count > 0)
+            output.Signal(new SettleTable(SettlePurpose.Report));
+    }
+
+    public void Deliver(EnvelopeBody body, int hops)
+    {
+        _arriving.Complete(body);
+        _memory.Subscribers.Deliver(body, hops);
+    }
+
+    public void NotifySubscribers(IPeerEvent peerEvent) => _memory.Subscribers.Tell(peerEvent);
+
+    public void Handle(PeerSignal signal)
+    {
+        switch (signal)
+        {
+            case LookupCompleted completed when _lookups.Remove(completed.Number, out var caller):
+                caller.Tell(completed);
+                break;
+            case LocateCompleted completed when _locates.Remove(completed.Number, out var caller):
+                caller.Tell(completed);
+                break;
+            case ClaimCompleted completed when _claims.Remove(completed.Number, out var caller):
+                caller.Tell(completed);
+                break;
+            case ClaimConflict conflict:
+                NotifySubscribers(new ClaimsContradicted(conflict.First, conflict.Second));
+                break;
+            case SendCompleted completed when _sends.Remove(completed.Id, out var caller):
+                caller.Tell(completed);
+                break;
+            case ReachKnown reach:
+                _publisher.ReportReach(reach);
+                break;
+            case PartReceived part:
+                _memory.Subscribers.Flush();
+                _arriving.Add(part, _memory.Subscribers.ReceiversOf(part.Type));
+                break;
+            case PartsGivenUp givenUp:
+                _arriving.GiveUp(givenUp.Id);
+                break;
+            case BroadcastProgressed progressed:
+                _publisher.ReportProgress(progressed);
+                break;
+            case JoinCompleted:
+                Answer(_joins, signal);
+                break;
+            case MaintenanceCompleted:
+                Answer(_maintenance, signal);
+                break;
+            case StrategyChanged changed:
+                _memory.Strategy = changed.To;
+                NotifySubscribers(new PeerStrategyChanged(changed.From, changed.To, changed.NetworkSize));
+                break;
+            case RoleChanged changed:
+                NotifySubscribers(new PeerRoleChanged(changed.Role));
+                break;
+            case ContactAdded added:
+                NotifySubscribers(new MembershipChanged(added.Contact, MembershipChange.ContactAdded));
+                break;
+            case ContactEvicted evicted:
+                _memory.Parts.OnEvicted(evicted.Contact.Id);
+                NotifySubscribers(new MembershipChanged(evicted.Contact, MembershipChange.ContactEvicted));
+                break;
+            case LinkOpened opened:
+                NotifySubscribers(new MembershipChanged(opened.Contact, MembershipChange.LinkOpened));
+                break;
+            case LinkClosed closed:
+                NotifySubscribers(new MembershipChanged(closed.Contact, MembershipChange.LinkClosed));
+                if (closed.Lost)
+                    _memory.Subscribers.TellCompanions(new LinkBroken(closed.Contact));
+
+                break;
+
+            // Refused means that the contact is certainly gone, and has not merely timed out.
+            case ContactFailed { Refused: true } left:
+                _memory.Subscribers.TellCompanions(new NeighbourLeft(left.Contact));
+                break;
+        }
+    }
+
+    /// <summary>Fails all pending requests after a crash.</summary>
+    public void FailAll(Exception reason)
+    {
+        var callers = _lookups.Values.Concat(_locates.Values).Concat(_claims.Values).Concat(_sends.Values);
+        foreach (var caller in callers.Concat(_joins).Concat(_maintenance).Concat(_reports))
+            caller.Tell(CrashResponse(reason));
+
+        _publisher.Stop(CrashResponse(reason).Cause);
+        _arriving.FailAll($"The peer crashed: {reason.Message}");
+        _lookups.Clear();
+        _locates.Clear();
+        _claims.Clear();
+        _sends.Clear();
+        _joins.Clear();
+        _maintenance.Clear();
+        _reports.Clear();
+    }
+
+    /// <summary>Called when the peer has stopped permanently. <see cref="PeerMemory.Stopped"/> cancels the pending requests.</summary>
+    public void Stop() => _arriving.FailAll("The peer has stopped.");
+
+    /// <summary>The response to a request that a crash has interrupted.</summary>
+    public static Status.Failure CrashResponse(Exception reason) =>
+        new(new PeerUnavailableException($"The peer crashed: {reason.Message}", reason));
+
+    private bool Dispatch(object request, IActorRef caller, Instant now, IPeerOutput output)
+    {
+        switch (request)
+        {
+            case PeerRequests.SendPack:
+                _publisher.SendAtOnce(now);
+                return true;
+            case PeerRequests.Send send:
+                // The receiver should get the caller's earlier broadcasts first.
+                _publisher.SendAtOnce(now);
+                _sends[_peer.Send(send.Target, send.Type, send.Payload, now, output, send.ClientId)] = caller;
+                return true;
+            case PeerRequests.FindNode find:
+                _lookups[_peer.FindNode(find.Target, output)] = caller;
+                return true;
+            case PeerRequests.Locate locate:
+                _locates[_peer.Locate(locate.Leaf, now, output)] = caller;
+                return true;
+            case PeerRequests.MakeClaim make:
+                _claims[_peer.MakeClaim(make.Claim, now, output)] = caller;
+                return true;
+            case PeerRequests.FindClaims find:
+                _claims[_peer.FindClaims(find.Key, now, output)] = caller;
+                return true;
+            case PeerRequests.Join join:
+                _memory.Seeds = join.Seeds;
+                _joins.Add(caller);
+                _peer.BeforeLinkOpens(now, output);
+                _peer.Join(join.Seeds, now, output);
+                return true;
+            case PeerRequests.Maintain:
+                _maintenance.Add(caller);
+                _peer.Maintain(output);
+                return true;
+            case PeerRequests.SwitchStrategy switched:
+                _peer.SwitchStrategy(switched.Strategy, now, output);
+                _memory.IsStrategyAutomatic = _peer.IsAutomatic;
+                _memory.Strategy = _peer.Strategy;
+                caller.Tell(PeerRequests.Done.Instance);
+                return true;
+            case PeerRequests.StartTopics:
+                caller.Tell(_memory.Parts.StartTopics());
+                return true;
+            case PeerRequests.AwaitStart:
+                caller.Tell(PeerRequests.Done.Instance);
+                return true;
+            case PeerRequests.GetReport:
+                // The report must reflect all signals that were sent to the table so far.
+                _reports.Add(caller);
+                output.Signal(new SettleTable(SettlePurpose.Report));
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private static void Answer(List<IActorRef> callers, object answer)
+    {
+        foreach (var caller in callers)
+            caller.Tell(answer);
+
+        callers.Clear();
+    }
+}

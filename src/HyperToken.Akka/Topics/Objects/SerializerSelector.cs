@@ -1,0 +1,35 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Serialization;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// Finds an object's serializer regardless of earlier messages. Akka.NET caches its choice for each type and treats the cache as bindings.
+/// Once a base class was serialized as JSON, a subclass may be too, although one of its interfaces is bound to another serializer.
+/// </summary>
+internal sealed class SerializerSelector(ExtendedActorSystem system)
+{
+    /// <summary>Caches, for each message type, the type whose serialization binding applies. The program's types limit its size.</summary>
+    private readonly ConcurrentDictionary<Type, Type> _bound = new();
+
+    public Serializer For(object message)
+    {
+        var serialization = system.Serialization;
+        var found = serialization.FindSerializerFor(message);
+        return found is NewtonSoftJsonSerializer
+            ? serialization.FindSerializerForType(_bound.GetOrAdd(message.GetType(), BoundTypeOf, system))
+            : found;
+    }
+
+    /// <summary>Returns the most specific of the bound types that a type belongs to, or the type itself.</summary>
+    private static Type BoundTypeOf(Type type, ExtendedActorSystem system)
+    {
+        var bound = system.Settings.Config.GetConfig("akka.actor.serialization-bindings").AsEnumerable()
+            .Select(binding => Type.GetType(binding.Key))
+            .OfType<Type>()
+            .Where(each => each != typeof(object) && each.IsAssignableFrom(type))
+            .ToList();
+        return bound.Find(each => !bound.Exists(other => other != each && each.IsAssignableFrom(other))) ?? type;
+    }
+}

@@ -1,0 +1,99 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text.Json;
+using HyperToken.Node.Reporting;
+
+namespace HyperToken.Node.Inspect;
+
+/// <summary>The HTTP client for an admin endpoint.</summary>
+internal sealed class AdminHttpClient : IDisposable
+{
+    /// <summary>Exceeds the time that the endpoint waits for its peer, so that the endpoint's own error arrives first.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(35);
+
+    private const int MaxAnswerBytes = 64 << 20;
+    private readonly AdminRequestSettings _settings;
+    private readonly HttpClient _http;
+
+    public AdminHttpClient(AdminRequestSettings settings)
+    {
+        _settings = settings;
+
+        // Send the token to the named endpoint only: not to where it redirects, and not through a proxy.
+        _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false })
+        {
+            Timeout = RequestTimeout,
+            MaxResponseContentBufferSize = MaxAnswerBytes,
+        };
+        if (settings.Token is { } token)
+            _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+    }
+
+    /// <summary>Sends the query.</summary>
+    /// <returns>The answer, a JSON object.</returns>
+    /// <exception cref="AdminRequestException">The endpoint did not respond, or rejected the query.</exception>
+    public async Task<JsonElement> AskAsync(CancellationToken stop)
+    {
+        try
+        {
+            using var response = await (_settings.IsCommand
+                ? _http.PostAsync(_settings.RequestUri, content: null, stop)
+                : _http.GetAsync(_settings.RequestUri, stop));
+            var answer = Read(await response.Content.ReadAsByteArrayAsync(stop));
+            if (response.IsSuccessStatusCode && answer is { } good)
+                return good;
+
+            throw new AdminRequestException(Explain(response, answer));
+        }
+        catch (HttpRequestException failed)
+        {
+            throw new AdminRequestException(
+                $"nobody answers at {_settings.Endpoint}: {failed.Message.TrimEnd('.')}. "
+                + "Start the process with --admin, and name the address it prints.");
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new AdminRequestException($"no answer from {_settings.Endpoint} within {RequestTimeout.TotalSeconds:0} s.");
+        }
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private string Explain(HttpResponseMessage response, JsonElement? answer)
+    {
+        var error = answer is { } json && json.TryGetProperty("error", out var text) && text.ValueKind == JsonValueKind.String
+            ? Printable.Of(text.GetString()!)
+            : null;
+        if (error is null)
+        {
+            return $"{_settings.Endpoint} is not an admin endpoint: "
+                + $"it answers {_settings.RequestUri.AbsolutePath} with {(int)response.StatusCode} and without the expected JSON. "
+                + "Name the address that the process was given with --admin.";
+        }
+
+        if (_settings.ActionDescription is { } action && response.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound)
+            return $"{_settings.Endpoint} cannot {action}: it is an older version, or does not offer that. Ask another node.";
+        if (_settings.IsCommand && response.StatusCode == HttpStatusCode.MethodNotAllowed)
+            return $"{_settings.Endpoint} cannot {_settings.Query}: it is an older version, or not a peer or relay of this program. "
+                + "Restart it instead.";
+        if (response.StatusCode != HttpStatusCode.Unauthorized)
+            return $"{_settings.Endpoint} refuses: {error.TrimEnd('.')}.";
+
+        return _settings.Token is null
+            ? $"{_settings.Endpoint} requires a token: set HYPERTOKEN_ADMIN_TOKEN or use --token."
+            : $"{_settings.Endpoint} does not accept this token.";
+    }
+
+    private static JsonElement? Read(byte[] content)
+    {
+        try
+        {
+            var answer = JsonSerializer.Deserialize<JsonElement>(content);
+            return answer.ValueKind == JsonValueKind.Object ? answer : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

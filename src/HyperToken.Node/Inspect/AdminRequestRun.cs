@@ -1,0 +1,77 @@
+using System.Text.Json;
+using Spectre.Console;
+
+namespace HyperToken.Node.Inspect;
+
+/// <summary>
+/// One run of <c>inspect</c>, or of another verb that calls an admin endpoint: asks, shows the answer, and repeats that with
+/// <c>--watch</c>.
+/// </summary>
+internal sealed class AdminRequestRun
+{
+    private readonly AdminRequestSettings _settings;
+    private readonly TextWriter _output;
+    private readonly TextWriter _error;
+    private readonly bool _isTerminal;
+
+    public AdminRequestRun(AdminRequestSettings settings, TextWriter output, TextWriter error)
+    {
+        _settings = settings;
+        _output = output;
+        _error = error;
+        _isTerminal = !settings.Json
+            && ReferenceEquals(output, Console.Out)
+            && !Console.IsOutputRedirected
+            && AnsiConsole.Profile.Capabilities.Ansi;
+    }
+
+    /// <summary>Runs until the answer is shown, or with <c>--watch</c> until <paramref name="stop"/>.</summary>
+    /// <returns>An <see cref="ExitCode"/>.</returns>
+    public async Task<int> RunAsync(CancellationToken stop)
+    {
+        using var caller = new AdminHttpClient(_settings);
+        try
+        {
+            var answer = await caller.AskAsync(stop);
+            Show(answer);
+            while (_settings.WatchInterval is { } interval)
+            {
+                await Task.Delay(interval, stop);
+                answer = await caller.AskAsync(stop);
+                if (_isTerminal)
+                    AnsiConsole.Clear();
+                else if (!_settings.Json)
+                    _output.WriteLine();
+
+                Show(answer);
+            }
+
+            return ExitCode.Success;
+        }
+        catch (AdminRequestException failed)
+        {
+            _error.WriteLine($"hypertoken: {failed.Message.ReplaceLineEndings(" ")}");
+            return ExitCode.Failure;
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return _settings.WatchInterval is null ? ExitCode.Interrupted : ExitCode.Success;
+        }
+    }
+
+    private void Show(JsonElement answer)
+    {
+        if (_settings.Json)
+            _output.WriteLine(JsonSerializer.Serialize(answer));
+        else
+            WriteLines(_settings.FormatResponse(answer));
+
+        _output.Flush();
+    }
+
+    private void WriteLines(IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+            _output.WriteLine(line);
+    }
+}

@@ -1,0 +1,68 @@
+using System.Runtime.CompilerServices;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Overlay.Broadcast.Repair;
+
+/// <summary>
+/// Chooses the contacts that get this peer's digests: a random contact, or the closest contacts in turn. Few other routing tables contain
+/// this peer's closest contacts. So a peer that a broadcast skipped most likely learns of the message from its closest neighbour, then from
+/// the second closest. Suspects (contacts that have failed to respond) are left out.
+/// </summary>
+internal static class DigestPartnerSelector
+{
+    /// <summary>
+    /// The number of closest contacts to rotate through: about as many as can get a digest while a message is recent. With fewer, a peer at
+    /// the edge of a dense part of the id space could be left out, because it is not among the closest contacts of any neighbour.
+    /// </summary>
+    private const int NearContacts = 20;
+
+    // Give up after this many suspects, and choose no contact.
+    private const int Tries = 8;
+
+    public static Contact? PickRandom(PeerNeighbours neighbours, RandomSource random) =>
+        neighbours.Table.Count > 0 ? Draw(neighbours.Table, neighbours.Table.Count, random) : AnyLinked(neighbours, random);
+
+    /// <summary>Returns the closest contact in round 0, the second closest in round 1, and so on, wrapping around.</summary>
+    public static Contact? PickNthClosest(PeerNeighbours neighbours, int round, RandomSource random)
+    {
+        var table = neighbours.Table;
+        if (table.Count == 0)
+            return AnyLinked(neighbours, random);
+
+        // Sort only as many as this round needs.
+        var closest = new Closest();
+        var found = table.Closest(table.Self, closest[..Math.Min(round + 1, NearContacts)], skipSuspects: true);
+        return found == 0 ? null : closest[round % found];
+    }
+
+    private static Contact? Draw(NeighbourSnapshot table, int count, RandomSource random)
+    {
+        for (var i = 0; i < Tries; i++)
+        {
+            var index = random.Next(count);
+            var depth = PeerId.Bits - 1 - table.LowestBucket;
+            while (index >= table.SizeAt(depth))
+                index -= table.SizeAt(depth--);
+
+            ref readonly var entry = ref table.BucketAtDepth(depth)[index];
+            if (!entry.IsSuspect)
+                return entry.Contact;
+        }
+
+        return null;
+    }
+
+    private static Contact? AnyLinked(PeerNeighbours neighbours, RandomSource random)
+    {
+        var count = neighbours.Linked.Count;
+        return count == 0 ? null : neighbours.Linked.ElementAt(random.Next(count));
+    }
+
+    [InlineArray(NearContacts)]
+    private struct Closest
+    {
+        private Contact _first;
+    }
+}

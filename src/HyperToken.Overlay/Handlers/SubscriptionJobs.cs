@@ -1,0 +1,33 @@
+using System.Runtime.CompilerServices;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Handlers;
+
+/// <summary>Translates between the signals of a named subscription and the jobs of its subscriber's <see cref="Worker"/>.</summary>
+internal static class SubscriptionJobs
+{
+    /// <summary>
+    /// Creates the job for a message. If the subscriber cannot read the message, it gets a notice with the same id instead.
+    /// </summary>
+    public static Job Of(MessageDelivered delivered, HostHandle content, object? key, Instant now) =>
+        new(new HostHandle(delivered.DeliveryNumber), content)
+        {
+            OrderingKey = key,
+            IsPossibleDuplicate = delivered.MayBeRepeated,
+            Failures = delivered.Failures,
+            NotBefore = delivered.RetryDelay > TimeSpan.Zero ? now + delivered.RetryDelay : Instant.Zero,
+        };
+
+    /// <summary>Creates the id for a gap's notice. Two gaps may be equal, so the box gives each its own identity.</summary>
+    public static HostHandle IdOf(LogGap gap) => new(new StrongBox<LogGap>(gap));
+
+    /// <summary>Returns the signal that reports an outcome to the subscription, or null if none is needed.</summary>
+    public static NodeSignal? SignalOf(SubscriptionKey key, Job job, Outcome outcome) => (job.Id.Target, outcome.Kind) switch
+    {
+        (long delivery, OutcomeKind.Confirmed) when job.IsNotice => new DeliverySettled(key, delivery, Outcome.Unreadable),
+        (long delivery, _) => new DeliverySettled(key, delivery, outcome),
+        (StrongBox<LogGap> { Value: { } gap }, OutcomeKind.Confirmed) => new GapDelivered(key, gap),
+        _ => null,
+    };
+}

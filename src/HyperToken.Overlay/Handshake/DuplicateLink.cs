@@ -1,0 +1,35 @@
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Overlay.Handshake;
+
+/// <summary>Decides which of two open links to the same peer stays. Both ends reach the same verdict without negotiating.</summary>
+internal static class DuplicateLink
+{
+    internal enum Verdict
+    {
+        /// <summary>The second link replaces the first.</summary>
+        Replaces,
+
+        /// <summary>The first link stays.</summary>
+        Redundant,
+
+        /// <summary>
+        /// The second link comes from another machine with the same key. The first stays, or the machines would disconnect each other
+        /// forever.
+        /// </summary>
+        DuplicateIdentity,
+    }
+
+    /// <summary>
+    /// If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead.
+    /// </summary>
+    public static Verdict Decide(in PeerId self, (Contact Remote, bool IsDialled) first, (Contact Remote, bool IsDialled) second)
+    {
+        var keepsOwnDial = self.CompareTo(second.Remote.Id) < 0;
+        if (first.IsDialled != second.IsDialled)
+            return first.IsDialled == keepsOwnDial ? Verdict.Redundant : Verdict.Replaces;
+
+        // A peer that reconnects has the same address as before.
+        return !second.IsDialled && second.Remote.Address != first.Remote.Address ? Verdict.DuplicateIdentity : Verdict.Replaces;
+    }
+}

@@ -1,0 +1,85 @@
+namespace HyperToken.Overlay.Kademlia;
+
+/// <summary>
+/// The timing of a lookup that a caller waits for. It is derived from the size of the network and the measured round trips.
+/// </summary>
+/// <param name="RetryAfter">The time after which an unanswered query is sent again, and another contact is queried as well.</param>
+/// <param name="FailAfter">
+/// The time after which a contact that has answered neither query has failed. It is longer than <paramref name="RetryAfter"/>.
+/// </param>
+/// <param name="Radius">
+/// The first 64 bits of the distance within which the closest contacts probably are. They all have to respond, so the lookup queries them
+/// as soon as it learns of them.
+/// </param>
+internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulong Radius)
+{
+    /// <summary>Whether the next closest contact is queried as well while one is silent.</summary>
+    public bool ReplacesSilent { get; init; } = true;
+
+    /// <summary>
+    /// Whether the lookup waits for the last silent contact. Otherwise three quarters of the closest contacts are enough.
+    /// </summary>
+    public bool WaitsForAll { get; init; } = true;
+
+    /// <summary>The number of contacts to query beyond the closest ones, because as many will probably fail.</summary>
+    public int Spares { get; init; }
+
+    /// <summary>Whether every silent contact gets its query again, and not only the first <see cref="TrialRepeats"/>.</summary>
+    public bool RepeatsAll { get; init; }
+
+    /// <summary>The number of repeated queries with which a lookup tests whether silence means a lost frame or a dead contact.</summary>
+    public const int TrialRepeats = 3;
+
+    /// <summary>
+    /// The factor from a measured time to a time-out, because responses take a little longer than the average round trip.
+    /// </summary>
+    private const double Margin = 1.25;
+
+    private const double IdSpace = 18446744073709551616.0;
+
+    /// <summary>Returns the pace for a peer with this routing table.</summary>
+    /// <param name="table">The peer's routing table, which may be empty.</param>
+    /// <param name="settings">The maximum time-outs. They apply unchanged while no round trip is known.</param>
+    /// <param name="width">The number of closest contacts that must answer.</param>
+    public static LookupTiming Of(NeighbourSnapshot table, KademliaSettings settings, int width)
+    {
+        if (table.Count == 0)
+            return new LookupTiming(settings.QueryTimeout, settings.QueryGiveUp, 0);
+
+        var radius = (ulong)Math.Min(IdSpace * width / NetworkSize.Estimate(table), ulong.MaxValue);
+        if (LongestRoundTrip(table) is not { } longest)
+            return new LookupTiming(settings.QueryTimeout, settings.QueryGiveUp, radius);
+
+        // Unknown peers are about as far away as known contacts, so the longest known round trip predicts the response time.
+        var repeat = Clamp(settings.QueryTimeout / 2, Margin * longest, settings.QueryTimeout);
+        var min = settings.QueryGiveUp / 4;
+        return new LookupTiming(repeat, Clamp(2 * repeat > min ? 2 * repeat : min, 2 * Margin * longest, settings.QueryGiveUp), radius);
+    }
+
+    /// <summary>Whether three quarters of the peers have responded, so that a search need not wait for the rest.</summary>
+    public static bool HasQuorum(int responses, int asked) => 4 * responses >= 3 * asked;
+
+    /// <summary>Extends a time-out while responses are slow because a connection is busy.</summary>
+    /// <param name="timeout">The normal time-out.</param>
+    /// <param name="longestResponse">The longest response time in this lookup.</param>
+    public static TimeSpan ExtendTimeout(TimeSpan timeout, TimeSpan longestResponse) =>
+        Margin * longestResponse > timeout ? Margin * longestResponse : timeout;
+
+    private static TimeSpan? LongestRoundTrip(NeighbourSnapshot table)
+    {
+        TimeSpan? longest = null;
+        for (var bucket = Identity.PeerId.Bits - 1; bucket >= table.LowestBucket; bucket--)
+        {
+            foreach (ref readonly var entry in table.Bucket(bucket))
+            {
+                // The negated comparison also holds while longest is null.
+                if (entry.RoundTrip is { } roundTrip && !(roundTrip <= longest))
+                    longest = roundTrip;
+            }
+        }
+
+        return longest;
+    }
+
+    private static TimeSpan Clamp(TimeSpan min, TimeSpan value, TimeSpan max) => value > max ? max : value < min ? min : value;
+}

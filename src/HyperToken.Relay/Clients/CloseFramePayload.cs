@@ -1,0 +1,52 @@
+using System.Buffers.Binary;
+using System.Net.WebSockets;
+using System.Text;
+
+namespace HyperToken.Relay.Clients;
+
+/// <summary>Writes the content of close frames: a status code and a description.</summary>
+internal static class CloseFramePayload
+{
+    /// <summary>Returns the content for a close that the relay initiates.</summary>
+    public static ReadOnlyMemory<byte> Of(CloseReason reason) => reason switch
+    {
+        CloseReason.RateLimit => Write(WebSocketCloseStatus.PolicyViolation, "Rate limit exceeded"),
+        CloseReason.TooLong => Write(WebSocketCloseStatus.MessageTooBig, "Message too long"),
+        CloseReason.TooSlow => Write((WebSocketCloseStatus)1013, "Too slow"),
+
+        CloseReason.Memory => Write((WebSocketCloseStatus)1013, "The relay has little memory left"),
+
+        // After this code, HyperToken's clients do not connect again. Otherwise two pages with one session would disconnect each other for
+        // ever.
+        CloseReason.Replaced => Write(WebSocketCloseStatus.NormalClosure, "Another connection has taken over this session"),
+
+        // "Service restart". HyperToken's clients connect again after this code, but not after 1000 or 1001.
+        CloseReason.Stopping => Write((WebSocketCloseStatus)1012, "Relay is stopping"),
+        _ => default,
+    };
+
+    /// <summary>Returns the content of the client's close frame, to echo it.</summary>
+    public static ReadOnlyMemory<byte> Of(WebSocket closed) =>
+        closed.CloseStatus is { } status and not WebSocketCloseStatus.Empty ? Write(status, closed.CloseStatusDescription ?? "") : default;
+
+    /// <summary>Whether a close frame means that the client has left for good. <c>EndpointUnavailable</c> is code 1001.</summary>
+    /// <param name="content">The content of its close frame.</param>
+    /// <param name="hasModule">
+    /// Whether the client uses <c>hypertoken.js</c>. Firefox closes with 1001 before such a page can close with 1000.
+    /// </param>
+    public static bool EndsSession(ReadOnlySpan<byte> content, bool hasModule) =>
+        content.IsEmpty || (WebSocketCloseStatus)BinaryPrimitives.ReadUInt16BigEndian(content) switch
+        {
+            WebSocketCloseStatus.NormalClosure => true,
+            WebSocketCloseStatus.EndpointUnavailable => hasModule,
+            _ => false,
+        };
+
+    private static byte[] Write(WebSocketCloseStatus status, string description)
+    {
+        var content = new byte[sizeof(ushort) + Encoding.UTF8.GetByteCount(description)];
+        BinaryPrimitives.WriteUInt16BigEndian(content, (ushort)status);
+        Encoding.UTF8.GetBytes(description, content.AsSpan(sizeof(ushort)));
+        return content;
+    }
+}

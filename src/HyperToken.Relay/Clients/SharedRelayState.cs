@@ -1,0 +1,41 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Peers;
+
+namespace HyperToken.Relay.Clients;
+
+/// <summary>The relay's state that survives a crash of its actor. Other threads read it without asking the actor.</summary>
+internal sealed class SharedRelayState
+{
+    private readonly CancellationTokenSource _stopped = new();
+    private volatile RelayReport _report = new(0, 0, 0, new RelayCounters());
+
+    public SharedRelayState(HyperTokenPeer peer, ClientSettings settings) => (Peer, Settings) = (peer, settings);
+
+    /// <summary>The peer that connects the relay to its network.</summary>
+    public HyperTokenPeer Peer { get; }
+
+    /// <summary>The settings of the relay. A client keeps the limits with which it has connected.</summary>
+    public ClientSettings Settings { get; set; }
+
+    public PeerClock Clock { get; } = new();
+
+    public ClientCounters Counters { get; } = new();
+
+    /// <summary>The latest report, at most a second old.</summary>
+    public RelayReport Report
+    {
+        get => _report;
+        set => _report = value;
+    }
+
+    /// <summary>Cancelled when the relay has stopped for good.</summary>
+    public CancellationToken Stopped => _stopped.Token;
+
+    /// <summary>Returns 64 bits from a cryptographic random source.</summary>
+    public static ulong GenerateSecret() => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+
+    /// <summary>Notes that the relay has stopped for good.</summary>
+    public void MarkStopped() => _stopped.Cancel();
+}

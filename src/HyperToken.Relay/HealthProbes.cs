@@ -1,0 +1,45 @@
+using System.Diagnostics;
+using Microsoft.AspNetCore.Http;
+
+namespace HyperToken.Relay;
+
+/// <summary>Serves the liveness probe <c>/health</c> and the readiness probe <c>/ready</c> for a relay or a peer.</summary>
+internal sealed class HealthProbes
+{
+    private readonly string _name;
+    private readonly long _started = Stopwatch.GetTimestamp();
+
+    /// <param name="name">"relay" or "peer".</param>
+    public HealthProbes(string name) => _name = name;
+
+    /// <summary>How many seconds ago the server started.</summary>
+    public long Uptime => (long)Stopwatch.GetElapsedTime(_started).TotalSeconds;
+
+    /// <summary>Whether a request asks for one of the probes. A request with a query string does not match.</summary>
+    public static bool Matches(HttpContext context) =>
+        (context.Request.Path + context.Request.QueryString.ToString()) is "/health" or "/health/" or "/ready" or "/ready/";
+
+    /// <param name="context">The request.</param>
+    /// <param name="peer">The peer; null until everything has started.</param>
+    /// <param name="stopped">Cancelled when the relay or the peer has stopped.</param>
+    /// <param name="health">Creates the body of a successful <c>/health</c> response.</param>
+    public Task HandleAsync(HttpContext context, HyperTokenPeer? peer, CancellationToken stopped, Func<object> health)
+    {
+        if (peer is null)
+            return RefuseAsync(context, $"The {_name} is starting.");
+        if (stopped.IsCancellationRequested)
+            return RefuseAsync(context, $"The {_name} has stopped.");
+        if (context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))
+            return WriteAsync(context, health());
+
+        return peer.NotReadyReason is { } obstacle
+            ? RefuseAsync(context, $"The {_name} is alone. {obstacle}")
+            : WriteAsync(context, new { ready = true });
+    }
+
+    private static Task RefuseAsync(HttpContext context, string reason) =>
+        PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, reason);
+
+    private static Task WriteAsync(HttpContext context, object body) =>
+        context.Response.WriteAsJsonAsync(body, options: null, "application/json");
+}

@@ -1,0 +1,31 @@
+using HyperToken.Overlay.Handshake;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Overlay.Tests.Handshake;
+
+public sealed class DuplicateLinkTests
+{
+    private static readonly PeerId[] Ids = [.. new[] { PeerId.Derive(1, 0), PeerId.Derive(1, 1) }.Order()];
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Peers_that_dial_each_other_should_keep_the_dial_of_the_smaller_id_whichever_opens_first(bool isOwnFirst)
+    {
+        Assert.True(KeepsOwnDial(Ids[0], new Contact(Ids[1])));
+        Assert.False(KeepsOwnDial(Ids[1], new Contact(Ids[0])));
+
+        bool KeepsOwnDial(PeerId self, Contact other) =>
+            DuplicateLink.Decide(self, (other, isOwnFirst), (other, !isOwnFirst))
+            == (isOwnFirst ? DuplicateLink.Verdict.Redundant : DuplicateLink.Verdict.Replaces);
+    }
+
+    [Fact]
+    public void A_peer_that_dials_again_should_replace_its_link_only_from_the_same_address()
+    {
+        var (here, elsewhere) = (new Contact(Ids[1], "ws://127.0.0.1:1"), new Contact(Ids[1], "ws://127.0.0.1:2"));
+
+        Assert.Equal(DuplicateLink.Verdict.Replaces, DuplicateLink.Decide(Ids[0], (here, false), (here, false)));
+        Assert.Equal(DuplicateLink.Verdict.DuplicateIdentity, DuplicateLink.Decide(Ids[0], (here, false), (elsewhere, false)));
+    }
+}

@@ -1,0 +1,90 @@
+using System.Runtime.Versioning;
+using System.Text;
+using Akka.TestKit.Xunit2;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Relay.Rooms;
+
+namespace HyperToken.Relay.Tests.Rooms;
+
+/// <summary>The files of persistent room state, after crashes, copies and manual edits.</summary>
+public sealed class RoomFileStoreTests : TestKit
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+    private readonly string _file;
+
+    public RoomFileStoreTests()
+        : base("akka.test { single-expect-default = 30 s, filter-leeway = 30 s }")
+    {
+        var (folder, _, copies) = Start();
+        StateEntry[] entries = [new() { Key = "a", Stamp = 1, Value = "1" }, new() { Key = "b", Stamp = 1, Value = new('2', 5000) }];
+        copies.Merge(new RoomWrites { Room = "PLAN", KeepMs = 60_000, LeftMs = 60_000, Entries = { entries } }, Instant.Zero);
+        folder.SaveNow(Instant.Zero);
+        _file = Assert.Single(_folder.GetFiles()).FullName;
+    }
+
+    [Theory]
+    [InlineData("\n", "\r\n", "line ends were converted")]
+    [InlineData("room 1", "room 2", "a later version")]
+    [InlineData("PLAN", "PLAM", "damaged")]
+    [InlineData("2222", "222", "damaged")]
+    public void A_changed_file_is_named_and_not_used(string before, string after, string reason)
+    {
+        var text = File.ReadAllText(_file, Encoding.Latin1);
+        File.WriteAllText(_file, text.Replace(before, after, StringComparison.Ordinal), Encoding.Latin1);
+
+        Assert.Empty(EventFilter.Warning(contains: reason).ExpectOne(() => Start().Rooms.All));
+    }
+
+    [Fact]
+    public void A_copy_under_another_name_does_not_bring_back_a_room_that_has_ended()
+    {
+        File.Move(_file, Path.Combine(_folder.FullName, "backup.room"));
+
+        Assert.Empty(EventFilter.Warning(contains: Path.GetFileName(_file)).ExpectOne(() => Start().Rooms.All));
+    }
+
+    [Fact]
+    public void State_for_which_there_is_no_memory_is_warned_of() =>
+        EventFilter.Warning(contains: "1 of 2 keys").ExpectOne(() => Start(new RoomSettings { MaxBytes = 5000 }));
+
+    [Fact]
+    public void A_temporary_file_left_by_a_crash_is_deleted_and_the_saved_file_is_used()
+    {
+        File.WriteAllText($"{_file}.0123{AtomicFile.TemporaryExtension}", "half");
+
+        Assert.Equal(2, Start().Rooms.Find("PLAN")!.State.Entries.Count);
+        Assert.Equal([_file], Directory.GetFiles(_folder.FullName));
+    }
+
+    [Fact]
+    public void A_folder_that_cannot_be_listed_is_warned_of()
+    {
+        _folder.Delete(recursive: true);
+
+        EventFilter.Warning(contains: _folder.FullName).ExpectOne(() => Start().Folder.SaveNow(Instant.Zero));
+    }
+
+    [UnixFact]
+    [UnsupportedOSPlatform("windows")]
+    public void Only_its_owner_can_read_a_file() =>
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_file));
+
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        if (Directory.Exists(_folder.FullName))
+            _folder.Delete(recursive: true);
+    }
+
+    private (RoomFileStore Folder, RoomList Rooms, RoomSnapshots Copies) Start(RoomSettings? limits = null)
+    {
+        var counters = new RelayCounters();
+        var rooms = new RoomList(new RelaySettings { Rooms = limits ?? new() }, counters);
+        var copies = new RoomSnapshots(rooms, new RelaySequencer(() => 1), counters);
+        var folder = new RoomFileStore(_folder.FullName, rooms, copies, Log);
+        folder.Load(Instant.Zero);
+        return (folder, rooms, copies);
+    }
+}
