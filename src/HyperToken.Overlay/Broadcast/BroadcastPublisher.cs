@@ -67,8 +67,8 @@ internal sealed class BroadcastPublisher(
     /// <summary>Returns how much more the host may broadcast now. Live and simulated peers share this flow control.</summary>
     public PublishCapacity CapacityWithin(PublishSettings limits)
     {
-        var awaited = tree.Own.ReceiverBacklog;
-        if (large.OwnChunks.IsFull || limits.MaxReceiverBacklog?.Minus(awaited.Envelopes, awaited.Bytes).IsAvailable == false)
+        var backlog = tree.Own.ReceiverBacklog;
+        if (large.OwnChunks.IsFull || limits.MaxReceiverBacklog?.Minus(backlog.Envelopes, backlog.Bytes).IsAvailable == false)
             return PublishCapacity.None;
 
         // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.

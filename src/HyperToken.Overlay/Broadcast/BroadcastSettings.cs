@@ -78,7 +78,7 @@ public sealed record PublishSettings
     /// The minimum of <see cref="MaxReceiverBacklog"/>. With less, a publisher would stall while the receiver waits to fill a batch of
     /// acknowledgements.
     /// </summary>
-    private static readonly PublishCapacity MinAwaited = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
+    private static readonly PublishCapacity MinReceiverBacklog = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
 
     /// <summary>The number of this peer's messages that may wait for the links, 0 to 1,000,000. Further ones are refused as busy.</summary>
     public int MaxWaiting { get; init; } = 1024;
@@ -120,6 +120,7 @@ public sealed record PublishSettings
     /// <param name="bytes">The number of bytes that a link's queue holds.</param>
     internal PublishSettings ForCluster(int frames, int bytes) => this with
     {
-        MaxReceiverBacklog = new PublishCapacity(Math.Max(MinAwaited.Messages, frames / 4 * 3), Math.Max(MinAwaited.Bytes, bytes / 4 * 3)),
+        MaxReceiverBacklog = new PublishCapacity(
+            Math.Max(MinReceiverBacklog.Messages, frames / 4 * 3), Math.Max(MinReceiverBacklog.Bytes, bytes / 4 * 3)),
     };
 }

@@ -135,7 +135,7 @@ public sealed class Envelope
     internal Envelope WithBuffer(ReadOnlyMemory<byte> buffer, bool isArchived) =>
         new(buffer, body: null) { _ids = Ids, Length = Length, IsArchived = isArchived };
 
-    /// <summary>Returns the envelope without its cached content, which at the origin holds a second copy of the payload.</summary>
+    /// <summary>Returns the envelope without its decoded content, which at the origin holds a second copy of the payload.</summary>
     internal Envelope WithoutDecodedContent() => _body is null || AwaitsSignature ? this : WithBuffer(Bytes, IsArchived);
 
     /// <summary>Adds the signature of this peer, before another thread gets the message.</summary>
@@ -148,7 +148,7 @@ public sealed class Envelope
     }
 
     /// <summary>
-    /// Drops the cached content of a received envelope but keeps its ids. Reading the content decodes it again. This saves two
+    /// Drops the decoded content of a received envelope but keeps its ids. Reading the content decodes it again. This saves two
     /// thirds of the memory for messages that are only kept for repair.
     /// </summary>
     internal void DropDecodedContent()

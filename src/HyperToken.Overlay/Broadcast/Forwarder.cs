@@ -26,8 +26,8 @@ internal sealed class Forwarder(
 
     /// <summary>
     /// Returns whether this peer has to acknowledge a broadcast and forward it to a subtree. A payload sent to a leaf goes no further, and
-    /// its sender takes care of retries. If this peer is a former supernode, it responds here that it serves nobody, so that the sender can
-    /// choose another peer at once.
+    /// its sender takes care of retries. If this peer is a former supernode, it responds here that it cannot serve subtrees, so that the
+    /// sender can choose another peer at once.
     /// </summary>
     public static bool AcceptOrDecline(Contact from, in HopHeader header, Turn turn)
     {
@@ -40,7 +40,7 @@ internal sealed class Forwarder(
         return false;
     }
 
-    /// <summary>Sends a new message to the leaves of this supernode.</summary>
+    /// <summary>Returns the number of leaves that got the payload.</summary>
     public int SendToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn)
     {
         if (turn.Neighbours.Role is not { } role

@@ -36,10 +36,10 @@ public sealed class Claim
     private object? _isGenuine;
 
     private Claim(
-        in PeerId key, long untilSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature)
+        in PeerId key, long untilUnixSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature)
     {
         Key = key;
-        UntilUnixSeconds = untilSeconds;
+        UntilUnixSeconds = untilUnixSeconds;
         Value = value;
         PublicKey = publicKey;
         Signature = signature;
@@ -143,13 +143,13 @@ public sealed class Claim
 
     /// <summary>Creates a claim as it was received. Nothing is checked.</summary>
     /// <param name="key">The hash of the claim's subject.</param>
-    /// <param name="untilSeconds">The expiry in Unix time, 0 to <see cref="MaxUnixSeconds"/>.</param>
+    /// <param name="untilUnixSeconds">The expiry in Unix time, 0 to <see cref="MaxUnixSeconds"/>.</param>
     /// <param name="value">The value.</param>
     /// <param name="publicKey">The author's public key.</param>
     /// <param name="signature">The signature.</param>
     internal static Claim FromWire(
-        in PeerId key, long untilSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>
-        new(key, untilSeconds, value, publicKey, signature);
+        in PeerId key, long untilUnixSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>
+        new(key, untilUnixSeconds, value, publicKey, signature);
 
     /// <summary>Whether both claims have the same author, key and value. Their expiry may differ.</summary>
     internal bool HasSameStatement(Claim other) => Key == other.Key && Author == other.Author && Value.Span.SequenceEqual(other.Value.Span);

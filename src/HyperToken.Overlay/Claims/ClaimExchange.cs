@@ -40,7 +40,6 @@ internal sealed class ClaimExchange : IPeerFeature
     /// <summary>The date at which the peer's time was zero.</summary>
     public DateTimeOffset TimeOrigin { get; set; } = DateTimeOffset.UnixEpoch;
 
-    /// <summary>The number of keys for which this peer keeps claims.</summary>
     public int KeptKeyCount => _store.Count;
 
     /// <summary>All claims that this peer keeps.</summary>

@@ -39,7 +39,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Schedules a search for newcomers after the neighbours have changed or a claim was stored.</summary>
+    /// <summary>Call this after the neighbours have changed or a claim was stored.</summary>
     public void ScheduleNewcomerSearch(Instant now)
     {
         if (_roundAt == Instant.Never)

@@ -62,7 +62,6 @@ internal sealed class Attempt(Job job, Instant at)
     /// </summary>
     public Instant PreviousConfirmedAt { get; set; }
 
-    /// <summary>Whether the attempt has no outcome yet.</summary>
     public bool AwaitsOutcome { get; set; } = true;
 
     /// <summary>Whether the subscriber is still handling the message and has not moved on.</summary>

@@ -8,10 +8,10 @@ internal sealed class JobQueue<TJob>
     where TJob : QueuedJob
 {
     private readonly PriorityQueue<TJob, long> _ready = new();
-    private readonly PriorityQueue<TJob, Instant> _paused = new();
+    private readonly PriorityQueue<TJob, Instant> _awaitingRetry = new();
 
     /// <summary>For each key with an unfinished job, the jobs queued behind that job.</summary>
-    private readonly Dictionary<object, Queue<TJob>?> _lanes = [];
+    private readonly Dictionary<object, Queue<TJob>?> _waitingByKey = [];
 
     /// <summary>The jobs that wait at or behind a barrier. See <see cref="QueuedJob.UnknownKey"/>.</summary>
     private readonly Queue<TJob> _fromBarrier = [];
@@ -22,7 +22,7 @@ internal sealed class JobQueue<TJob>
     private bool _isBarrierAdmitted;
 
     /// <summary>The time at which the next retry delay ends.</summary>
-    public Instant NextDeadline => _paused.TryPeek(out _, out var at) ? at : Instant.Never;
+    public Instant NextDeadline => _awaitingRetry.TryPeek(out _, out var at) ? at : Instant.Never;
 
     public bool HasReady => _ready.Count > 0;
 
@@ -37,7 +37,7 @@ internal sealed class JobQueue<TJob>
     public void Advance(Instant now)
     {
         while (NextDeadline <= now)
-            MakeReady(_paused.Dequeue());
+            MakeReady(_awaitingRetry.Dequeue());
     }
 
     /// <summary>Returns the next job, or null. The job blocks later jobs with the same key until it is finished.</summary>
@@ -62,7 +62,7 @@ internal sealed class JobQueue<TJob>
     public void RetryNow(TJob job)
     {
         job.NotBefore = Instant.Zero;
-        if (job.State == JobState.AwaitingRetry && _paused.Remove(job, out _, out _))
+        if (job.State == JobState.AwaitingRetry && _awaitingRetry.Remove(job, out _, out _))
             MakeReady(job);
     }
 
@@ -72,7 +72,7 @@ internal sealed class JobQueue<TJob>
         (var state, job.State) = (job.State, JobState.Finished);
         _ = state == JobState.Ready
             ? _ready.Remove(job, out _, out _)
-            : state == JobState.AwaitingRetry && _paused.Remove(job, out _, out _);
+            : state == JobState.AwaitingRetry && _awaitingRetry.Remove(job, out _, out _);
         if (state is JobState.Ready or JobState.AwaitingRetry or JobState.Taken && job.OrderingKey is { } key)
             ReleaseNext(key);
         if (state is not (JobState.AtBarrier or JobState.Finished))
@@ -92,16 +92,16 @@ internal sealed class JobQueue<TJob>
                 continue;
 
             (_admitted, _isBarrierAdmitted, job.State) = (_admitted + 1, isBarrier, JobState.BehindSameKey);
-            if (job.OrderingKey is not { } key || _lanes.TryAdd(key, null))
+            if (job.OrderingKey is not { } key || _waitingByKey.TryAdd(key, null))
                 Release(job);
             else
-                (_lanes[key] ??= []).Enqueue(job);
+                (_waitingByKey[key] ??= []).Enqueue(job);
         }
     }
 
     private void ReleaseNext(object key)
     {
-        for (var lane = _lanes.GetValueOrDefault(key); lane?.TryDequeue(out var next) == true;)
+        for (var waiting = _waitingByKey.GetValueOrDefault(key); waiting?.TryDequeue(out var next) == true;)
         {
             if (next.State == JobState.BehindSameKey)
             {
@@ -110,7 +110,7 @@ internal sealed class JobQueue<TJob>
             }
         }
 
-        _lanes.Remove(key);
+        _waitingByKey.Remove(key);
     }
 
     private void Release(TJob job)
@@ -122,7 +122,7 @@ internal sealed class JobQueue<TJob>
         }
 
         job.State = JobState.AwaitingRetry;
-        _paused.Enqueue(job, job.NotBefore);
+        _awaitingRetry.Enqueue(job, job.NotBefore);
     }
 
     private void MakeReady(TJob job)
@@ -157,10 +157,7 @@ internal enum JobState
     /// <summary>At or behind a barrier.</summary>
     AtBarrier,
 
-    /// <summary>Behind another job with its key.</summary>
     BehindSameKey,
-
-    /// <summary>Waiting for its retry delay to end.</summary>
     AwaitingRetry,
     Ready,
     Taken,

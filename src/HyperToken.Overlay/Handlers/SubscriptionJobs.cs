@@ -10,10 +10,10 @@ internal static class SubscriptionJobs
     /// <summary>
     /// Creates the job for a message. If the subscriber cannot read the message, it gets a notice with the same id instead.
     /// </summary>
-    public static Job Of(MessageDelivered delivered, HostHandle content, object? key, Instant now) =>
+    public static Job Of(MessageDelivered delivered, HostHandle content, object? orderingKey, Instant now) =>
         new(new HostHandle(delivered.DeliveryNumber), content)
         {
-            OrderingKey = key,
+            OrderingKey = orderingKey,
             IsPossibleDuplicate = delivered.MayBeRepeated,
             Failures = delivered.Failures,
             NotBefore = delivered.RetryDelay > TimeSpan.Zero ? now + delivered.RetryDelay : Instant.Zero,
@@ -25,8 +25,8 @@ internal static class SubscriptionJobs
     /// <summary>Returns the signal that reports an outcome to the subscription, or null if none is needed.</summary>
     public static NodeSignal? SignalOf(SubscriptionKey key, Job job, Outcome outcome) => (job.Id.Target, outcome.Kind) switch
     {
-        (long delivery, OutcomeKind.Confirmed) when job.IsNotice => new DeliverySettled(key, delivery, Outcome.Unreadable),
-        (long delivery, _) => new DeliverySettled(key, delivery, outcome),
+        (long deliveryNumber, OutcomeKind.Confirmed) when job.IsNotice => new DeliverySettled(key, deliveryNumber, Outcome.Unreadable),
+        (long deliveryNumber, _) => new DeliverySettled(key, deliveryNumber, outcome),
         (StrongBox<LogGap> { Value: { } gap }, OutcomeKind.Confirmed) => new GapDelivered(key, gap),
         _ => null,
     };

@@ -20,14 +20,14 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private readonly JobQueue<Job> _queue = new();
     private readonly Dictionary<HostHandle, Job> _jobs = [];
 
-    /// <summary>The attempts that are open (without an outcome) or still running, oldest first.</summary>
+    /// <summary>The attempts that await an outcome or are still running, oldest first.</summary>
     private readonly LinkedList<Attempt> _attempts = [];
 
     /// <summary>
-    /// The number of attempts in each state. A held attempt is open but has stopped running. A cancelled attempt counts while it still
-    /// runs.
+    /// The number of attempts in each state. A held attempt awaits its outcome but has stopped running. A cancelled attempt counts while it
+    /// still runs.
     /// </summary>
-    private (int Open, int Running, int Held, int Cancelled) _counts;
+    private (int AwaitingOutcome, int Running, int Held, int Cancelled) _counts;
 
     /// <summary>The moving average of the time from taking a message to confirming it.</summary>
     private TimeSpan? _averageHandlingTime;
@@ -54,7 +54,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// </summary>
     public bool HasWork => MayBeginAttempt && (_queue.HasReady || _isStuck);
 
-    private bool MayBeginAttempt => _counts.Running < rules.MaxConcurrency && _counts.Open < rules.MaxUnconfirmed;
+    private bool MayBeginAttempt => _counts.Running < rules.MaxConcurrency && _counts.AwaitingOutcome < rules.MaxUnconfirmed;
 
     public void Add(Job job, Instant now)
     {
@@ -94,7 +94,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         return attempt;
     }
 
-    /// <summary>Records that the subscriber has moved on from a message. The message can still be confirmed.</summary>
+    /// <summary>Marks the attempt as no longer running. Its message can still be confirmed.</summary>
     public void OnSubscriberMovedOn(Attempt attempt, Instant now)
     {
         if (!attempt.IsRunning)
@@ -109,7 +109,6 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         ReportCapacity();
     }
 
-    /// <summary>Restarts the time-out.</summary>
     public static void RestartTimeout(Attempt attempt, Instant now) => attempt.TimeoutStart = now;
 
     /// <summary>Confirms a message. A confirmation after a failure or a time-out still counts, and cancels the redelivery.</summary>
@@ -121,13 +120,13 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         attempt.Job.IsConfirmed = true;
         if (attempt.AwaitsOutcome)
         {
-            // Behind a router or a stash, later messages have only been queued until now.
+            // Later messages may have been waiting in the subscriber's router or stash, so their time-outs count from now.
             if (_counts.Held > 0)
                 attempt.ListNode.Next?.Value.PreviousConfirmedAt = now;
 
             var taken = TimeSpan.FromTicks(Math.Min((now - attempt.TakenAt).Ticks, 2 * PrefetchTime.Ticks));
             _averageHandlingTime = (((_averageHandlingTime ?? taken) * 7) + taken) / 8;
-            Change(attempt, isOpen: false, attempt.IsRunning);
+            Change(attempt, awaitsOutcome: false, attempt.IsRunning);
         }
 
         Finish(attempt.Job, Outcome.Confirmed);
@@ -188,9 +187,9 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             return;
 
         _checkAt = Instant.Never;
-        var waitedUntil = Instant.Zero;
+        var confirmedAt = Instant.Zero;
         foreach (var attempt in _attempts)
-            attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, waitedUntil = Instant.Max(waitedUntil, attempt.PreviousConfirmedAt));
+            attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, confirmedAt = Instant.Max(confirmedAt, attempt.PreviousConfirmedAt));
         foreach (var attempt in _attempts.Where(each => DueAt(each) <= now && (each.AwaitsOutcome || each.IsCancelled)).ToArray())
             OnOverdue(attempt, now);
         foreach (var attempt in _attempts.Where(each => each.AwaitsOutcome || each.IsCancelled))
@@ -218,8 +217,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         RestartTimeout(attempt, now);
         Cancel(attempt);
 
-        // Such an attempt fails only once its handler returns. An earlier failure would let another member, or the next message with its
-        // ordering key, run concurrently with it.
+        // A running attempt whose failure would free its ordering key fails only once its handler returns. An earlier failure would let
+        // another member, or the next message with its ordering key, run concurrently with it.
         var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.OrderingKey is not null && attempt.Number >= rules.MaxAttempts);
         if (!attempt.IsRunning || !wouldFreeKey)
             FailOverdue(attempt, now);
@@ -242,7 +241,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
         var job = attempt.Job;
         job.Failures++;
-        Change(attempt, isOpen: false, attempt.IsRunning);
+        Change(attempt, awaitsOutcome: false, attempt.IsRunning);
         if (job.IsGroupJob || outcome.Kind == OutcomeKind.Parked)
         {
             Finish(job, outcome);
@@ -276,7 +275,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         if (job.LatestAttempt is { AwaitsOutcome: true } latest)
         {
             Cancel(latest);
-            Change(latest, isOpen: false, latest.IsRunning);
+            Change(latest, awaitsOutcome: false, latest.IsRunning);
         }
 
         if (job.State != JobState.Finished)
@@ -298,12 +297,12 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         output.Cancel(attempt);
     }
 
-    private void Change(Attempt attempt, bool isOpen, bool isRunning)
+    private void Change(Attempt attempt, bool awaitsOutcome, bool isRunning)
     {
         Tally(attempt, -1);
-        (attempt.AwaitsOutcome, attempt.IsRunning) = (isOpen, isRunning);
+        (attempt.AwaitsOutcome, attempt.IsRunning) = (awaitsOutcome, isRunning);
         Tally(attempt, 1);
-        if (isOpen || isRunning)
+        if (awaitsOutcome || isRunning)
             return;
 
         if (attempt.ListNode.Next?.Value is { } next)
@@ -314,7 +313,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     private void Tally(Attempt attempt, int step)
     {
-        _counts.Open += attempt.AwaitsOutcome ? step : 0;
+        _counts.AwaitingOutcome += attempt.AwaitsOutcome ? step : 0;
         _counts.Running += attempt.IsRunning ? step : 0;
         _counts.Held += attempt is { AwaitsOutcome: true, IsRunning: false } ? step : 0;
         _counts.Cancelled += attempt is { IsCancelled: true, IsRunning: true } ? step : 0;
@@ -333,7 +332,9 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
         // Each change costs a message, and a power of two changes rarely.
         var prefetch = wanted == 0 ? 0 : 1 << BitOperations.Log2((ulong)wanted);
-        var capacity = IsStopping ? 0 : _isStuck ? _counts.Open : Math.Min(rules.MaxUnconfirmed, _counts.Held + free) + prefetch;
+        var capacity = IsStopping ? 0
+            : _isStuck ? _counts.AwaitingOutcome
+            : Math.Min(rules.MaxUnconfirmed, _counts.Held + free) + prefetch;
         if (capacity != Capacity)
             output.OnCapacityChanged(Capacity = capacity);
     }

@@ -23,13 +23,13 @@ internal static class DuplicateLink
     /// <summary>
     /// If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead.
     /// </summary>
-    public static Verdict Decide(in PeerId self, (Contact Remote, bool IsDialled) first, (Contact Remote, bool IsDialled) second)
+    public static Verdict Decide(in PeerId self, (Contact Remote, bool IsOutbound) first, (Contact Remote, bool IsOutbound) second)
     {
-        var keepsOwnDial = self.CompareTo(second.Remote.Id) < 0;
-        if (first.IsDialled != second.IsDialled)
-            return first.IsDialled == keepsOwnDial ? Verdict.Redundant : Verdict.Replaces;
+        var keepsOutbound = self.CompareTo(second.Remote.Id) < 0;
+        if (first.IsOutbound != second.IsOutbound)
+            return first.IsOutbound == keepsOutbound ? Verdict.Redundant : Verdict.Replaces;
 
         // A peer that reconnects has the same address as before.
-        return !second.IsDialled && second.Remote.Address != first.Remote.Address ? Verdict.DuplicateIdentity : Verdict.Replaces;
+        return !second.IsOutbound && second.Remote.Address != first.Remote.Address ? Verdict.DuplicateIdentity : Verdict.Replaces;
     }
 }

@@ -152,7 +152,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
     public override string ToString() => $"{_word0:x16}{_word1:x16}{_word2:x16}{_word3:x16}";
 }
 
-/// <summary>Compares 256-bit numbers that are stored as four words, most significant first.</summary>
+/// <summary>Operations on 256-bit numbers that are stored as four words, most significant first.</summary>
 internal static class UInt256Math
 {
     /// <summary>Compares two unsigned 256-bit numbers by the first word in which they differ.</summary>

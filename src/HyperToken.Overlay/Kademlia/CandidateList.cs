@@ -98,7 +98,6 @@ internal struct LookupCandidate(Contact contact, ulong distance, byte depth)
     /// <summary>Whether the contact is queried even if the lookup knows enough closer ones; see <see cref="LookupPaths"/>.</summary>
     public bool IsOnPath { get; set; }
 
-    /// <summary>Whether the query was sent a second time.</summary>
     public bool WasRetried { get; set; }
 
     /// <summary>The time of the query.</summary>

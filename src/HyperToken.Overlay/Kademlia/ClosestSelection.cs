@@ -25,14 +25,14 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         // this peer, and a higher bit means closer. Otherwise it is farther, and a higher bit means farther. So whole buckets are
         // already in order, and only the contacts within one bucket have to be sorted.
         var fromSelf = self.DistanceTo(_target);
-        var (depths, count) = (buckets.DepthCount, 0);
-        for (var depth = 0; depth < depths && count < _result.Length; depth++)
+        var (depthCount, count) = (buckets.DepthCount, 0);
+        for (var depth = 0; depth < depthCount && count < _result.Length; depth++)
         {
             if (fromSelf.Bit(PeerId.Bits - 1 - depth))
                 count += Sort(buckets.AtDepth(depth), _result[count..]);
         }
 
-        for (var depth = depths - 1; depth >= 0 && count < _result.Length; depth--)
+        for (var depth = depthCount - 1; depth >= 0 && count < _result.Length; depth--)
         {
             if (!fromSelf.Bit(PeerId.Bits - 1 - depth))
                 count += Sort(buckets.AtDepth(depth), _result[count..]);

@@ -17,17 +17,17 @@ internal struct KBucket
 
     private TableEntry[] _entries;
     private TableEntry[] _replacements = None;
-    private TableEntry[]? _view;
+    private TableEntry[]? _snapshot;
     private int _count;
     private int _replacementCount;
 
     /// <summary>Creates a bucket from the contacts of a snapshot's array (see <see cref="Snapshot"/>), which is never modified.</summary>
-    public KBucket(TableEntry[] view, Instant touched)
+    public KBucket(TableEntry[] snapshot, Instant touchedAt)
     {
-        _entries = view;
-        _count = view.Length;
-        _view = view;
-        TouchedAt = touched;
+        _entries = snapshot;
+        _count = snapshot.Length;
+        _snapshot = snapshot;
+        TouchedAt = touchedAt;
     }
 
     /// <summary>Creates an empty bucket.</summary>
@@ -48,7 +48,7 @@ internal struct KBucket
     /// <summary>
     /// Whether the last <see cref="Snapshot"/> is out of date. Changes to the last-seen times and order alone do not count.
     /// </summary>
-    public readonly bool HasChanged => _view is null && IsLoaded;
+    public readonly bool HasChanged => _snapshot is null && IsLoaded;
 
     public readonly ReadOnlySpan<TableEntry> Entries => _entries.AsSpan(0, _count);
 
@@ -59,7 +59,7 @@ internal struct KBucket
     /// Returns the contacts in an array that never changes. Until the bucket changes, it is the same array. If the bucket's own array has
     /// no free slot, the bucket shares it, and copies it on the next write.
     /// </summary>
-    public TableEntry[] Snapshot() => _view ??= _count == _entries.Length ? _entries : Entries.ToArray();
+    public TableEntry[] Snapshot() => _snapshot ??= _count == _entries.Length ? _entries : Entries.ToArray();
 
     public readonly bool Contains(in PeerId id) => IndexOf(_entries, _count, id) >= 0;
 
@@ -74,7 +74,7 @@ internal struct KBucket
         {
             Append(ref _entries, ref _count, settings.K, TableEntry.Fresh(contact, now));
             TouchedAt = now;
-            _view = null;
+            _snapshot = null;
             return SeenOutcome.Added;
         }
 
@@ -97,7 +97,7 @@ internal struct KBucket
 
         var entry = _entries[index].WithFailure();
         CopyIfShared();
-        _view = null;
+        _snapshot = null;
         if (!refused && entry.Failures < maxFailures)
         {
             _entries[index] = entry;
@@ -120,7 +120,7 @@ internal struct KBucket
 
         CopyIfShared();
         _entries[index] = _entries[index].WithFailure();
-        _view = null;
+        _snapshot = null;
         return true;
     }
 
@@ -132,7 +132,7 @@ internal struct KBucket
 
         CopyIfShared();
         _entries[index] = _entries[index].WithRoundTrip(roundTrip);
-        _view = null;
+        _snapshot = null;
     }
 
     private SeenOutcome Refresh(int index, Contact contact, Instant now)
@@ -141,17 +141,17 @@ internal struct KBucket
         var entry = _entries[index];
         var seen = entry.WithLastSeen(contact, now);
         if (entry.IsSuspect || !ReferenceEquals(entry.Contact, seen.Contact))
-            _view = null;
+            _snapshot = null;
 
         Array.Copy(_entries, index + 1, _entries, index, _count - index - 1);
         _entries[_count - 1] = seen;
         return SeenOutcome.Refreshed;
     }
 
-    /// <summary>Copies the entries before a write if a view shares them.</summary>
+    /// <summary>Copies the entries before a write if the snapshot shares them.</summary>
     private void CopyIfShared()
     {
-        if (ReferenceEquals(_entries, _view))
+        if (ReferenceEquals(_entries, _snapshot))
             _entries = [.. _entries];
     }
 

@@ -27,7 +27,7 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
     /// <summary>Whether every silent contact gets its query again, and not only the first <see cref="TrialRepeats"/>.</summary>
     public bool RepeatsAll { get; init; }
 
-    /// <summary>The number of repeated queries with which a lookup tests whether silence means a lost frame or a dead contact.</summary>
+    /// <summary>The number of retried queries with which a lookup tests whether silence means a lost frame or a dead contact.</summary>
     public const int TrialRepeats = 3;
 
     /// <summary>
@@ -37,7 +37,7 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
 
     private const double IdSpace = 18446744073709551616.0;
 
-    /// <summary>Returns the pace for a peer with this routing table.</summary>
+    /// <summary>Returns the timing for a peer with this routing table.</summary>
     /// <param name="table">The peer's routing table, which may be empty.</param>
     /// <param name="settings">The maximum time-outs. They apply unchanged while no round trip is known.</param>
     /// <param name="width">The number of closest contacts that must answer.</param>
@@ -51,9 +51,10 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
             return new LookupTiming(settings.QueryTimeout, settings.QueryGiveUp, radius);
 
         // Unknown peers are about as far away as known contacts, so the longest known round trip predicts the response time.
-        var repeat = Clamp(settings.QueryTimeout / 2, Margin * longest, settings.QueryTimeout);
+        var retryAfter = Clamp(settings.QueryTimeout / 2, Margin * longest, settings.QueryTimeout);
         var min = settings.QueryGiveUp / 4;
-        return new LookupTiming(repeat, Clamp(2 * repeat > min ? 2 * repeat : min, 2 * Margin * longest, settings.QueryGiveUp), radius);
+        return new LookupTiming(
+            retryAfter, Clamp(2 * retryAfter > min ? 2 * retryAfter : min, 2 * Margin * longest, settings.QueryGiveUp), radius);
     }
 
     /// <summary>Whether three quarters of the peers have responded, so that a search need not wait for the rest.</summary>

@@ -156,24 +156,24 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <param name="buckets">The table's buckets by depth.</param>
     /// <param name="changed">A range of depths that contains all changed buckets.</param>
     /// <param name="count">The number of contacts in the table.</param>
-    /// <param name="isPartial">See <see cref="HasRejectedContacts"/>.</param>
-    internal NeighbourSnapshot With(Span<KBucket> buckets, Range changed, int count, bool isPartial)
+    /// <param name="hasRejectedContacts">See <see cref="HasRejectedContacts"/>.</param>
+    internal NeighbourSnapshot With(Span<KBucket> buckets, Range changed, int count, bool hasRejectedContacts)
     {
-        var views = new TableEntry[]?[Math.Max(_byDepth.Length, buckets.Length)];
-        _byDepth.CopyTo(views, 0);
-        views.AsSpan(_byDepth.Length).Fill([]);
+        var newByDepth = new TableEntry[]?[Math.Max(_byDepth.Length, buckets.Length)];
+        _byDepth.CopyTo(newByDepth, 0);
+        newByDepth.AsSpan(_byDepth.Length).Fill([]);
         var healthy = _healthyDepths;
         for (var depth = changed.Start.Value; depth < changed.End.Value; depth++)
         {
             if (!buckets[depth].HasChanged)
                 continue;
 
-            var entries = views[depth] = buckets[depth].Snapshot();
+            var entries = newByDepth[depth] = buckets[depth].Snapshot();
             var isHealthy = entries.Length >= K && !Array.Exists(entries, static entry => entry.IsSuspect);
             healthy = isHealthy ? healthy | BitOf(depth) : healthy & ~BitOf(depth);
         }
 
-        return new NeighbourSnapshot(Self, K, views, count, _source, healthy) { HasRejectedContacts = isPartial };
+        return new NeighbourSnapshot(Self, K, newByDepth, count, _source, healthy) { HasRejectedContacts = hasRejectedContacts };
     }
 
     /// <summary>

@@ -41,16 +41,16 @@ internal sealed record Chunk(
     public static EnvelopeBody[] Split(EnvelopeBody whole, ulong first)
     {
         var length = whole.Payload.Length;
-        var size = DivideUp(length, DivideUp(length, MaxBytes));
-        var tree = new HashTree(whole.Payload.Span, size);
-        var chunks = new EnvelopeBody[DivideUp(length, size)];
+        var chunkSize = DivideUp(length, DivideUp(length, MaxBytes));
+        var tree = new HashTree(whole.Payload.Span, chunkSize);
+        var chunks = new EnvelopeBody[DivideUp(length, chunkSize)];
         for (var i = 0; i < chunks.Length; i++)
         {
             chunks[i] = whole with
             {
                 Incarnation = PairedIncarnation(whole.Incarnation),
                 Sequence = first + (ulong)i,
-                Payload = whole.Payload.Slice(i * size, Math.Min(size, length - (i * size))),
+                Payload = whole.Payload.Slice(i * chunkSize, Math.Min(chunkSize, length - (i * chunkSize))),
                 Chunk = new Chunk(whole.Sequence, i, chunks.Length, length, tree.Root, tree.PathOf(i)),
             };
         }

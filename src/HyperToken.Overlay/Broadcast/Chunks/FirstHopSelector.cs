@@ -21,9 +21,9 @@ internal sealed class FirstHopSelector
     /// <param name="table">The contacts to choose from.</param>
     /// <param name="timeouts">Estimates the latency of each contact.</param>
     /// <param name="requiredPlans">The capabilities that the peers must have.</param>
-    /// <param name="chunks">The number of chunks.</param>
+    /// <param name="chunkCount">The number of chunks.</param>
     /// <param name="random">The source of randomness.</param>
-    public FirstHopSelector(NeighbourSnapshot table, ResponseTimeouts timeouts, PlanSet requiredPlans, int chunks, RandomSource random)
+    public FirstHopSelector(NeighbourSnapshot table, ResponseTimeouts timeouts, PlanSet requiredPlans, int chunkCount, RandomSource random)
     {
         _random = random;
         for (var bucket = table.LowestBucket; bucket < PeerId.Bits; bucket++)
@@ -36,7 +36,7 @@ internal sealed class FirstHopSelector
         }
 
         _candidates.Sort(static (left, right) => left.RoundTripMicros.CompareTo(right.RoundTripMicros));
-        var limit = Math.Max(MinCandidates, chunks);
+        var limit = Math.Max(MinCandidates, chunkCount);
         if (_candidates.Count > limit)
             _candidates.RemoveRange(limit, _candidates.Count - limit);
     }

@@ -14,12 +14,12 @@ internal sealed class HashTree
     private readonly List<byte[]> _levels = [];
 
     /// <param name="payload">The message.</param>
-    /// <param name="size">The length of every chunk but the last.</param>
-    public HashTree(ReadOnlySpan<byte> payload, int size)
+    /// <param name="chunkSize">The length of every chunk but the last.</param>
+    public HashTree(ReadOnlySpan<byte> payload, int chunkSize)
     {
-        var leaves = new byte[(payload.Length + size - 1) / size * HashBytes];
-        for (var (at, hash) = (0, 0); at < payload.Length; at += size, hash += HashBytes)
-            HashLeaf(payload.Slice(at, Math.Min(size, payload.Length - at)), leaves.AsSpan(hash));
+        var leaves = new byte[(payload.Length + chunkSize - 1) / chunkSize * HashBytes];
+        for (var (at, hash) = (0, 0); at < payload.Length; at += chunkSize, hash += HashBytes)
+            HashLeaf(payload.Slice(at, Math.Min(chunkSize, payload.Length - at)), leaves.AsSpan(hash));
 
         AddLevels(leaves);
     }

@@ -146,7 +146,6 @@ internal sealed class OwnLargeMessage
 
     public bool IsHandedOver => _handedOver == _chunks.Length;
 
-    /// <summary>Returns the next chunk to send.</summary>
     public EnvelopeBody NextChunk() => _chunks[_sent++];
 
     public void OnHandedOver(EnvelopeBody chunk)

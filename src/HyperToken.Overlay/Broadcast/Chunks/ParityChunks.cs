@@ -18,11 +18,11 @@ internal static class ParityChunks
     /// <param name="chunks">All of its chunks.</param>
     public static EnvelopeBody[] Of(EnvelopeBody[] chunks)
     {
-        var place = chunks[0].Chunk!;
+        var header = chunks[0].Chunk!;
         var parities = new EnvelopeBody[CountFor(chunks.Length)];
         for (var group = 0; group < parities.Length; group++)
         {
-            var parity = new byte[place.ChunkSize];
+            var parity = new byte[header.ChunkSize];
             for (var i = group; i < chunks.Length; i += parities.Length)
                 XorInto(chunks[i].Payload.Span, parity);
 
@@ -30,7 +30,7 @@ internal static class ParityChunks
             {
                 Sequence = chunks[^1].Sequence + 1 + (ulong)group,
                 Payload = parity,
-                Chunk = place with { Index = chunks.Length + group, MerklePath = new HashTree(parity, parity.Length).Root },
+                Chunk = header with { Index = chunks.Length + group, MerklePath = new HashTree(parity, parity.Length).Root },
             };
         }
 
@@ -52,14 +52,14 @@ internal static class ParityChunks
         }
 
         var whole = new byte[length];
-        var size = (length + count - 1) / count;
+        var chunkSize = (length + count - 1) / count;
         for (var i = 0; i < count; i++)
         {
-            var place = whole.AsSpan(i * size, Math.Min(size, length - (i * size)));
+            var destination = whole.AsSpan(i * chunkSize, Math.Min(chunkSize, length - (i * chunkSize)));
             if (chunks[i].IsEmpty)
-                Compute(chunks, count, i, place);
+                RecoverChunk(chunks, count, i, destination);
             else
-                chunks[i].Span.CopyTo(place);
+                chunks[i].Span.CopyTo(destination);
         }
 
         return whole;
@@ -76,7 +76,7 @@ internal static class ParityChunks
         return false;
     }
 
-    private static void Compute(ReadOnlySpan<ReadOnlyMemory<byte>> chunks, int count, int missing, Span<byte> result)
+    private static void RecoverChunk(ReadOnlySpan<ReadOnlyMemory<byte>> chunks, int count, int missing, Span<byte> result)
     {
         var groups = chunks.Length - count;
         var group = missing % groups;

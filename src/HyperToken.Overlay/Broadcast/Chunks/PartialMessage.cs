@@ -41,7 +41,6 @@ internal sealed class PartialMessage
 
     public Instant FirstArrivalAt { get; }
 
-    /// <summary>The time at which the latest chunk arrived.</summary>
     public Instant LastArrivalAt { get; private set; }
 
     /// <summary>The time at which a chunk last arrived along its broadcast tree, or zero if all chunks came by repair.</summary>

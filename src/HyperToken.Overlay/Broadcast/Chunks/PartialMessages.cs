@@ -48,9 +48,9 @@ internal sealed class PartialMessages
         _counters = counters;
 
         // After a crash, resume with the chunks that had already arrived.
-        for (var place = 0; place < memory.Window.Count; place++)
+        for (var index = 0; index < memory.Window.Count; index++)
         {
-            if (memory.Window[place] is { Form: MessageForm.Chunk } held && held.Envelope.TryOpen(out var chunk) && Accepts(chunk))
+            if (memory.Window[index] is { Form: MessageForm.Chunk } held && held.Envelope.TryOpen(out var chunk) && Accepts(chunk))
                 Add(chunk, held.ReceivedAt, output: null);
         }
     }
@@ -96,11 +96,11 @@ internal sealed class PartialMessages
         }
 
         message.Add(chunk, now, isRepair);
-        foreach (var computed in message.RecoverFromParity(_counters))
+        foreach (var recovered in message.RecoverFromParity(_counters))
         {
             // Keep the recovered chunk: the original may still arrive, and other peers may request it.
-            _memory.TryHold(Envelope.FromWire(Envelope.Seal(computed).Bytes), computed, now, out _);
-            output?.Signal(PartReceived.Of(computed));
+            _memory.TryHold(Envelope.FromWire(Envelope.Seal(recovered).Bytes), recovered, now, out _);
+            output?.Signal(PartReceived.Of(recovered));
         }
 
         if (message.Missing == 0)

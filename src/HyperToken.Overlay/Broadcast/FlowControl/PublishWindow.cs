@@ -16,7 +16,7 @@ internal sealed class PublishWindow
     private const int DefaultMaxSize = 1 << 20;
 
     /// <summary>Slow start ends when a delay exceeds the minimum delay by this much.</summary>
-    private static readonly TimeSpan SlowStartSlack = TimeSpan.FromMilliseconds(62.5);
+    private static readonly TimeSpan SlowStartTolerance = TimeSpan.FromMilliseconds(62.5);
 
     /// <summary>The upper limit of the minimum delay. A higher value was measured in a network that was already busy.</summary>
     private static readonly TimeSpan MaxBaseDelay = TimeSpan.FromSeconds(1);
@@ -63,7 +63,7 @@ internal sealed class PublishWindow
         var delay = now - publishedAt;
         _minDelay = delay < _minDelay ? delay : _minDelay;
         var lateThreshold = _minDelay + DelayTolerance;
-        _isSlowStart &= delay <= _minDelay + SlowStartSlack;
+        _isSlowStart &= delay <= _minDelay + SlowStartTolerance;
         if (delay <= lateThreshold)
         {
             _lateSince = Instant.Never;

@@ -17,7 +17,7 @@ internal sealed class DigestBuilder
 
     private readonly Dictionary<StreamId, int> _groups = [];
     private readonly List<int> _sizes = [];
-    private readonly List<(int Group, int Place)> _included = [];
+    private readonly List<(int Group, int Position)> _included = [];
     private readonly List<StreamRanges> _streams = [];
     private readonly List<SequenceRange> _ranges = [];
 
@@ -27,15 +27,15 @@ internal sealed class DigestBuilder
 
     /// <summary>
     /// Lists the messages at the indexes from <paramref name="first"/> to <paramref name="end"/>, exclusive, without those
-    /// older than <paramref name="maxAge"/> or in a form that the <paramref name="contact"/> does not accept.
+    /// older than <paramref name="maxAge"/> or in a form that is not <paramref name="accepted"/>.
     /// </summary>
-    public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, AcceptedForms? contact = null)
+    public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, AcceptedForms? accepted = null)
     {
-        var recipient = contact ?? PlanSet.All;
+        var forms = accepted ?? PlanSet.All;
         for (var position = first; position < end; position++)
         {
             ref readonly var message = ref window.EntryAt(position);
-            if (message.MaySendTo(recipient) && message.AgeAt(now) < maxAge)
+            if (message.MaySendTo(forms) && message.AgeAt(now) < maxAge)
                 Include(message.Stream, position);
         }
 

@@ -16,28 +16,30 @@ internal static class DigestPartnerSelector
     /// The number of closest contacts to rotate through: about as many as can get a digest while a message is recent. With fewer, a peer at
     /// the edge of a dense part of the id space could be left out, because it is not among the closest contacts of any neighbour.
     /// </summary>
-    private const int NearContacts = 20;
+    private const int ClosestCount = 20;
 
     // Give up after this many suspects, and choose no contact.
     private const int Tries = 8;
 
     public static Contact? PickRandom(PeerNeighbours neighbours, RandomSource random) =>
-        neighbours.Table.Count > 0 ? Draw(neighbours.Table, neighbours.Table.Count, random) : AnyLinked(neighbours, random);
+        neighbours.Table.Count > 0
+            ? PickRandomFromTable(neighbours.Table, neighbours.Table.Count, random)
+            : PickRandomLinked(neighbours, random);
 
     /// <summary>Returns the closest contact in round 0, the second closest in round 1, and so on, wrapping around.</summary>
     public static Contact? PickNthClosest(PeerNeighbours neighbours, int round, RandomSource random)
     {
         var table = neighbours.Table;
         if (table.Count == 0)
-            return AnyLinked(neighbours, random);
+            return PickRandomLinked(neighbours, random);
 
         // Sort only as many as this round needs.
         var closest = new Closest();
-        var found = table.Closest(table.Self, closest[..Math.Min(round + 1, NearContacts)], skipSuspects: true);
+        var found = table.Closest(table.Self, closest[..Math.Min(round + 1, ClosestCount)], skipSuspects: true);
         return found == 0 ? null : closest[round % found];
     }
 
-    private static Contact? Draw(NeighbourSnapshot table, int count, RandomSource random)
+    private static Contact? PickRandomFromTable(NeighbourSnapshot table, int count, RandomSource random)
     {
         for (var i = 0; i < Tries; i++)
         {
@@ -54,13 +56,13 @@ internal static class DigestPartnerSelector
         return null;
     }
 
-    private static Contact? AnyLinked(PeerNeighbours neighbours, RandomSource random)
+    private static Contact? PickRandomLinked(PeerNeighbours neighbours, RandomSource random)
     {
         var count = neighbours.Linked.Count;
         return count == 0 ? null : neighbours.Linked.ElementAt(random.Next(count));
     }
 
-    [InlineArray(NearContacts)]
+    [InlineArray(ClosestCount)]
     private struct Closest
     {
         private Contact _first;

@@ -14,7 +14,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 internal sealed class RepairExchange : IPeerFeature
 {
     /// <summary>The maximum number of reconnected contacts that wait for a digest.</summary>
-    private const int MaxReturned = 4;
+    private const int MaxReconnected = 4;
 
     /// <summary>
     /// The factor by which full digests become more frequent while there are too many new messages for a digest of the latest
@@ -34,7 +34,7 @@ internal sealed class RepairExchange : IPeerFeature
     private readonly MessageFetcher _fetcher;
     private ResendBudget? _budget;
     private FullDigestCursors? _cursors;
-    private Queue<Contact>? _returned;
+    private Queue<Contact>? _reconnected;
     private Instant _nextLatestDigestAt = Instant.Never;
     private Instant _nextFullDigestAt = Instant.Never;
     private Instant _nextReconnectDigestAt = Instant.Never;
@@ -45,7 +45,7 @@ internal sealed class RepairExchange : IPeerFeature
     public RepairExchange(
         BroadcastSettings settings,
         MessageMemory memory,
-        PartialMessages partial,
+        PartialMessages partialMessages,
         RandomSource random,
         PeerCounters counters,
         PeerScratch scratch)
@@ -57,13 +57,12 @@ internal sealed class RepairExchange : IPeerFeature
         _counters = counters;
         _digests = scratch.DigestBuilder;
         _comparer = scratch.DigestComparer;
-        _fetcher = new MessageFetcher(settings, memory, partial, scratch.DigestComparer, counters);
+        _fetcher = new MessageFetcher(settings, memory, partialMessages, scratch.DigestComparer, counters);
     }
 
     /// <summary>The number of requested messages that have not arrived.</summary>
     public int PendingCount => _memory.PendingFetches.Count;
 
-    /// <summary>The number of kept messages.</summary>
     public int KeptMessageCount => _memory.Count;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -96,20 +95,20 @@ internal sealed class RepairExchange : IPeerFeature
         if (_memory is { NewForLog: not null, Count: > 0 })
             OnNewMessage(turn);
 
-        if (DigestPartnerSelector.PickNthClosest(turn.Neighbours, round: 0, _random) is { } near)
-            OnContactReconnected(near, turn.Now);
-        if (DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is { } any)
-            OnContactReconnected(any, turn.Now);
+        if (DigestPartnerSelector.PickNthClosest(turn.Neighbours, round: 0, _random) is { } closeContact)
+            OnContactReconnected(closeContact, turn.Now);
+        if (DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is { } randomContact)
+            OnContactReconnected(randomContact, turn.Now);
     }
 
     /// <summary>Schedules an exchange of full digests with a reconnected contact, because either side may have missed messages.</summary>
     public void OnContactReconnected(Contact contact, Instant now)
     {
-        _returned ??= [];
-        if (_returned.Count == MaxReturned || _returned.Any(waiting => waiting.Id == contact.Id))
+        _reconnected ??= [];
+        if (_reconnected.Count == MaxReconnected || _reconnected.Any(waiting => waiting.Id == contact.Id))
             return;
 
-        _returned.Enqueue(contact);
+        _reconnected.Enqueue(contact);
         if (_nextReconnectDigestAt == Instant.Never)
             _nextReconnectDigestAt = now + Jittered(ReconnectDigestInterval / 2);
     }
@@ -200,11 +199,11 @@ internal sealed class RepairExchange : IPeerFeature
         if (_memory.PendingFetches.Expire(_memory.Scores, turn.Now))
             _fetcher.FetchMore(turn);
         if (_nextReconnectDigestAt <= turn.Now)
-            SendToReturned(turn);
+            SendToReconnected(turn);
         if (_nextLatestDigestAt <= turn.Now)
             SendLatest(turn);
         if (_nextFullDigestAt <= turn.Now)
-            SendWindow(turn);
+            SendFullDigest(turn);
     }
 
     /// <summary>
@@ -236,15 +235,17 @@ internal sealed class RepairExchange : IPeerFeature
             ? turn.Now + Jittered(_settings.DigestInterval)
             : Instant.Never;
         var round = _round++;
-        var near = DigestPartnerSelector.PickNthClosest(turn.Neighbours, round, _random);
-        var any = round % 2 == 0 ? null : DigestPartnerSelector.PickRandom(turn.Neighbours, _random);
-        if ((near ?? any) is not { } first || BuildLatestDigest(first, turn.Now) is not { } digest)
+        var closeContact = DigestPartnerSelector.PickNthClosest(turn.Neighbours, round, _random);
+        var randomContact = round % 2 == 0 ? null : DigestPartnerSelector.PickRandom(turn.Neighbours, _random);
+        if ((closeContact ?? randomContact) is not { } first || BuildLatestDigest(first, turn.Now) is not { } digest)
             return;
 
         Send(first, digest, turn.Output);
-        if (any is not null && any.Id != first.Id
-            && (_memory.FormsAcceptedBy(any) == _memory.FormsAcceptedBy(first) ? digest : BuildLatestDigest(any, turn.Now)) is { } other)
-            Send(any, other, turn.Output);
+        if (randomContact is not null && randomContact.Id != first.Id
+            && (_memory.FormsAcceptedBy(randomContact) == _memory.FormsAcceptedBy(first)
+                ? digest
+                : BuildLatestDigest(randomContact, turn.Now)) is { } other)
+            Send(randomContact, other, turn.Output);
 
         // During a burst, a digest of the latest messages cannot list all of them. Send a full digest soon instead of waiting for
         // a quiet time.
@@ -255,7 +256,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// <summary>Extends the interval for a large window, which takes many digests to list.</summary>
     private TimeSpan ScaleToWindow(TimeSpan interval) => (1 + (_memory.Window.Count / (2 * _settings.MaxDigestMessages))) * interval;
 
-    private void SendWindow(Turn turn)
+    private void SendFullDigest(Turn turn)
     {
         _fetcher.FetchMore(turn);
         var isEmpty = _memory.Window.Count == 0;
@@ -266,10 +267,10 @@ internal sealed class RepairExchange : IPeerFeature
             SendNextPart(BeginFullDigest(partner, turn.Now), wantsReply: false, turn);
     }
 
-    private void SendToReturned(Turn turn)
+    private void SendToReconnected(Turn turn)
     {
-        var contact = _returned!.Dequeue();
-        _nextReconnectDigestAt = _returned.Count > 0 ? turn.Now + Jittered(ReconnectDigestInterval) : Instant.Never;
+        var contact = _reconnected!.Dequeue();
+        _nextReconnectDigestAt = _reconnected.Count > 0 ? turn.Now + Jittered(ReconnectDigestInterval) : Instant.Never;
         if (_cursors?.Find(contact.Id) is not { } cursor || turn.Now - cursor.StartedAt >= _settings.ReturnInterval)
             SendNextPart(BeginFullDigest(contact, turn.Now), wantsReply: true, turn);
     }

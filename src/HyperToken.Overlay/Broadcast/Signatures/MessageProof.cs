@@ -23,12 +23,12 @@ internal sealed record MessageProof(
     private const int OriginAt = 28;
     private const int IncarnationAt = OriginAt + PeerId.Size;
     private const int FirstAt = IncarnationAt + 8;
-    private const int MessageAt = FirstAt + 8;
-    private const int CreatedAt = MessageAt + 8;
+    private const int MessageSequenceAt = FirstAt + 8;
+    private const int CreatedAt = MessageSequenceAt + 8;
     private const int CountAt = CreatedAt + 8;
-    private const int LengthAt = CountAt + 4;
-    private const int TreeAt = LengthAt + 4;
-    private const int TargetAt = TreeAt + HashTree.HashBytes;
+    private const int MessageLengthAt = CountAt + 4;
+    private const int MerkleRootAt = MessageLengthAt + 4;
+    private const int TargetAt = MerkleRootAt + HashTree.HashBytes;
     private const int TypeLengthAt = TargetAt + PeerId.Size;
     private const int TypeAt = TypeLengthAt + 2;
 
@@ -62,11 +62,11 @@ internal sealed record MessageProof(
 
         // Each attempt to send a chunk to a single peer has a new sequence number, so the signature must not cover it.
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(FirstAt), body.Target is null ? body.Sequence - (ulong)chunk.Index : 0);
-        BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(MessageAt), chunk.MessageSequence);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(MessageSequenceAt), chunk.MessageSequence);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(CreatedAt), body.CreatedMicros);
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(CountAt), chunk.Count);
-        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(LengthAt), chunk.MessageLength);
-        chunk.MerkleRoot.Span.CopyTo(bytes.AsSpan(TreeAt));
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(MessageLengthAt), chunk.MessageLength);
+        chunk.MerkleRoot.Span.CopyTo(bytes.AsSpan(MerkleRootAt));
         body.Target?.Write(bytes.AsSpan(TargetAt));
         BinaryPrimitives.WriteUInt16BigEndian(bytes.AsSpan(TypeLengthAt), (ushort)(clientAt - TypeAt));
         Encoding.UTF8.GetBytes(body.Type, bytes.AsSpan(TypeAt));

@@ -95,7 +95,10 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
         return false;
     }
 
-    /// <summary>Whether the origin is known to sign its messages. It may have been an older version in an earlier run.</summary>
+    /// <summary>
+    /// Whether the origin's contact record says that it signs, or it has signed a message in this incarnation or a later one. A signature
+    /// from an earlier incarnation does not count.
+    /// </summary>
     public bool IsOriginKnownToSign(EnvelopeBody body) =>
         verifier.Find(body.Origin)?.Plans.HasFlag(PlanSet.Signatures) == true
         || (_recent.GetValueOrDefault(body.Origin) ?? _earlier.GetValueOrDefault(body.Origin))?.Incarnation >= IncarnationOf(body);

@@ -29,8 +29,8 @@ internal sealed class Delegator(
         var mode = held.Length >= settings.OfferFirstBytes ? ServeMode.Offer : ServeMode.Send;
         var entered = 0;
 
-        // Counting the reached peers needs a single tree for all regions: a courier (a delegate from another region) is in two trees and
-        // would distort the count.
+        // Counting the reached peers needs a single tree for all regions: an out-of-scope delegate (one from another region) is in two
+        // trees and would distort the count.
         if (height == PeerId.Bits && header is { Scope: null, WantsReach: false } && turn.Neighbours.Region.IsSet)
             (entered, header) = EnterOtherRegions(held, header, mode, turn);
 
@@ -55,7 +55,7 @@ internal sealed class Delegator(
     /// <summary>Delegates the whole network to another peer for one chunk.</summary>
     public void DelegateWholeNetwork(Contact firstHop, HeldMessage chunk, in HopHeader header, Turn turn) =>
         failover.Begin(
-            new SubtreeTask(TreeMessage.GetOrCreate(chunk, header), firstHop, length: 0, areAllPeersKnown: false), firstHop, turn);
+            new SubtreeTask(TreeMessage.GetOrCreate(chunk, header), firstHop, prefixLength: 0, areAllPeersKnown: false), firstHop, turn);
 
     /// <summary>Gives a subtree that was acknowledged and not served to a contact in it that lacks the message.</summary>
     public void ServeAgain(SubtreeTask lost, Contact successor, Turn turn)
@@ -93,7 +93,7 @@ internal sealed class Delegator(
         var message = TreeMessage.GetOrCreate(held, header);
         foreach (var (region, candidates) in regions)
         {
-            var task = new SubtreeTask(message, candidates[0].Contact, length: 0, areAllPeersKnown: false)
+            var task = new SubtreeTask(message, candidates[0].Contact, prefixLength: 0, areAllPeersKnown: false)
             {
                 Scope = RegionScope.Only(region),
             };
@@ -107,12 +107,12 @@ internal sealed class Delegator(
     /// <returns>The number of subtrees.</returns>
     private int Serve(HeldMessage held, in HopHeader header, int from, int below, ServeMode mode, Turn turn, PeerId? origin = null)
     {
-        // A courier serves another region's tree. That must not count as served in the tree of its own region.
+        // An out-of-scope delegate serves another region's tree. That must not count as served in the tree of its own region.
         if (header.Scope.Includes(turn.Neighbours.Region))
             (held.ServedHeight, held.Scope) = ((ushort)Math.Max(held.ServedHeight, below), held.Scope ?? header.Scope);
 
-        var receivers = new ReceiverFilter(held.RequiredPlans, header.Scope, held.IsChunk ? origin : null);
-        split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), receivers);
+        var filter = new ReceiverFilter(held.RequiredPlans, header.Scope, held.IsChunk ? origin : null);
+        split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), filter);
         if (held.IsChunk)
             split.PutLargestFirst();
         if (!split.Parts.IsEmpty && !memory.MayForward(held))

@@ -18,11 +18,12 @@ internal static class RegionSplit
     private const double MaxShareWithoutRegion = 0.25;
 
     /// <summary>Returns the regions, each with the contacts through which a broadcast could enter it.</summary>
-    public static (RegionId Region, Candidate[] Candidates)[] Of(PeerNeighbours neighbours, ResponseTimeouts timeouts, PlanSet needs)
+    public static (RegionId Region, Candidate[] Candidates)[] Of(
+        PeerNeighbours neighbours, ResponseTimeouts timeouts, PlanSet requiredPlans)
     {
         var table = neighbours.Table;
         var byRegion = table.Entries
-            .Where(entry => (entry.Contact.Plans & needs) == needs && timeouts.TrustIn(entry) != Trust.Dead)
+            .Where(entry => (entry.Contact.Plans & requiredPlans) == requiredPlans && timeouts.TrustIn(entry) != Trust.Dead)
             .ToLookup(entry => entry.Contact.Region, entry => timeouts.ToCandidate(table.Self, entry));
         if (byRegion[default].Count() > MaxShareWithoutRegion * table.Count)
             return [];

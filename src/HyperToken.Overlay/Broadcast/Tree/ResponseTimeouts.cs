@@ -189,11 +189,11 @@ internal sealed class ResponseTimeouts
 
         SuspectCount -= estimate.ConsecutiveTimeouts > 0 ? 1 : 0;
         estimate.ConsecutiveTimeouts = 0;
-        estimate.Frames++;
+        estimate.FrameCount++;
     }
 
     /// <summary>The number of frames received from a contact since tracking began. While it grows, the contact is alive.</summary>
-    public uint FrameCountFrom(Contact contact) => GetOrAdd(contact).Frames;
+    public uint FrameCountFrom(Contact contact) => GetOrAdd(contact).FrameCount;
 
     /// <summary>Whether a contact did not answer in time, and has sent nothing else for some time after that.</summary>
     public bool IsSilent(Contact contact, Instant now) =>
@@ -256,7 +256,7 @@ internal sealed class ResponseTimeouts
 
     /// <summary>One contact's measurements. Round trips and their variation are in microseconds, and 0 if nothing was measured.</summary>
     private record struct Estimate(
-        int Smoothed, int Variation, int Shortest, CoarseTime LateSince, uint Frames, Instant SilentSince, byte ConsecutiveTimeouts,
+        int Smoothed, int Variation, int Shortest, CoarseTime LateSince, uint FrameCount, Instant SilentSince, byte ConsecutiveTimeouts,
         bool HasLoad, ushort Load);
 }
 

@@ -13,14 +13,14 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 internal sealed class SubtreeFailover
 {
     /// <summary>
-    /// The number of offers per contact. It is higher in a complete subtree (one whose peers are all known, mostly a single peer), because
+    /// The number of offers per contact. It is higher in a subtree whose peers are all known (mostly a single peer), because
     /// there is nobody else to ask.
     /// </summary>
     private const int Tries = 3;
-    private const int TriesInComplete = 7;
+    private const int TriesIfAllPeersKnown = 7;
 
     /// <summary>How often the deadline of a slow but live delegate is extended, each time for twice as long.</summary>
-    private const int MaxExtensions = 4;
+    private const int MaxDeadlineExtensions = 4;
 
     /// <summary>The interval of liveness checks of a delegate that has yet to report how many peers it has reached.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
@@ -74,7 +74,7 @@ internal sealed class SubtreeFailover
         task.IsSilent = task.IsOpen && IsSilent(task, turn.Now);
     }
 
-    /// <summary>Waits until a delegate that has acknowledged reports that its subtree is served.</summary>
+    /// <summary>Waits until a delegate that has acknowledged reports how many peers it has reached.</summary>
     public void AwaitReachCount(SubtreeTask task, Turn turn)
     {
         task.Phase = SubtreePhase.AwaitingCount;
@@ -104,7 +104,7 @@ internal sealed class SubtreeFailover
             return;
 
         var offers = task.Offers!;
-        if (offers.TriesOf(from) > TriesInComplete)
+        if (offers.TriesOf(from) > TriesIfAllPeersKnown)
             Exclude(task, from, turn);
         else if (task.Delegate is null || task.Delegate.Id == from.Id)
             Send(task, from, turn);
@@ -192,7 +192,7 @@ internal sealed class SubtreeFailover
     /// </summary>
     private bool IsSlowButAlive(SubtreeTask task) =>
         _timeouts.AreResponsesLate
-        && task.DeadlineExtensions < MaxExtensions
+        && task.DeadlineExtensions < MaxDeadlineExtensions
         && _timeouts.FrameCountFrom(task.Delegate!) != task.FrameCountAtSend;
 
     /// <summary>
@@ -359,7 +359,7 @@ internal sealed class SubtreeFailover
             WaitForRound(task, turn);
         else if (task.Offers!.All.Length > _settings.Offers && Substitutes.FindSiblingDelegate(task) is { } sibling)
             AskSibling(task, sibling, turn);
-        else if (OfferToOthers(task, _settings.Offers + 1, task.AreAllPeersKnown ? TriesInComplete : Tries, turn))
+        else if (OfferToOthers(task, _settings.Offers + 1, task.AreAllPeersKnown ? TriesIfAllPeersKnown : Tries, turn))
             WaitForRound(task, turn);
         else if (Substitutes.FindSiblingDelegate(task) is { } anySibling)
             AskSibling(task, anySibling, turn);

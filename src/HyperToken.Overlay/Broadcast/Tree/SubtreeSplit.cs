@@ -9,10 +9,10 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// <summary>
 /// Divides the part of the id space that a peer serves (forwards a broadcast to) into subtrees. It starts with one subtree per bucket and
 /// keeps halving the largest by its next bit until the fan-out is reached. Compared with one delegate per bucket, this halves the number of
-/// hops at no extra copies. A subtree whose peers are all known can be halved freely. That applies to the buckets that hold only some of
-/// the k closest peers, because a peer knows all of those. Other subtrees are halved only if both halves have enough trusted (responsive)
-/// contacts. A bucket that is not full proves nothing, because it may have lost its dead contacts. An instance is working memory for one
-/// peer at a time.
+/// hops at no extra copies. A subtree whose peers are all known can be halved freely. That applies to the buckets whose contacts are all
+/// among the k closest peers, because a peer knows all of those. Other subtrees are halved only if both halves have enough trusted
+/// (responsive) contacts. A bucket that is not full proves nothing, because it may have lost its dead contacts. An instance is working
+/// memory for one peer at a time.
 /// </summary>
 internal sealed class SubtreeSplit
 {
@@ -32,7 +32,7 @@ internal sealed class SubtreeSplit
     /// <param name="below">The end of the buckets to serve, exclusive, 0 to 256.</param>
     /// <param name="settings">The minimum number of trusted contacts per half.</param>
     /// <param name="fanOut">The number of subtrees to aim for.</param>
-    /// <param name="receivers">The peers to reach.</param>
+    /// <param name="filter">The peers to reach.</param>
     public void Divide(
         NeighbourSnapshot table,
         ResponseTimeouts timeouts,
@@ -40,16 +40,16 @@ internal sealed class SubtreeSplit
         int below,
         TreeSettings settings,
         int fanOut,
-        in ReceiverFilter receivers)
+        in ReceiverFilter filter)
     {
         _candidates.Clear();
         _parts.Clear();
         var known = 0;
         for (var bucket = table.LowestBucket; bucket < below; bucket++)
-            known += Add(table, bucket, timeouts, known, isServed: bucket < from, receivers);
+            known += Add(table, bucket, timeouts, known, isServed: bucket < from, filter);
 
         // A bucket has few contacts of one region. Without smaller halves, a region's tree would be deeper than that of all peers.
-        var minPerHalf = receivers.Scope is null ? settings.MinPerHalf : (settings.MinPerHalf + 1) / 2;
+        var minPerHalf = filter.Scope is null ? settings.MinPerHalf : (settings.MinPerHalf + 1) / 2;
         while (_parts.Count < fanOut && HighestDivisible() is >= 0 and var highest)
             Halve(highest, minPerHalf);
     }
@@ -81,27 +81,27 @@ internal sealed class SubtreeSplit
 
     /// <summary>Adds a bucket as a subtree. <paramref name="nearer"/> is the number of live contacts in lower buckets.</summary>
     /// <returns>The number of live contacts in the bucket.</returns>
-    private int Add(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, int nearer, bool isServed, in ReceiverFilter receivers)
+    private int Add(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, int nearer, bool isServed, in ReceiverFilter filter)
     {
         var start = _candidates.Count;
         var live = 0;
         foreach (ref readonly var entry in table.Bucket(bucket))
         {
             live += timeouts.TrustIn(entry) == Trust.Dead ? 0 : 1;
-            if (!isServed && receivers.Accept(entry.Contact) && receivers.Scope.Includes(entry.Contact.Region))
+            if (!isServed && filter.Accept(entry.Contact) && filter.Scope.Includes(entry.Contact.Region))
                 _candidates.Add(timeouts.ToCandidate(table.Self, entry));
         }
 
         // A neighbourhood of almost k contacts may have a few more peers. The sparser tree of a region would often skip one of them.
-        var mostKnown = receivers.Scope is null || table.Count <= table.K ? table.K : table.K * 3 / 4;
-        var isComplete = nearer + live <= mostKnown && !table.HasRejectedContacts;
-        var needsOutOfScopeDelegate = receivers.Scope is not null && !isServed && !isComplete && _candidates.Count == start;
+        var mostKnown = filter.Scope is null || table.Count <= table.K ? table.K : table.K * 3 / 4;
+        var areAllPeersKnown = nearer + live <= mostKnown && !table.HasRejectedContacts;
+        var needsOutOfScopeDelegate = filter.Scope is not null && !isServed && !areAllPeersKnown && _candidates.Count == start;
         if (needsOutOfScopeDelegate)
-            AddCouriers(table, bucket, timeouts, receivers);
+            AddOutOfScopeCandidates(table, bucket, timeouts, filter);
 
         var count = _candidates.Count - start;
         if (count > 0)
-            _parts.Add(new Part(start, count, PeerId.Bits - bucket, isComplete, IsIndivisible: needsOutOfScopeDelegate)
+            _parts.Add(new Part(start, count, PeerId.Bits - bucket, areAllPeersKnown, IsIndivisible: needsOutOfScopeDelegate)
             {
                 NeedsOutOfScopeDelegate = needsOutOfScopeDelegate,
             });
@@ -109,11 +109,11 @@ internal sealed class SubtreeSplit
         return live;
     }
 
-    private void AddCouriers(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, in ReceiverFilter receivers)
+    private void AddOutOfScopeCandidates(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, in ReceiverFilter filter)
     {
         foreach (ref readonly var entry in table.Bucket(bucket))
         {
-            if (receivers.Accept(entry.Contact) && entry.Contact.Region.IsSet)
+            if (filter.Accept(entry.Contact) && entry.Contact.Region.IsSet)
                 _candidates.Add(timeouts.ToCandidate(table.Self, entry));
         }
     }
@@ -193,15 +193,15 @@ internal sealed class SubtreeSplit
     internal readonly record struct Part(int Start, int Count, int PrefixLength, bool AreAllPeersKnown, bool IsIndivisible)
     {
         /// <summary>
-        /// Whether the subtree may have peers in the target regions although the table has none of them. The delegate then is a courier: a
-        /// peer of another region, which knows the subtree better.
+        /// Whether the subtree may have peers in the target regions although the table has none of them. The delegate then is a peer of
+        /// another region, which knows the subtree better.
         /// </summary>
         public bool NeedsOutOfScopeDelegate { get; init; }
     }
 }
 
 /// <summary>The peers that a tree has to reach.</summary>
-/// <param name="RequiredPlans">The abilities that they need.</param>
+/// <param name="RequiredPlans">The capabilities that they need.</param>
 /// <param name="Scope">Their regions, or null for all.</param>
 /// <param name="Origin">
 /// The origin of a chunk, which is skipped. Null for other messages, which return to their origin only by chance.

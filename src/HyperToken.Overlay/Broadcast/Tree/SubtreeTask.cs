@@ -11,25 +11,25 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 internal sealed class SubtreeTask
 {
     private readonly Contact _anchor;
-    private readonly ushort _length;
+    private readonly ushort _prefixLength;
 
     /// <param name="message">The message.</param>
     /// <param name="anchor">Any contact in the subtree.</param>
-    /// <param name="length">The number of leading bits that all ids of the subtree share.</param>
+    /// <param name="prefixLength">The number of leading bits that all ids of the subtree share.</param>
     /// <param name="areAllPeersKnown">Whether the routing table most likely contains all peers of the subtree.</param>
-    public SubtreeTask(TreeMessage message, Contact anchor, int length, bool areAllPeersKnown)
+    public SubtreeTask(TreeMessage message, Contact anchor, int prefixLength, bool areAllPeersKnown)
     {
         Message = message;
         _anchor = anchor;
-        _length = (ushort)length;
+        _prefixLength = (ushort)prefixLength;
         AreAllPeersKnown = areAllPeersKnown;
     }
 
     public TreeMessage Message { get; }
 
-    public Subtree Subtree => new(_anchor.Id, _length);
+    public Subtree Subtree => new(_anchor.Id, _prefixLength);
 
-    public ushort Height => (ushort)(PeerId.Bits - _length);
+    public ushort Height => (ushort)(PeerId.Bits - _prefixLength);
 
     public bool AreAllPeersKnown { get; }
 

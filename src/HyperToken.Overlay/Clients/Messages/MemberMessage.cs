@@ -21,14 +21,14 @@ internal static class MemberMessage
 
     /// <summary>Reads the field <c>member</c> of a request for a room.</summary>
     /// <param name="message">The request.</param>
-    /// <param name="entry">The field, or null if the request has none.</param>
+    /// <param name="enterRequest">The field, or null if the request has none.</param>
     /// <returns>False if the request is malformed.</returns>
-    public static bool TryReadEnterRequest(ClientMessage message, out EnterRequest? entry)
+    public static bool TryReadEnterRequest(ClientMessage message, out EnterRequest? enterRequest)
     {
         // The array distinguishes a missing field (a null element) from a malformed request (a null array).
         var read = Read(
-            message, MaxEnterRequestBytes, root => new[] { root.TryGetProperty("member", out var member) ? EntryOf(member) : null });
-        entry = read?[0];
+            message, MaxEnterRequestBytes, root => new[] { root.TryGetProperty("member", out var member) ? EnterRequestOf(member) : null });
+        enterRequest = read?[0];
         return read is not null;
     }
 
@@ -51,9 +51,9 @@ internal static class MemberMessage
     ];
 
     /// <summary>Reads positions, keyed by stream id.</summary>
-    public static Dictionary<ulong, ulong> PositionsOf(JsonElement places) => places.EnumerateObject().ToDictionary(
-        place => ulong.Parse(place.Name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
-        place => place.Value.GetUInt64());
+    public static Dictionary<ulong, ulong> PositionsOf(JsonElement positions) => positions.EnumerateObject().ToDictionary(
+        position => ulong.Parse(position.Name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
+        position => position.Value.GetUInt64());
 
     /// <summary>Whether a text is one JSON value that pages can read.</summary>
     public static bool IsJson(string text)
@@ -69,7 +69,7 @@ internal static class MemberMessage
         }
     }
 
-    private static EnterRequest EntryOf(JsonElement member) => new(
+    private static EnterRequest EnterRequestOf(JsonElement member) => new(
         TextOf(member.GetProperty("id")),
         TextOf(member.GetProperty("key")),
         member.GetProperty("entry").GetUInt64(),
@@ -77,7 +77,9 @@ internal static class MemberMessage
         ProfileOf(member))
     {
         WantsMemberList = !member.TryGetProperty("memberList", out var list) || list.GetBoolean(),
-        StateRetention = member.TryGetProperty("keepState", out var keep) ? TimeSpan.FromMilliseconds(keep.GetDouble()) : TimeSpan.Zero,
+        StateRetention = member.TryGetProperty("keepState", out var retention)
+            ? TimeSpan.FromMilliseconds(retention.GetDouble())
+            : TimeSpan.Zero,
         Positions = member.TryGetProperty("at", out var at) && at.ValueKind != JsonValueKind.Null ? PositionsOf(at) : null,
     };
 

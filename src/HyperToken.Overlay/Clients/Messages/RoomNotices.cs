@@ -12,7 +12,7 @@ internal static class RoomNotices
     /// <summary>Enough bytes for the fields around a message or a value.</summary>
     public const int OverheadBytes = 256;
 
-    /// <summary>Writes a member, for the list or as an item of the news.</summary>
+    /// <summary>Encodes a member, for the list or as an item of the news.</summary>
     public static byte[] EncodeMember(MemberState member, string address, int moduleVersion)
     {
         var writer = new JsonWriter(member.Me.Length + OverheadBytes);
@@ -48,7 +48,7 @@ internal static class RoomNotices
     public static ReadOnlyMemory<byte> BroadcastItem(string author, string user, PostNumbers? post, ReadOnlySpan<byte> message)
     {
         var writer = new JsonWriter(message.Length + user.Length + (OverheadBytes / 2));
-        writer.Sender("{\"from\":"u8, author, user);
+        writer.WriteSender("{\"from\":"u8, author, user);
         if (post is not null)
         {
             writer.WriteField(",\"post\":["u8, post.Stay);
@@ -70,7 +70,7 @@ internal static class RoomNotices
     {
         var writer = new JsonWriter(OverheadBytes);
         writer.WriteEntries("{\"entries\":"u8, entries);
-        writer.Sender(",\"from\":"u8, author, user);
+        writer.WriteSender(",\"from\":"u8, author, user);
         return writer.EndObject();
     }
 
@@ -97,7 +97,7 @@ internal static class RoomNotices
     {
         var bytes = message.In(MessageFormat.Json).Span;
         var writer = new JsonWriter(bytes.Length + OverheadBytes);
-        writer.Sender("{\"type\":\"room:letter\",\"from\":"u8, author, user);
+        writer.WriteSender("{\"type\":\"room:letter\",\"from\":"u8, author, user);
         writer.Raw(",\"message\":"u8);
         writer.Raw(bytes);
         return writer.ToMessage();
@@ -111,11 +111,11 @@ internal static class RoomNotices
         return writer;
     }
 
-    public static void WritePositions(this JsonWriter writer, IEnumerable<KeyValuePair<ulong, ulong>> places)
+    public static void WritePositions(this JsonWriter writer, IEnumerable<KeyValuePair<ulong, ulong>> positions)
     {
         writer.Raw(",\"at\":{"u8);
         var isFirst = true;
-        foreach (var (stream, position) in places)
+        foreach (var (stream, position) in positions)
         {
             writer.WriteField(isFirst ? default : ","u8, stream.ToString("x", CultureInfo.InvariantCulture));
             writer.WriteField(":"u8, position);
@@ -192,7 +192,6 @@ internal static class RoomNotices
         writer.Raw(flag ? "true"u8 : "false"u8);
     }
 
-    /// <summary>Closes the object.</summary>
     public static ReadOnlyMemory<byte> EndObject(this JsonWriter writer)
     {
         writer.Raw("}"u8);
@@ -201,7 +200,7 @@ internal static class RoomNotices
 
     public static ServerMessage ToMessage(this JsonWriter writer) => new(MessageFormat.Json, writer.EndObject());
 
-    private static void Sender(this JsonWriter writer, ReadOnlySpan<byte> prefix, string author, string user)
+    private static void WriteSender(this JsonWriter writer, ReadOnlySpan<byte> prefix, string author, string user)
     {
         writer.WriteField(prefix, author);
         writer.WriteField(",\"user\":"u8, user);

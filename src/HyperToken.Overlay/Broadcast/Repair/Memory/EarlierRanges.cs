@@ -1,12 +1,12 @@
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// The runs (unbroken ranges) of sequence numbers below the highest run of a <see cref="SequenceSet"/>, in ascending order. A gap of
+/// The unbroken ranges of sequence numbers below the highest range of a <see cref="SequenceSet"/>, in ascending order. A gap of
 /// missing numbers follows each of them.
 /// </summary>
 internal sealed class EarlierRanges
 {
-    private (ulong First, ulong Last)[] _runs = new (ulong, ulong)[2];
+    private (ulong First, ulong Last)[] _ranges = new (ulong, ulong)[2];
 
     public int Count { get; private set; }
 
@@ -21,42 +21,42 @@ internal sealed class EarlierRanges
 
     public CoarseTime MarkedAt { get; private set; }
 
-    public (ulong First, ulong Last) this[int index] => _runs[index];
+    public (ulong First, ulong Last) this[int index] => _ranges[index];
 
     public void SetMark(ulong sequence, CoarseTime now) => (Mark, MarkedAt) = (sequence, now);
 
     public bool Contains(ulong sequence)
     {
         var index = FirstEndingAtOrAfter(sequence);
-        return index < Count && _runs[index].First <= sequence;
+        return index < Count && _ranges[index].First <= sequence;
     }
 
-    /// <summary>Adds a run above all others.</summary>
+    /// <summary>Adds a range above all others.</summary>
     public void Push(ulong first, ulong last) => Insert(Count, first, last);
 
-    public (ulong First, ulong Last) Pop() => _runs[--Count];
+    public (ulong First, ulong Last) Pop() => _ranges[--Count];
 
     /// <summary>Adds a sequence number. Returns false if it is already present.</summary>
     public bool Add(ulong sequence)
     {
         var index = FirstEndingAtOrAfter(sequence);
-        if (index < Count && _runs[index].First <= sequence)
+        if (index < Count && _ranges[index].First <= sequence)
             return false;
 
-        var joinsBefore = index > 0 && _runs[index - 1].Last + 1 == sequence;
-        var joinsAfter = index < Count && _runs[index].First - 1 == sequence;
+        var joinsBefore = index > 0 && _ranges[index - 1].Last + 1 == sequence;
+        var joinsAfter = index < Count && _ranges[index].First - 1 == sequence;
         if (joinsBefore && joinsAfter)
         {
-            _runs[index - 1].Last = _runs[index].Last;
+            _ranges[index - 1].Last = _ranges[index].Last;
             RemoveAt(index);
         }
         else if (joinsBefore)
         {
-            _runs[index - 1].Last = sequence;
+            _ranges[index - 1].Last = sequence;
         }
         else if (joinsAfter)
         {
-            _runs[index].First = sequence;
+            _ranges[index].First = sequence;
         }
         else
         {
@@ -66,7 +66,7 @@ internal sealed class EarlierRanges
         return true;
     }
 
-    /// <summary>Raises the floor and removes the runs below it.</summary>
+    /// <summary>Raises the floor and removes the ranges below it.</summary>
     public void RaiseFloor(ulong floor)
     {
         if (floor <= Floor)
@@ -74,7 +74,7 @@ internal sealed class EarlierRanges
 
         Floor = floor;
         var passed = FirstEndingAtOrAfter(floor + 1);
-        _runs.AsSpan(passed, Count - passed).CopyTo(_runs);
+        _ranges.AsSpan(passed, Count - passed).CopyTo(_ranges);
         Count -= passed;
     }
 
@@ -85,10 +85,10 @@ internal sealed class EarlierRanges
     public (ulong First, ulong Last) NextMissing(ulong from, ulong end)
     {
         var index = FirstEndingAtOrAfter(from);
-        if (index < Count && _runs[index].First <= from)
-            from = _runs[index++].Last + 1;
+        if (index < Count && _ranges[index].First <= from)
+            from = _ranges[index++].Last + 1;
 
-        return (from, index < Count ? _runs[index].First - 1 : end);
+        return (from, index < Count ? _ranges[index].First - 1 : end);
     }
 
     private int FirstEndingAtOrAfter(ulong sequence)
@@ -97,7 +97,7 @@ internal sealed class EarlierRanges
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (_runs[middle].Last < sequence)
+            if (_ranges[middle].Last < sequence)
                 low = middle + 1;
             else
                 high = middle;
@@ -108,17 +108,17 @@ internal sealed class EarlierRanges
 
     private void Insert(int index, ulong first, ulong last)
     {
-        if (Count == _runs.Length)
-            Array.Resize(ref _runs, 2 * Count);
+        if (Count == _ranges.Length)
+            Array.Resize(ref _ranges, 2 * Count);
 
-        _runs.AsSpan(index, Count - index).CopyTo(_runs.AsSpan(index + 1));
-        _runs[index] = (first, last);
+        _ranges.AsSpan(index, Count - index).CopyTo(_ranges.AsSpan(index + 1));
+        _ranges[index] = (first, last);
         Count++;
     }
 
     private void RemoveAt(int index)
     {
-        _runs.AsSpan(index + 1, Count - index - 1).CopyTo(_runs.AsSpan(index));
+        _ranges.AsSpan(index + 1, Count - index - 1).CopyTo(_ranges.AsSpan(index));
         Count--;
     }
 }

@@ -121,12 +121,12 @@ public sealed class HeldMessage
     }
 
     /// <summary>Whether a contact may get the message in this form. A contact gets a large message either in chunks or whole.</summary>
-    internal bool MaySendTo(AcceptedForms contact) => Form switch
+    internal bool MaySendTo(AcceptedForms accepted) => Form switch
     {
-        MessageForm.Unsigned => contact.AcceptsUnsigned,
-        MessageForm.Chunk => (contact.Plans & PlanSet.Chunks) != 0,
-        MessageForm.Parity => (contact.Plans & PlanSet.Parity) != 0,
-        MessageForm.Reassembled => (contact.Plans & PlanSet.Chunks) == 0,
+        MessageForm.Unsigned => accepted.AcceptsUnsigned,
+        MessageForm.Chunk => (accepted.Plans & PlanSet.Chunks) != 0,
+        MessageForm.Parity => (accepted.Plans & PlanSet.Parity) != 0,
+        MessageForm.Reassembled => (accepted.Plans & PlanSet.Chunks) == 0,
         MessageForm.Forged => false,
         _ => true,
     };

@@ -244,7 +244,7 @@ public sealed class MessageMemory
         Admit(stream, message, CoarseTime.Of(now));
     }
 
-    /// <summary>Records that a large message has arrived in chunks.</summary>
+    /// <summary>Marks a large message as received, after this peer has reassembled or published it.</summary>
     /// <param name="whole">The message.</param>
     /// <param name="now">The current time.</param>
     /// <param name="copy">The whole envelope, if it is to be kept for peers without chunk support, or null.</param>

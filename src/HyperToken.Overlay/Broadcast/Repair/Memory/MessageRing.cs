@@ -133,29 +133,29 @@ internal sealed class MessageRing
     private int Distance(int from, int to) => (to - from) & (_table.Length - 1);
 }
 
-/// <summary>The neighbours that are receiving a digest of the whole window, or have recently received one.</summary>
+/// <summary>One cursor for each neighbour that is receiving a digest of the whole window, or has recently received one.</summary>
 internal sealed class FullDigestCursors
 {
     /// <summary>
-    /// The maximum number of readers: enough for all leaves that may switch to one supernode at once. Beyond it, the oldest reader is
+    /// The maximum number of cursors: enough for all leaves that may switch to one supernode at once. Beyond it, the oldest cursor is
     /// evicted.
     /// </summary>
-    private const int MaxReaders = 512;
+    private const int MaxCursors = 512;
 
-    private readonly OrderedDictionary<PeerId, FullDigestCursor> _readers = [];
+    private readonly OrderedDictionary<PeerId, FullDigestCursor> _cursors = [];
 
-    public FullDigestCursor? Find(in PeerId id) => _readers.GetValueOrDefault(id);
+    public FullDigestCursor? Find(in PeerId id) => _cursors.GetValueOrDefault(id);
 
     /// <summary>Starts at the beginning of the window for a contact.</summary>
     public FullDigestCursor Begin(Contact contact, Instant now)
     {
-        _readers.Remove(contact.Id);
-        if (_readers.Count == MaxReaders)
-            _readers.RemoveAt(0);
+        _cursors.Remove(contact.Id);
+        if (_cursors.Count == MaxCursors)
+            _cursors.RemoveAt(0);
 
-        var reader = new FullDigestCursor(contact, now);
-        _readers.Add(contact.Id, reader);
-        return reader;
+        var cursor = new FullDigestCursor(contact, now);
+        _cursors.Add(contact.Id, cursor);
+        return cursor;
     }
 }
 

@@ -10,7 +10,7 @@ internal readonly struct RingEntry(HeldMessage message)
 {
     private readonly EnvelopeIds _ids = message.Ids;
     private readonly ushort _arrivalAgeTenths = message.ArrivalAgeTenths;
-    private readonly bool _isForAll = message.Form == MessageForm.Whole;
+    private readonly bool _maySendToAll = message.Form == MessageForm.Whole;
 
     public HeldMessage Message { get; } = message;
 
@@ -29,7 +29,7 @@ internal readonly struct RingEntry(HeldMessage message)
     public SequenceRange[] RangeAsArray => _ids.RangeAsArray;
 
     /// <inheritdoc cref="HeldMessage.MaySendTo"/>
-    public bool MaySendTo(AcceptedForms contact) => _isForAll || Message.MaySendTo(contact);
+    public bool MaySendTo(AcceptedForms accepted) => _maySendToAll || Message.MaySendTo(accepted);
 
     /// <inheritdoc cref="HeldMessage.AgeAt"/>
     public TimeSpan AgeAt(Instant now) => now - ReceivedAt + HeldMessage.FromTenths(_arrivalAgeTenths);

@@ -3,14 +3,14 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// The sequence numbers received from one stream. The highest run (unbroken range) is stored inline. Earlier runs are allocated only if
-/// there are gaps: missing numbers between runs. This is a mutable struct: keep it in a field and never copy it.
+/// The sequence numbers received from one stream. The highest unbroken range is stored inline. Earlier ranges are allocated only if
+/// there are gaps: missing numbers between ranges. This is a mutable struct: keep it in a field and never copy it.
 /// </summary>
 internal struct SequenceSet
 {
     private EarlierRanges? _earlier;
 
-    /// <summary>The start of the highest run, or 0 if the set is empty.</summary>
+    /// <summary>The start of the highest range, or 0 if the set is empty.</summary>
     public ulong HighestRangeStart { get; private set; }
 
     /// <summary>The highest number, or 0 if the set is empty.</summary>
@@ -91,7 +91,7 @@ internal struct SequenceSet
         return missing.First <= to;
     }
 
-    /// <summary>Returns a run by its index, lowest first.</summary>
+    /// <summary>Returns a range by its index, lowest first.</summary>
     public readonly (ulong First, ulong Last) RangeAt(int index) => index < GapCount ? _earlier![index] : (HighestRangeStart, Last);
 
     private void AddAbove(ulong sequence)
