@@ -22,7 +22,7 @@ public sealed class PeerMetrics : IDisposable
     private static readonly TimeSpan MaxReportAge = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private PeerReport? _last;
-    private long _requestedAt;
+    private long _reportRequestedAt;
     private Task _refresh = Task.CompletedTask;
 
     private PeerMetrics(HyperTokenPeer peer)
@@ -37,7 +37,7 @@ public sealed class PeerMetrics : IDisposable
     internal string Name { get; }
 
     /// <summary>The <see cref="Stopwatch"/> timestamp of the latest request for a report.</summary>
-    internal long ReportRequestedAt => Volatile.Read(ref _requestedAt);
+    internal long ReportRequestedAt => Volatile.Read(ref _reportRequestedAt);
 
     /// <summary>Starts measuring a peer.</summary>
     public static async Task<PeerMetrics> StartAsync(HyperTokenPeer peer)
@@ -59,7 +59,7 @@ public sealed class PeerMetrics : IDisposable
         {
             if (_refresh.IsCompleted)
             {
-                _requestedAt = Stopwatch.GetTimestamp();
+                _reportRequestedAt = Stopwatch.GetTimestamp();
                 _refresh = AskAsync();
             }
 
@@ -75,7 +75,7 @@ public sealed class PeerMetrics : IDisposable
     {
         lock (_lock)
         {
-            if (Stopwatch.GetElapsedTime(_requestedAt) > MaxReportAge)
+            if (Stopwatch.GetElapsedTime(_reportRequestedAt) > MaxReportAge)
                 _ = RefreshAsync();
 
             return _last;

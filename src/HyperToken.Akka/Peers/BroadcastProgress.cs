@@ -28,7 +28,7 @@ internal sealed class ProgressReporter(IProgress<BroadcastProgress> progress, IL
     public void Fail(Exception reason) => _latest.Writer.TryComplete(reason);
 
     /// <summary>Reports until others have received everything.</summary>
-    /// <exception cref="PeerUnavailableException">The peer has stopped or crashed before.</exception>
+    /// <exception cref="PeerUnavailableException">The peer has stopped or crashed during the transfer.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
         await foreach (var latest in _latest.Reader.ReadAllAsync(stop).ConfigureAwait(false))

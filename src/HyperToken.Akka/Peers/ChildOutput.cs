@@ -22,7 +22,7 @@ internal sealed class ChildOutput(IActorRef parent, IActorRef self, PeerMemory m
     /// </summary>
     public LinkBook? Links { get; init; }
 
-    /// <summary>The actor of the routing table, for a child that learns about contacts.</summary>
+    /// <summary>If set, signals that are only for the routing table bypass the peer's mailbox.</summary>
     public IActorRef? TableActor { get; init; }
 
     public required PeerClock Clock { get; init; }

@@ -11,10 +11,10 @@ namespace HyperToken.Peers;
 /// </summary>
 internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer, PeerLinks links, IPeerOutput output)
 {
-    private readonly Dictionary<FrameError, long> _errors = [];
+    private readonly Dictionary<FrameError, long> _errorCounts = [];
 
     /// <summary>The number of rejected frames for each kind of error.</summary>
-    public IReadOnlyDictionary<FrameError, long> ErrorCounts => _errors;
+    public IReadOnlyDictionary<FrameError, long> ErrorCounts => _errorCounts;
 
     public void Receive(ILink link, in EncodedFrame bytes, Instant now)
     {
@@ -47,7 +47,7 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
 
     public void Reject(ILink link, FrameError error)
     {
-        _errors[error] = _errors.GetValueOrDefault(error) + 1;
+        _errorCounts[error] = _errorCounts.GetValueOrDefault(error) + 1;
         links.Close(link, LinkCloseReason.Faulty);
     }
 

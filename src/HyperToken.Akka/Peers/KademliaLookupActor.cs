@@ -12,11 +12,16 @@ internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
     private readonly ChildOutput _output;
     private DeadlineTimer _timer = null!;
 
-    public KademliaLookupActor(PeerBlueprint blueprint, LookupRequested request, LinkBook links, IActorRef table)
+    public KademliaLookupActor(PeerBlueprint blueprint, LookupRequested request, LinkBook links, IActorRef tableActor)
     {
         _blueprint = blueprint;
         _lookup = new LookupComponent(blueprint.Self.Id, request, blueprint.Settings.Peer.Kademlia);
-        _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock, Links = links, TableActor = table };
+        _output = new ChildOutput(Context.Parent, Self, blueprint.Memory)
+        {
+            Clock = blueprint.Clock,
+            Links = links,
+            TableActor = tableActor,
+        };
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

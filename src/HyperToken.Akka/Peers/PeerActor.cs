@@ -115,8 +115,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer);
         endpoint.OnOwnContactChanged(_peer.Self);
         _children = new PeerChildren(Context, _blueprint, _book, endpoint);
-        var limits = HyperTokenExtension.For(Context.System).LimitLog;
-        _links = new PeerLinks(_blueprint, _book, endpoint, _children.Transport, this, limits, _log);
+        var limitLog = HyperTokenExtension.For(Context.System).LimitLog;
+        _links = new PeerLinks(_blueprint, _book, endpoint, _children.Transport, this, limitLog, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
         _signals = new SignalRouter(_blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, this, _log);
         Parts.OnPeerStarted(_blueprint, Self, _book, onLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this));
@@ -280,8 +280,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             return;
         }
 
-        // Stop admitting publications first. The topics learn of each at once, and a new subscriber must get it either live or among the
-        // recalled broadcasts.
+        // Stop admitting publications first. An admitted one goes to the topics at once, and a new subscriber must get it either live or
+        // among the retained broadcasts.
         if (signal is GetRetainedBroadcasts)
             _publisher.StopAdmittingAndDrain();
 

@@ -6,7 +6,7 @@ namespace HyperToken.Peers;
 /// <summary>The protocol's clock: monotonic microseconds since this instance was created. An actor system's peers share one.</summary>
 internal sealed class PeerClock
 {
-    private readonly long _origin = Stopwatch.GetTimestamp();
+    private readonly long _originTimestamp = Stopwatch.GetTimestamp();
 
     /// <summary>Gives the date: the machine's clock, unless a test needs one that is wrong.</summary>
     public TimeProvider WallClock { get; set; } = TimeProvider.System;
@@ -17,5 +17,5 @@ internal sealed class PeerClock
     /// <summary>The date at which <see cref="Now"/> was zero, by what the machine's clock shows now.</summary>
     public DateTimeOffset TimeOrigin => WallClock.GetUtcNow() - (Now - Instant.Zero);
 
-    public Instant Now => new(Stopwatch.GetElapsedTime(_origin, Timestamps.GetTimestamp()).Ticks / TimeSpan.TicksPerMicrosecond);
+    public Instant Now => new(Stopwatch.GetElapsedTime(_originTimestamp, Timestamps.GetTimestamp()).Ticks / TimeSpan.TicksPerMicrosecond);
 }

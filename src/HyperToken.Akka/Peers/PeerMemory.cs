@@ -27,7 +27,7 @@ internal sealed class PeerMemory
     private volatile RoleSnapshot? _role;
     private volatile RoleMetrics? _roleMetrics;
     private volatile RoutingStrategy _strategy;
-    private volatile bool _isAutomatic;
+    private volatile bool _isStrategyAutomatic;
     private volatile TopicsHandle? _topics;
     private ulong _roleIncarnation;
     private ulong _incarnation = ClockSequenceNumber;
@@ -36,7 +36,7 @@ internal sealed class PeerMemory
     {
         _self = self;
         _strategy = settings.Peer.Strategy;
-        _isAutomatic = _strategy == RoutingStrategy.Auto;
+        _isStrategyAutomatic = _strategy == RoutingStrategy.Auto;
         _table = NeighbourSnapshot.Empty(self.Id, settings.Peer.Kademlia.K);
         SeenUnicasts = new SeenCache(settings.Peer.Broadcast.SeenWindow, settings.Peer.Broadcast.SeenCapacity);
         Messages = new MessageMemory(settings.Peer.Broadcast.Repair);
@@ -84,8 +84,8 @@ internal sealed class PeerMemory
     /// <summary>Whether the size of the network decides on the strategy.</summary>
     public bool IsStrategyAutomatic
     {
-        get => _isAutomatic;
-        set => _isAutomatic = value;
+        get => _isStrategyAutomatic;
+        set => _isStrategyAutomatic = value;
     }
 
     /// <summary>The latest supernode score and estimate of the network's size.</summary>

@@ -20,7 +20,7 @@ internal sealed class PeerRequestHandler
     private readonly Dictionary<MessageId, IActorRef> _sends = [];
     private readonly List<IActorRef> _joins = [];
     private readonly List<IActorRef> _maintenance = [];
-    private readonly List<IActorRef> _reports = [];
+    private readonly List<IActorRef> _reportRequests = [];
     private readonly ArrivingMessages _arriving = new();
 
     public PeerRequestHandler(PeerComponent peer, Publisher publisher, PeerMemory memory, Func<PeerReport> createReport)
@@ -53,14 +53,14 @@ internal sealed class PeerRequestHandler
 
     public void AnswerReportRequests()
     {
-        if (_reports.Count > 0)
-            Answer(_reports, _createReport());
+        if (_reportRequests.Count > 0)
+            Answer(_reportRequests, _createReport());
     }
 
-    /// <summary>Repeats the request that pending reports wait for, because the routing table has crashed and may have lost it.</summary>
+    /// <summary>Resends <see cref="SettleTable"/> for pending report requests: the crashed routing table may have lost it.</summary>
     public void RetryReportRequests(IPeerOutput output)
     {
-        if (_reports.Count > 0)
+        if (_reportRequests.Count > 0)
             output.Signal(new SettleTable(SettlePurpose.Report));
     }
 
@@ -145,7 +145,7 @@ internal sealed class PeerRequestHandler
     public void FailAll(Exception reason)
     {
         var callers = _lookups.Values.Concat(_locates.Values).Concat(_claims.Values).Concat(_sends.Values);
-        foreach (var caller in callers.Concat(_joins).Concat(_maintenance).Concat(_reports))
+        foreach (var caller in callers.Concat(_joins).Concat(_maintenance).Concat(_reportRequests))
             caller.Tell(CrashResponse(reason));
 
         _publisher.Stop(CrashResponse(reason).Cause);
@@ -156,7 +156,7 @@ internal sealed class PeerRequestHandler
         _sends.Clear();
         _joins.Clear();
         _maintenance.Clear();
-        _reports.Clear();
+        _reportRequests.Clear();
     }
 
     /// <summary>Called when the peer has stopped permanently. <see cref="PeerMemory.Stopped"/> cancels the pending requests.</summary>
@@ -214,7 +214,7 @@ internal sealed class PeerRequestHandler
                 return true;
             case PeerRequests.GetReport:
                 // The report must reflect all signals that were sent to the table so far.
-                _reports.Add(caller);
+                _reportRequests.Add(caller);
                 output.Signal(new SettleTable(SettlePurpose.Report));
                 return true;
             default:

@@ -45,27 +45,27 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
     {
         ArgumentNullException.ThrowIfNull(progress);
         stop.ThrowIfCancellationRequested();
-        var reports = new ProgressReporter(progress, Logging.GetLogger(peer.Extension.System, peer));
-        var publishing = PublishAsync(new ReceiptedPublication(type, payload) { Progress = reports });
+        var reporter = new ProgressReporter(progress, Logging.GetLogger(peer.Extension.System, peer));
+        var publishing = PublishAsync(new ReceiptedPublication(type, payload) { Progress = reporter });
         var receipt = await publishing.WaitAsync(stop).ConfigureAwait(false);
 
         // The transfer has no time-out, so it must fail when the peer stops.
-        using var end = peer.Stopped.Register(() => reports.Fail(requester.StoppedException()));
-        await reports.RunAsync(stop).ConfigureAwait(false);
+        using var end = peer.Stopped.Register(() => reporter.Fail(requester.StoppedException()));
+        await reporter.RunAsync(stop).ConfigureAwait(false);
         return receipt;
     }
 
     /// <summary>Queues broadcasts, in order, until a task ends, but for half of <c>hypertoken.ask-timeout</c> at most.</summary>
     public async Task HoldBroadcastsAsync(Task until)
     {
-        Pause(true);
+        SetPaused(true);
 
         // Their callers must get an answer before ask-timeout is over.
         await until.WaitAsync(_askTimeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Pause(false);
+        SetPaused(false);
 
         // Wake the peer's actor, which notifies the topics whether the peer is still joining.
-        void Pause(bool isPaused)
+        void SetPaused(bool isPaused)
         {
             _queue.SetPaused(isPaused);
             peer.Actor.Tell(PublishQueue.ItemsAvailable.Instance, ActorRefs.NoSender);

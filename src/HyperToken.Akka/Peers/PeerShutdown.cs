@@ -69,7 +69,7 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
         }
         finally
         {
-            // A peer that has left has closed the queue for good. One that has crashed instead goes on.
+            // A peer that has left has closed the queue for good. One that crashed while leaving restarts and accepts broadcasts again.
             _memory.Publications.SetLeaving(false);
         }
 

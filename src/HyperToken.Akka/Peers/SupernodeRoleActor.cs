@@ -62,7 +62,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
             case Tick:
                 _timer.OnFired();
                 _role.Advance(_blueprint.Clock.Now, _output);
-                SaveFigures();
+                SaveMetrics();
                 break;
             default:
                 Unhandled(message);
@@ -74,7 +74,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
 
     private void Continue() => _timer.Arm(_role.NextDeadline);
 
-    private void SaveFigures()
+    private void SaveMetrics()
     {
         var metrics = new RoleMetrics(_role.Score, _role.EstimatedSize);
         if (metrics != _blueprint.Memory.RoleMetrics)

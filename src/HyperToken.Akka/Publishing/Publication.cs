@@ -76,10 +76,10 @@ internal sealed class ReceiptedPublication(string type, ReadOnlyMemory<byte> pay
 }
 
 /// <summary>A publication whose caller waits, up to a time-out, for the number of peers reached.</summary>
-internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> payload, TimeSpan limit)
+internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> payload, TimeSpan reachTimeout)
     : Publication<ReachKnown>(type, payload)
 {
-    public TimeSpan ReachTimeout => limit;
+    public TimeSpan ReachTimeout => reachTimeout;
 
     /// <summary>Does nothing: the caller keeps waiting for <see cref="Complete"/>.</summary>
     public override void Succeed(EnvelopeBody message, int sentTo)

@@ -30,7 +30,7 @@ internal sealed class Publisher(
     private readonly PublishQueue _queue = blueprint.Memory.Publications;
     private readonly NodeParts _parts = blueprint.Memory.Parts;
     private readonly Dictionary<MessageId, AcknowledgedPublication> _awaitingReach = [];
-    private readonly Dictionary<MessageId, ProgressReporter> _progress = [];
+    private readonly Dictionary<MessageId, ProgressReporter> _progressReporters = [];
     private readonly List<(Publication Publication, EnvelopeBody Message)> _callers = [];
     private PackStream? _stream = new(self, blueprint.Clock, blueprint.Materializer);
 
@@ -196,15 +196,15 @@ internal sealed class Publisher(
             _callers.Add((publication, message));
 
         Trace(message);
-        if (publication.Progress is not { } progress)
+        if (publication.Progress is not { } reporter)
             return;
 
         // A call with progress reports completes only after the links have the message.
         SendAtOnce(now);
         if (peer.IsSending(message.Id))
-            _progress.Add(message.Id, progress);
+            _progressReporters.Add(message.Id, reporter);
         else
-            progress.Update(new BroadcastProgress(message.Payload.Length, message.Payload.Length));
+            reporter.Update(new BroadcastProgress(message.Payload.Length, message.Payload.Length));
     }
 
     private void PublishAlone(AcknowledgedPublication publication, Instant now)
@@ -270,12 +270,12 @@ internal sealed class Publisher(
         foreach (var publication in _awaitingReach.Values)
             publication.Fail(cause);
 
-        foreach (var progress in _progress.Values)
-            progress.Fail(cause);
+        foreach (var reporter in _progressReporters.Values)
+            reporter.Fail(cause);
 
         _callers.Clear();
         _awaitingReach.Clear();
-        _progress.Clear();
+        _progressReporters.Clear();
     }
 
     /// <summary>Reports to the caller of an acknowledged broadcast how many peers it has reached.</summary>
@@ -288,11 +288,11 @@ internal sealed class Publisher(
     /// <summary>Reports to the caller of a large broadcast how much of it other peers have received.</summary>
     public void ReportProgress(BroadcastProgressed progressed)
     {
-        if (!_progress.TryGetValue(progressed.Id, out var reports))
+        if (!_progressReporters.TryGetValue(progressed.Id, out var reporter))
             return;
 
-        reports.Update(new BroadcastProgress(progressed.Bytes, progressed.Length));
+        reporter.Update(new BroadcastProgress(progressed.Bytes, progressed.Length));
         if (progressed.Bytes == progressed.Length)
-            _progress.Remove(progressed.Id);
+            _progressReporters.Remove(progressed.Id);
     }
 }

@@ -35,7 +35,7 @@ internal sealed class BoundedLineReader
     /// <summary>The number of the line that was returned last, from 1.</summary>
     public int LineNumber { get; private set; }
 
-    /// <summary>Whether that line was too long, and only its beginning was returned.</summary>
+    /// <summary>Whether the last line was too long, and only its beginning was returned.</summary>
     public bool IsTruncated => _isSkipping;
 
     /// <summary>Waits for the next line. Returns null at the end.</summary>

@@ -3,8 +3,8 @@ using HyperToken.Overlay;
 namespace HyperToken.Seeds;
 
 /// <summary>
-/// Collects the addresses that all sources name. It asks the sources once a minute, and every time while the peer knows nobody. A source of
-/// cluster members is asked every time once it has answered.
+/// Collects the addresses from all sources. It asks the sources once a minute, and on every call while the peer knows nobody. A source of
+/// cluster members is asked on every call once it has answered.
 /// </summary>
 internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
 {

@@ -75,7 +75,8 @@ public sealed class HyperTokenTopics : ITopics
     /// its own start, and none of selective topics, which travel only to their subscribers (<c>hypertoken.topics.selective</c>).
     /// </param>
     public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
-        Tell(SubscriptionOf(Topic(topic), subscriber) with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent });
+        Tell(
+            PrepareSubscribe(Topic(topic), subscriber) with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent });
 
     /// <summary>Like <see cref="Subscribe"/>. The task completes when the subscription has begun.</summary>
     /// <param name="topic">The topic.</param>
@@ -91,7 +92,7 @@ public sealed class HyperTokenTopics : ITopics
     /// <summary>Like <see cref="Subscribe"/>. The task completes when the subscription has begun.</summary>
     public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent) =>
         RequestAsync(
-            SubscriptionOf(Topic(topic), subscriber) with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent });
+            PrepareSubscribe(Topic(topic), subscriber) with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent });
 
     /// <summary>Ends a subscription.</summary>
     public void Unsubscribe(string topic, IActorRef subscriber)
@@ -111,10 +112,10 @@ public sealed class HyperTokenTopics : ITopics
     /// </param>
     /// <param name="subscriber">The actor. It receives the objects themselves.</param>
     /// <exception cref="ArgumentException">A word is empty, or <c>&gt;</c> is not the last.</exception>
-    public void SubscribePattern(string pattern, IActorRef subscriber) => Tell(SubscriptionOf(Pattern(pattern), subscriber));
+    public void SubscribePattern(string pattern, IActorRef subscriber) => Tell(PrepareSubscribe(Pattern(pattern), subscriber));
 
     /// <summary>Like <see cref="SubscribePattern"/>. The task completes when the subscription has begun.</summary>
-    public Task SubscribePatternAsync(string pattern, IActorRef subscriber) => RequestAsync(SubscriptionOf(Pattern(pattern), subscriber));
+    public Task SubscribePatternAsync(string pattern, IActorRef subscriber) => RequestAsync(PrepareSubscribe(Pattern(pattern), subscriber));
 
     /// <summary>Ends a subscription to a pattern. The task completes after the last delivery.</summary>
     public Task UnsubscribePatternAsync(string pattern, IActorRef subscriber) => RemoveAsync(Pattern(pattern), subscriber);
@@ -252,10 +253,10 @@ public sealed class HyperTokenTopics : ITopics
     }
 
     /// <summary>Registers an actor under a name until it stops. Several actors, on any nodes, may share a name.</summary>
-    public void Register(string name, IActorRef actor) => Tell(SubscriptionOf(ActorName(name), actor));
+    public void Register(string name, IActorRef actor) => Tell(PrepareSubscribe(ActorName(name), actor));
 
     /// <summary>Like <see cref="Register(string, IActorRef)"/>. Completes when the other nodes know the name.</summary>
-    public Task RegisterAsync(string name, IActorRef actor) => RequestAsync(SubscriptionOf(ActorName(name), actor));
+    public Task RegisterAsync(string name, IActorRef actor) => RequestAsync(PrepareSubscribe(ActorName(name), actor));
 
     /// <summary>Ends a registration. Completes after the last delivery. Objects in flight go to other actors of that name.</summary>
     public Task UnregisterAsync(string name, IActorRef actor) => RemoveAsync(ActorName(name), actor);
@@ -283,24 +284,24 @@ public sealed class HyperTokenTopics : ITopics
         _publisher.SendAsync(options.SkipsThisNode ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, name, message, options);
 
     internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, RouteScope? part = null) =>
-        _publisher.RouteAsync(route, name, message, sender, part: part);
+        _publisher.RouteAsync(route, name, message, sender, scope: part);
 
     internal void WarnIfPattern(string topic, string call) => _durable.WarnIfPattern(topic, call);
 
     internal Task<ListenerInfo[]> ListenersAsync(ListListeners which) => Peer.AskAsync<ListenerInfo[]>(Actor, new ExternalSignal(which));
 
-    internal Task RemoveAsync(Registration from, IActorRef subscriber)
+    internal Task RemoveAsync(Registration registration, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return Peer.AskUnlessStoppedAsync(Actor, new RemoveSubscriber(from, new HostHandle(subscriber)));
+        return Peer.AskUnlessStoppedAsync(Actor, new RemoveSubscriber(registration, new HostHandle(subscriber)));
     }
 
     private Task RequestAsync(TopicRequest request) => Peer.AskAsync<PeerRequests.Done>(Actor, new ExternalSignal(request));
 
-    private AddSubscriber SubscriptionOf(Registration to, IActorRef subscriber)
+    private AddSubscriber PrepareSubscribe(Registration registration, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return Handle.PrepareSubscribeRequest(to, subscriber);
+        return Handle.PrepareSubscribeRequest(registration, subscriber);
     }
 
     private static Registration Topic(string topic)

@@ -23,7 +23,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     private long _deliveries;
     private long _dropped;
 
-    /// <summary>The objects that loops, sources and handlers without a name have dropped.</summary>
+    /// <summary>The number of objects that plain subscribers have dropped, because they were too slow or failed.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
     /// <summary>For each topic with a slow actor, the length of the longest mailbox.</summary>

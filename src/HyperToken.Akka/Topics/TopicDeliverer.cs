@@ -12,7 +12,7 @@ namespace HyperToken.Topics;
 /// <summary>
 /// Deserializes objects, and hands them to the subscribers that the topic component has chosen. It runs in the topics' actor.
 /// </summary>
-internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, PeerId self) : ITopicOutput
+internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slowSubscribers, PeerId self) : ITopicOutput
 {
     public TopicReader Reader => reader;
 
@@ -30,7 +30,7 @@ internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, P
                 ((PlainSubscriber)receiver.Target!).Deliver(message, read);
         }
 
-        slow.OnDelivered(message.Topic, receivers);
+        slowSubscribers.OnDelivered(message.Topic, receivers);
     }
 
     public void DeliverOwn(HostHandle message, ReadOnlySpan<HostHandle> receivers)
@@ -44,7 +44,7 @@ internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, P
                 ((PlainSubscriber)receiver.Target!).Deliver(TopicMessage.TryRead(own.Payload.Span)!, (own.Content, own.Sender));
         }
 
-        slow.OnDelivered(own.Topic, receivers);
+        slowSubscribers.OnDelivered(own.Topic, receivers);
     }
 
     public void Deliver(TopicMessage message, OpenTask task)

@@ -26,7 +26,7 @@ internal sealed class TopicHost : ComponentHost
     private readonly TopicComponent _topics;
     private readonly TopicDeliverer _deliverer;
     private readonly ActorFeeders _feeders = new();
-    private readonly SlowSubscribers _slow;
+    private readonly SlowSubscribers _slowSubscribers;
     private readonly PublishQueue _queue;
     private readonly PublishQueue _broadcasts;
     private readonly TaskCompletionSource _tooManyNodes = new();
@@ -36,8 +36,8 @@ internal sealed class TopicHost : ComponentHost
     private bool _hasMoreToRoute;
 
     /// <summary>
-    /// How many objects waited when the turn was queued. Later ones may belong after a request that is still in the mailbox, such as the
-    /// subscription of their own publisher.
+    /// How many objects waited when the turn was queued. The turn routes only these. A later object could overtake a request that is still
+    /// in the mailbox, as when a caller subscribes and then publishes.
     /// </summary>
     private int _objectsOfTurn;
 
@@ -52,8 +52,8 @@ internal sealed class TopicHost : ComponentHost
         };
         (_broadcasts, _hasFile, _hasSelectiveTopics) = (broadcasts, log.HasFile, settings.SelectiveTopics.Count > 0);
         _context = new TopicContext(self, node, settings.Peer, log.Settings, this) { Now = Clock.Now, MaxLinks = settings.MaxLinks };
-        _slow = new SlowSubscribers(extension);
-        _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), _slow, self.Id);
+        _slowSubscribers = new SlowSubscribers(extension);
+        _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), _slowSubscribers, self.Id);
         _topics = new TopicComponent(_context, _deliverer, log.HasFile);
         _queue = new PublishQueue(settings.Publish);
 
@@ -77,7 +77,7 @@ internal sealed class TopicHost : ComponentHost
         var handle = new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._tooManyNodes.Task)
         {
             Feeders = host._feeders,
-            SlowSubscribers = host._slow,
+            SlowSubscribers = host._slowSubscribers,
         };
         host._admitted.Topics = handle;
         return handle;
@@ -120,14 +120,14 @@ internal sealed class TopicHost : ComponentHost
             case Terminated { ActorRef: var stopped }:
                 _topics.Handle(new RemoveStoppedSubscriber(new HostHandle(stopped)), now);
                 _feeders.OnStopped(stopped);
-                _slow.OnStopped(stopped);
+                _slowSubscribers.OnStopped(stopped);
                 return true;
             case RoutedPublication { Part.IsThisNode: true } forThisNode:
                 Route(forThisNode, now);
                 return true;
-            case AddSubscriberWithAck acknowledged:
-                Handle(acknowledged.Request, now);
-                acknowledged.Receiver.Tell(acknowledged.Acknowledgement, acknowledged.Sender);
+            case AddSubscriberWithAck withAck:
+                Handle(withAck.Request, now);
+                withAck.Receiver.Tell(withAck.Acknowledgement, withAck.Sender);
                 return true;
             default:
                 return false;

@@ -18,7 +18,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     {
         sender ??= ActorCell.GetCurrentSelfOrNoSender();
         return IsSelective(topic)
-            ? RouteAsync(TopicRoute.Topic, topic, message, sender, mayEndEarly: !peer.Settings.Peer.HasLogFile)
+            ? RouteAsync(TopicRoute.Topic, topic, message, sender, mayCompleteBeforeRouting: !peer.Settings.Peer.HasLogFile)
             : BroadcastAsync(topic, message, sender, static payload => new PlainPublication(TopicMessage.MessageType, payload));
     }
 
@@ -52,19 +52,22 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     }
 
     /// <summary>
-    /// Sends an object only to the nodes with subscribers. Returns their number, unless the call may complete early. In a network too large
-    /// to track subscribers, it broadcasts a topic's object and returns <c>SessionTable.MaxNodes</c>.
+    /// Sends an object only to the nodes with subscribers. Returns their number, unless the call may complete before routing. In a network
+    /// too large to track subscribers, it broadcasts a topic's object and returns <c>SessionTable.MaxNodes</c>.
     /// </summary>
     public Task<int> RouteAsync(
-        TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false, RouteScope? part = null)
+        TopicRoute route, string name, object message, IActorRef? sender, bool mayCompleteBeforeRouting = false, RouteScope? scope = null)
     {
-        if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && part is null && handle.TooManyNodes.IsCompleted)
+        if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && scope is null && handle.TooManyNodes.IsCompleted)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, peer.Id);
         var payload = handle.Writer.Write(name, message, sender, isSelective: true);
-        return QueueAsync(
-            new RoutedPublication(route, name, message, sender, payload) { MayCompleteBeforeRouting = mayEndEarly, Part = part });
+        return QueueAsync(new RoutedPublication(route, name, message, sender, payload)
+        {
+            MayCompleteBeforeRouting = mayCompleteBeforeRouting,
+            Part = scope,
+        });
 
         async Task<int> PublishToAllAsync()
         {

@@ -11,7 +11,7 @@ using HyperToken.Publishing;
 namespace HyperToken.Topics;
 
 /// <summary>A handle to a peer's running topics. Any thread may use it.</summary>
-/// <param name="Actor">Their actor.</param>
+/// <param name="Actor">The topics' actor.</param>
 /// <param name="Queue">Queues the objects that go only to the nodes with subscribers.</param>
 /// <param name="Reader">Deserializes objects.</param>
 /// <param name="Writer">Serializes objects.</param>
@@ -37,11 +37,11 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
         !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0
             || (self.IsDialable && !UrlDialler.CanDial(self.Address));
 
-    /// <summary>Makes the request that adds a plain subscriber.</summary>
-    public AddSubscriber PrepareSubscribeRequest(Registration to, object subscriber)
+    /// <summary>Records the registration for <see cref="DeliverLocally"/>, and returns the request that adds a plain subscriber.</summary>
+    public AddSubscriber PrepareSubscribeRequest(Registration registration, object subscriber)
     {
-        _subscribed.Add(to);
-        return new AddSubscriber(to, new HostHandle(subscriber));
+        _subscribed.Add(registration);
+        return new AddSubscriber(registration, new HostHandle(subscriber));
     }
 
     /// <summary>

@@ -24,7 +24,6 @@ internal static class NumberOption
         CustomParser = result => Parse(name, result, min, max),
     };
 
-    /// <summary>An option that takes any 64-bit number.</summary>
     public static Option<ulong> OfUInt64(string name, string description, ulong defaultValue) => new(name)
     {
         Description = description,

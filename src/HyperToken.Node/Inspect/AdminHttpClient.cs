@@ -5,7 +5,6 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>The HTTP client for an admin endpoint.</summary>
 internal sealed class AdminHttpClient : IDisposable
 {
     /// <summary>Exceeds the time that the endpoint waits for its peer, so that the endpoint's own error arrives first.</summary>

@@ -7,7 +7,7 @@ namespace HyperToken.Node.Inspect;
 /// <summary>The options of the verbs that ask an admin endpoint, such as <c>inspect</c> and <c>status</c>.</summary>
 internal sealed class AdminRequestOptions
 {
-    /// <summary>The environment variable with the admin token. Unlike a command line, other users of the machine cannot see it.</summary>
+    /// <summary>The environment variable with the admin token. Unlike a command line, it is hidden from other users.</summary>
     public const string TokenVariable = "HYPERTOKEN_ADMIN_TOKEN";
 
     /// <summary>The variable for <c>--admin-token-file</c>. Commands that run in the container of a peer or relay see it.</summary>

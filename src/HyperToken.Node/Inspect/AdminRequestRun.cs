@@ -4,7 +4,7 @@ using Spectre.Console;
 namespace HyperToken.Node.Inspect;
 
 /// <summary>
-/// One run of <c>inspect</c>, or of another verb that calls an admin endpoint: asks, shows the answer, and repeats that with
+/// One run of <c>inspect</c>, or of another verb that calls an admin endpoint: asks, shows the response, and repeats that with
 /// <c>--watch</c>.
 /// </summary>
 internal sealed class AdminRequestRun
@@ -25,25 +25,25 @@ internal sealed class AdminRequestRun
             && AnsiConsole.Profile.Capabilities.Ansi;
     }
 
-    /// <summary>Runs until the answer is shown, or with <c>--watch</c> until <paramref name="stop"/>.</summary>
+    /// <summary>Runs until the response is shown, or with <c>--watch</c> until <paramref name="stop"/>.</summary>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public async Task<int> RunAsync(CancellationToken stop)
     {
-        using var caller = new AdminHttpClient(_settings);
+        using var client = new AdminHttpClient(_settings);
         try
         {
-            var answer = await caller.AskAsync(stop);
-            Show(answer);
+            var response = await client.AskAsync(stop);
+            Show(response);
             while (_settings.WatchInterval is { } interval)
             {
                 await Task.Delay(interval, stop);
-                answer = await caller.AskAsync(stop);
+                response = await client.AskAsync(stop);
                 if (_isTerminal)
                     AnsiConsole.Clear();
                 else if (!_settings.Json)
                     _output.WriteLine();
 
-                Show(answer);
+                Show(response);
             }
 
             return ExitCode.Success;
@@ -59,12 +59,12 @@ internal sealed class AdminRequestRun
         }
     }
 
-    private void Show(JsonElement answer)
+    private void Show(JsonElement response)
     {
         if (_settings.Json)
-            _output.WriteLine(JsonSerializer.Serialize(answer));
+            _output.WriteLine(JsonSerializer.Serialize(response));
         else
-            WriteLines(_settings.FormatResponse(answer));
+            WriteLines(_settings.FormatResponse(response));
 
         _output.Flush();
     }

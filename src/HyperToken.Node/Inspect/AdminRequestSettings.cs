@@ -42,7 +42,7 @@ internal sealed record AdminRequestSettings
     /// <summary>The time between two queries; null to ask once.</summary>
     public TimeSpan? WatchInterval { get; init; }
 
-    /// <summary>Shows an answer as text.</summary>
+    /// <summary>Turns the response into lines of text, unless <see cref="Json"/> is set.</summary>
     public Func<JsonElement, IEnumerable<string>> FormatResponse { get; init; } = AnswerView.Of;
 
     /// <summary>The query's URL.</summary>

@@ -27,7 +27,7 @@ internal sealed class InspectCommand
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private readonly AdminRequestOptions _ask = new();
+    private readonly AdminRequestOptions _requestOptions = new();
 
     private InspectCommand()
     {
@@ -40,7 +40,7 @@ internal sealed class InspectCommand
         foreach (var argument in (Argument[])[inspect._url, inspect._query, inspect._argument])
             command.Arguments.Add(argument);
 
-        inspect._ask.AddTo(command);
+        inspect._requestOptions.AddTo(command);
         command.SetAction(inspect.RunAsync);
         command.Options.Add(new HelpOption { Action = new VerbHelp(InspectHelp.Text) });
         return command;
@@ -59,7 +59,7 @@ internal sealed class InspectCommand
         var (url, query) = await AdminRequestSettings.ResolveUrlAndQueryAsync(parsed.GetValue(_url)!, parsed.GetValue(_query), IsHostAsync);
         var argument = parsed.GetValue(_argument);
         AdminRequestSettings.CheckQuery(query, argument);
-        return _ask.Read(parsed, url) with { Query = query, Argument = argument };
+        return _requestOptions.Read(parsed, url) with { Query = query, Argument = argument };
     }
 
     private static async Task<bool> IsHostAsync(string name)

@@ -28,7 +28,7 @@ public sealed class StandardErrorLogger : MinimalLogger
     }
 
     /// <summary>Formats the notice that replaces dropped log lines.</summary>
-    internal static string FormatDropNotice(string gap) => Format(new Warning("log", typeof(StandardErrorLogger), gap));
+    internal static string FormatDropNotice(string notice) => Format(new Warning("log", typeof(StandardErrorLogger), notice));
 
     internal static string Format(LogEvent logged)
     {

@@ -15,7 +15,6 @@ namespace HyperToken.Node.Peer;
 /// <summary>The options of the verbs that run one peer on a network: <c>peer</c> and <c>relay</c>.</summary>
 internal sealed class NetworkOptions
 {
-    /// <summary>Explains the exit codes of these verbs.</summary>
     public const string ExitCodesHelp = """
         Exit code:
           0  the process was stopped, or an operator made it leave the network

@@ -15,7 +15,7 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
 
     /// <summary>Creates a writer for standard output that never blocks. A warning replaces events that had to be dropped.</summary>
     public static EventWriter OpenQueuedStandardOutput(bool isJson) =>
-        Reserve(StandardStreams.OpenQueuedOutput(gap => LinesOf(new PeerWarningEvent($"{gap}."), isJson).Single()), isJson);
+        Reserve(StandardStreams.OpenQueuedOutput(notice => LinesOf(new PeerWarningEvent($"{notice}."), isJson).Single()), isJson);
 
     public void Report(ProgramEvent programEvent)
     {

@@ -2,7 +2,6 @@ using System.Globalization;
 
 namespace HyperToken.Node.Reporting;
 
-/// <summary>Formats numbers for display.</summary>
 internal static class NumberFormatter
 {
     /// <summary>The placeholder for a value that has not been measured.</summary>

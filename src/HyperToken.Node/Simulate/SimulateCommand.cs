@@ -72,7 +72,9 @@ internal sealed class SimulateCommand
 
     private int Run(ParseResult parsed)
     {
-        Func<CancellationToken, int> run = parsed.GetValue(_search) is { } seeds ? PrepareSearch(parsed, seeds) : PrepareRuns(parsed);
+        Func<CancellationToken, int> run = parsed.GetValue(_search) is { } seedCount
+            ? PrepareSearch(parsed, seedCount)
+            : PrepareRuns(parsed);
         using var signals = new StopSignals(CancellationToken.None);
         return run(signals.Token);
     }
@@ -97,11 +99,11 @@ internal sealed class SimulateCommand
         return new SimulateRun(settings, _simulator, RunProgress.On(error), output, error).Run;
     }
 
-    private Func<CancellationToken, int> PrepareSearch(ParseResult parsed, int seeds)
+    private Func<CancellationToken, int> PrepareSearch(ParseResult parsed, int seedCount)
     {
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
         var others = InputOutputOptions.Where(option => option != _json && parsed.GetResult(option) is { Implicit: false });
-        var settings = SearchSettings.Compose(seeds, [.. Given(parsed)], others.Select(option => option.Name), parsed.GetValue(_json));
+        var settings = SearchSettings.Compose(seedCount, [.. Given(parsed)], others.Select(option => option.Name), parsed.GetValue(_json));
         return new SearchRun(settings, _searcher, RunProgress.On(error), output, error).Run;
     }
 

@@ -52,16 +52,16 @@ internal static class StatusCommand
 
     public static Command Create()
     {
-        var (ask, url) = (new AdminRequestOptions(), AdminRequestOptions.Url());
+        var (requestOptions, url) = (new AdminRequestOptions(), AdminRequestOptions.Url());
         var clients =
             new Option<bool>("--clients") { Description = "Show the busiest 100 clients of this relay instead, and the largest rooms" };
         var command = new Command("status", "Shows the whole network: every process, its role, its load and what it has lost.");
         command.Arguments.Add(url);
         command.Options.Add(clients);
-        ask.AddTo(command);
+        requestOptions.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var settings = ask.Read(parsed, parsed.GetValue(url)!);
+            var settings = requestOptions.Read(parsed, parsed.GetValue(url)!);
             settings = parsed.GetValue(clients)
                 ? settings with { Query = "relay", Argument = "clients", FormatResponse = StatusText.OfClients }
                 : settings with { Query = "network", FormatResponse = StatusText.Of };

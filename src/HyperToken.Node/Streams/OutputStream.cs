@@ -9,14 +9,13 @@ internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWay
     /// </summary>
     private const int MaxChunkBytes = 4096;
 
-    private long _written;
+    private long _bytesWritten;
     private bool _isMidLine;
     private bool _isLineTruncated;
 
     public override bool CanWrite => true;
 
-    /// <summary>The number of bytes written so far.</summary>
-    public long BytesWritten => Interlocked.Read(ref _written);
+    public long BytesWritten => Interlocked.Read(ref _bytesWritten);
 
     /// <summary>The reason for the most recent write failure; null if no write has failed.</summary>
     public string? Failure { get; private set; }
@@ -47,7 +46,7 @@ internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWay
     {
         while (!bytes.IsEmpty && write(bytes[..Math.Min(bytes.Length, MaxChunkBytes)]) is > 0 and var count)
         {
-            Interlocked.Add(ref _written, count);
+            Interlocked.Add(ref _bytesWritten, count);
             _isMidLine = bytes[count - 1] != '\n';
             bytes = bytes[count..];
         }

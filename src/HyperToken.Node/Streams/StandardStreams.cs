@@ -6,7 +6,7 @@ namespace HyperToken.Node.Streams;
 
 /// <summary>
 /// Standard output and standard error of the process. Writing to them never throws. <see cref="OpenQueuedOutput"/> and
-/// <see cref="MakeErrorNonBlocking"/> also make it non-blocking.
+/// <see cref="MakeErrorNonBlocking"/> also make them non-blocking.
 /// </summary>
 internal static class StandardStreams
 {

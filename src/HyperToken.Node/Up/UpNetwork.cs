@@ -22,9 +22,9 @@ internal sealed class UpNetwork : IAsyncDisposable
     private readonly ActorSystem _system;
     private readonly HyperTokenExtension _extension;
     private readonly RandomSource _random;
-    private volatile UpPeer[] _live = [];
+    private volatile UpPeer[] _livePeers = [];
     private RoutingStrategy _strategy;
-    private int _started;
+    private int _startedCount;
 
     public UpNetwork(UpSettings settings, BroadcastTracker tracker)
     {
@@ -37,7 +37,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     }
 
     /// <summary>Peers that have not been killed, sorted by index.</summary>
-    public IReadOnlyList<UpPeer> LivePeers => _live;
+    public IReadOnlyList<UpPeer> LivePeers => _livePeers;
 
     /// <summary>Opens the links between the peers.</summary>
     public InProcessNetwork Transport => _extension.InProcessNetwork;
@@ -45,8 +45,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// <summary>How many contacts a lookup returns.</summary>
     public int K => _extension.Settings.Peer.Kademlia.K;
 
-    /// <summary>How many peers have been started.</summary>
-    public int StartedCount => _started;
+    public int StartedCount => _startedCount;
 
     /// <summary>The random source for all choices of the run.</summary>
     public RandomSource Random => _random;
@@ -54,8 +53,8 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// <summary>Starts the initial peers. Peer 0 is the bootstrap peer of all others.</summary>
     public async Task StartAsync(StartProgress progress, CancellationToken stop)
     {
-        var first = await StartPeerAsync(_started++);
-        _live = [first];
+        var first = await StartPeerAsync(_startedCount++);
+        _livePeers = [first];
         await first.Peer.JoinAsync();
         progress.CountJoin();
         await AddAsync(progress.Peers - 1, () => first, progress, stop);
@@ -65,7 +64,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     public Task SpawnAsync(StartProgress progress, CancellationToken stop)
     {
         // Fork the random source, because concurrent broadcasts use it too.
-        var (bootstrapPeers, random) = (_live, _random.Fork());
+        var (bootstrapPeers, random) = (_livePeers, _random.Fork());
         return AddAsync(progress.Peers, () => bootstrapPeers[random.Next(bootstrapPeers.Length)], progress, stop);
     }
 
@@ -118,7 +117,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         UpPeer[] victims = [.. candidates.Where(peer => !_tracker.IsPublishing(peer.Index))];
         _random.Shuffle(victims.AsSpan());
         victims = victims[..Math.Min(count, victims.Length)];
-        _live = [.. _live.Except(victims)];
+        _livePeers = [.. _livePeers.Except(victims)];
 
         await ForEachAsync(victims, async victim =>
         {
@@ -132,8 +131,10 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// <summary>A random live peer; not the excluded one, unless there is no other.</summary>
     public UpPeer RandomPeer(PeerId? except = null)
     {
-        var index = _random.Next(_live.Length);
-        return _live[index].Id == except ? _live[(index + 1 + _random.Next(Math.Max(1, _live.Length - 1))) % _live.Length] : _live[index];
+        var index = _random.Next(_livePeers.Length);
+        return _livePeers[index].Id == except
+            ? _livePeers[(index + 1 + _random.Next(Math.Max(1, _livePeers.Length - 1))) % _livePeers.Length]
+            : _livePeers[index];
     }
 
     /// <summary>Calls each of these peers, a limited number at a time.</summary>
@@ -142,7 +143,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         peers.SelectAsync(MaxConcurrentCalls, call, stop);
 
     /// <summary>The reports of all live peers, by index.</summary>
-    public Task<PeerReport[]> InspectAsync(CancellationToken stop) => ForEachAsync(_live, peer => peer.Peer.InspectAsync(), stop);
+    public Task<PeerReport[]> InspectAsync(CancellationToken stop) => ForEachAsync(_livePeers, peer => peer.Peer.InspectAsync(), stop);
 
     public async ValueTask DisposeAsync()
     {
@@ -161,12 +162,12 @@ internal sealed class UpNetwork : IAsyncDisposable
             {
                 await pacer.NextAsync(stop);
                 await slots.WaitAsync(stop);
-                joins.Add(StartAndJoinAsync(_started++, bootstrapPeer().Peer.Contact, slots, progress));
+                joins.Add(StartAndJoinAsync(_startedCount++, bootstrapPeer().Peer.Contact, slots, progress));
             }
         }
         finally
         {
-            _live = [.. _live, .. await Task.WhenAll(joins)];
+            _livePeers = [.. _livePeers, .. await Task.WhenAll(joins)];
         }
     }
 

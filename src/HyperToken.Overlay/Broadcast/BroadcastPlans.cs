@@ -16,8 +16,8 @@ internal interface IBroadcastPlan
     /// <param name="origin">The message's publisher, which needs no copy.</param>
     /// <param name="from">The contact that the message came from, or null if this peer published it.</param>
     /// <param name="random">The peer's source of randomness.</param>
-    /// <param name="chosen">Receives the contacts, each of them once.</param>
-    void ChooseNextHops(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen);
+    /// <param name="nextHops">Receives the contacts, each of them once.</param>
+    void ChooseNextHops(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> nextHops);
 }
 
 /// <summary>
@@ -34,7 +34,8 @@ internal sealed class EpidemicPlan : IBroadcastPlan
 
     public BroadcastPlan Plan => BroadcastPlan.Epidemic;
 
-    public void ChooseNextHops(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen)
+    public void ChooseNextHops(
+        PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> nextHops)
     {
         var table = neighbours.Table;
         var bucketCount = PeerId.Bits - table.LowestBucket;
@@ -52,16 +53,16 @@ internal sealed class EpidemicPlan : IBroadcastPlan
 
         var fromId = from?.Id ?? origin;
         var isExhausted = false;
-        while (!isExhausted && chosen.Count < _fanOut)
+        while (!isExhausted && nextHops.Count < _fanOut)
         {
             // Each round takes one contact from every bucket that has any left.
             isExhausted = true;
-            for (var i = 0; i < bucketCount && chosen.Count < _fanOut; i++)
+            for (var i = 0; i < bucketCount && nextHops.Count < _fanOut; i++)
             {
                 if (NextEligible(table.Bucket(buckets[i]), ref walks[i], origin, fromId) is not { } contact)
                     continue;
 
-                chosen.Add(contact);
+                nextHops.Add(contact);
                 isExhausted = false;
             }
         }
@@ -130,12 +131,13 @@ internal sealed class NaivePlan : IBroadcastPlan
 {
     public BroadcastPlan Plan => BroadcastPlan.Naive;
 
-    public void ChooseNextHops(PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> chosen)
+    public void ChooseNextHops(
+        PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> nextHops)
     {
         foreach (var contact in neighbours.Linked)
         {
             if (contact.Id != origin && contact.Id != from?.Id)
-                chosen.Add(contact);
+                nextHops.Add(contact);
         }
     }
 }

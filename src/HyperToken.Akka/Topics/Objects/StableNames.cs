@@ -19,8 +19,8 @@ internal sealed class StableNames
 
     private static readonly TypeNameParseOptions Parsing = new() { MaxNodes = 100 };
 
-    private readonly Dictionary<Name, Name> _stableByOwn = [];
-    private readonly Dictionary<Name, Name> _ownByClaimed = [];
+    private readonly Dictionary<Name, Name> _stableByClr = [];
+    private readonly Dictionary<Name, Name> _clrByClaimed = [];
     private readonly Dictionary<Name, string> _problems = [];
     private readonly ConcurrentDictionary<string, string> _written = new();
     private readonly ConcurrentDictionary<string, string> _read = new();
@@ -30,13 +30,13 @@ internal sealed class StableNames
     {
         foreach (var type in types)
         {
-            var own = new Name(type.FullName!, type.Assembly.GetName().Name);
-            foreach (var name in DeclaredBy(type).Select(text => Parse(text, own)).DefaultIfEmpty(own))
+            var clrName = new Name(type.FullName!, type.Assembly.GetName().Name);
+            foreach (var name in DeclaredBy(type).Select(text => Parse(text, clrName)).DefaultIfEmpty(clrName))
             {
-                _stableByOwn.TryAdd(own, name);
-                IsEmpty &= name == own;
-                if (!_ownByClaimed.TryAdd(name, own) && _ownByClaimed[name] != own)
-                    _problems[name] = Conflict(name, _ownByClaimed[name], own);
+                _stableByClr.TryAdd(clrName, name);
+                IsEmpty &= name == clrName;
+                if (!_clrByClaimed.TryAdd(name, clrName) && _clrByClaimed[name] != clrName)
+                    _problems[name] = Conflict(name, _clrByClaimed[name], clrName);
             }
         }
 
@@ -116,26 +116,26 @@ internal sealed class StableNames
     /// Parses a stable name, or records it as malformed. The assembly is required. Without it, a former .NET name would silently match no
     /// message.
     /// </summary>
-    private Name Parse(string text, Name own)
+    private Name Parse(string text, Name clrName)
     {
         if (TypeName.TryParse(text, out var name) && name is { IsSimple: true, AssemblyName.Name: var assembly })
             return new Name(name.FullName, assembly);
 
-        _problems[own] = $"The stable name '{text}' of '{own}' must have the form 'Namespace.Type, Assembly'.";
-        return own;
+        _problems[clrName] = $"The stable name '{text}' of '{clrName}' must have the form 'Namespace.Type, Assembly'.";
+        return clrName;
     }
 
-    private Name StableOf(Name own)
+    private Name StableOf(Name clrName)
     {
-        var stable = _stableByOwn.GetValueOrDefault(own, own);
-        return _problems.TryGetValue(own, out var problem) ? throw new SerializationException(problem)
-            : OwnerOf(stable) is var owner && owner != own ? throw new SerializationException(Conflict(stable, owner, own))
+        var stable = _stableByClr.GetValueOrDefault(clrName, clrName);
+        return _problems.TryGetValue(clrName, out var problem) ? throw new SerializationException(problem)
+            : OwnerOf(stable) is var owner && owner != clrName ? throw new SerializationException(Conflict(stable, owner, clrName))
             : stable;
     }
 
     private Name OwnerOf(Name name) => _problems.TryGetValue(name, out var problem)
         ? throw new SerializationException(problem)
-        : _ownByClaimed.GetValueOrDefault(name, name);
+        : _clrByClaimed.GetValueOrDefault(name, name);
 
     private readonly record struct Name(string Type, string? Assembly)
     {

@@ -12,7 +12,7 @@ namespace HyperToken.Topics;
 internal sealed class TopicWriter(ExtendedActorSystem system)
 {
     private readonly PeerClock _clock = HyperTokenExtension.For(system).Clock;
-    private readonly SerializerSelector _serializers = new(system);
+    private readonly SerializerSelector _selector = new(system);
     private ulong _lastId = (ulong)Random.Shared.NextInt64();
 
     /// <summary>Returns a message's id and time of publication, or new ones if its publisher runs an earlier version.</summary>
@@ -25,10 +25,10 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         ArgumentNullException.ThrowIfNull(message);
 
         // Actor references get the address at which other nodes reach this one.
-        return Serialization.WithTransport(system, (_serializers, topic, message, sender, isSelective, NextStamp()), static state =>
+        return Serialization.WithTransport(system, (_selector, topic, message, sender, isSelective, NextStamp()), static state =>
         {
-            var (serializers, topic, message, sender, isSelective, stamp) = state;
-            var serializer = serializers.For(message);
+            var (selector, topic, message, sender, isSelective, stamp) = state;
+            var serializer = selector.For(message);
             var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
                 ? JsonTypeNames.ToStableNames(ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message))
                 : serializer.ToBinary(message);

@@ -15,7 +15,7 @@ internal sealed class FolderQuota(string path, long? maxBytes)
     private long? _usedBytes;
 
     /// <summary>Returns the total and the free bytes of the disk that holds a folder.</summary>
-    public Func<string, (long Total, long Free)> GetDiskSpace { get; init; } = DiskOf;
+    public Func<string, (long Total, long Free)> GetDiskSpace { get; init; } = DiskSpaceOf;
 
     /// <summary>Reserves space for a file that is about to be saved.</summary>
     /// <exception cref="IOException">There is not enough space for the file.</exception>
@@ -40,7 +40,7 @@ internal sealed class FolderQuota(string path, long? maxBytes)
         _usedBytes += bytes;
     }
 
-    private static (long Total, long Free) DiskOf(string folder)
+    private static (long Total, long Free) DiskSpaceOf(string folder)
     {
         try
         {

@@ -5,7 +5,7 @@ namespace HyperToken.Node.Simulate.Search;
 /// <summary>The validated options of <c>hypertoken simulate --search</c>.</summary>
 internal sealed record SearchSettings
 {
-    /// <summary>The maximum number of random seeds. More would take weeks.</summary>
+    /// <summary>More random seeds would take weeks.</summary>
     public const int MaxSeedCount = 1_000_000;
 
     private static readonly string[] Allowed = ["seed", "threads"];
@@ -23,13 +23,13 @@ internal sealed record SearchSettings
     public required bool Json { get; init; }
 
     /// <summary>Reads the options that apply to a search, and rejects all other options.</summary>
-    /// <param name="seeds">The number of random seeds to run.</param>
+    /// <param name="seedCount">The number of random seeds to run.</param>
     /// <param name="given">The settings of the command line.</param>
     /// <param name="others">The names of the other options on the command line, except <c>--json</c>.</param>
     /// <param name="json">Whether to write JSON to standard output.</param>
     /// <exception cref="UsageException">An option does not apply to a search, or its value is invalid.</exception>
     public static SearchSettings Compose(
-        int seeds, IReadOnlyList<KeyValuePair<SimulationSetting, string>> given, IEnumerable<string> others, bool json)
+        int seedCount, IReadOnlyList<KeyValuePair<SimulationSetting, string>> given, IEnumerable<string> others, bool json)
     {
         var wrong = given.Select(one => one.Key).Where(setting => !Allowed.Contains(setting.Name)).Select(setting => setting.OptionName);
         if (wrong.Concat(others).FirstOrDefault() is { } name)
@@ -41,6 +41,6 @@ internal sealed record SearchSettings
             throw new UsageException("--search runs one random seed after the other, starting with --seed; give only one.");
 
         var options = runs[0].Options;
-        return new SearchSettings { SeedCount = seeds, FirstSeed = options.Seed, Threads = options.Threads, Json = json };
+        return new SearchSettings { SeedCount = seedCount, FirstSeed = options.Seed, Threads = options.Threads, Json = json };
     }
 }

@@ -10,10 +10,10 @@ namespace HyperToken.Node.Simulate.Search;
 /// <summary>Formats the invariant violations that <c>simulate --search</c> found as text.</summary>
 internal static class SearchText
 {
-    /// <param name="seeds">The number of random seeds that were run.</param>
+    /// <param name="seedCount">The number of random seeds that were run.</param>
     /// <param name="shown">The seed whose scenario to describe; null for none.</param>
     /// <param name="findings">The findings.</param>
-    public static string Format(int seeds, ulong? shown, IReadOnlyList<FaultFinding> findings)
+    public static string Format(int seedCount, ulong? shown, IReadOnlyList<FaultFinding> findings)
     {
         var text = new StringBuilder();
         if (shown is { } seed)
@@ -27,7 +27,8 @@ internal static class SearchText
             text.AppendLine(CultureInfo.InvariantCulture, $"{finding}");
 
         text.AppendLine(
-            CultureInfo.InvariantCulture, $"{NumberFormatter.Count(seeds, "seed")}, {NumberFormatter.Count(findings.Count, "finding")}");
+            CultureInfo.InvariantCulture,
+            $"{NumberFormatter.Count(seedCount, "seed")}, {NumberFormatter.Count(findings.Count, "finding")}");
         return text.ToString();
     }
 

@@ -18,16 +18,15 @@ internal sealed class BroadcastTracker
     private readonly List<int> _killed = [];
     private readonly Lock _evictionLock = new();
     private readonly int _maxDeliveries;
-    private long _deliveredAgain;
+    private long _duplicateDeliveries;
     private int _peers;
 
     /// <param name="maxDeliveries">The capacity, as broadcasts × peers. Broadcasts in flight may exceed it.</param>
     public BroadcastTracker(int maxDeliveries = 4_000_000) => _maxDeliveries = maxDeliveries;
 
     /// <summary>How often an application received a message that it already had.</summary>
-    public long DuplicateDeliveries => Interlocked.Read(ref _deliveredAgain);
+    public long DuplicateDeliveries => Interlocked.Read(ref _duplicateDeliveries);
 
-    /// <summary>Peers killed so far.</summary>
     public int KilledCount
     {
         get
@@ -68,7 +67,7 @@ internal sealed class BroadcastTracker
     public void OnDelivered(MessageId id, int index)
     {
         if (Find(id)?.RecordDelivery(index) == true)
-            Interlocked.Increment(ref _deliveredAgain);
+            Interlocked.Increment(ref _duplicateDeliveries);
     }
 
     /// <summary>Counts a broadcast of this peer as in flight, until <see cref="OnPublishEnded"/>.</summary>

@@ -15,8 +15,8 @@ internal sealed record SummaryEvent(int Broadcasts, double DeliveryRate, double 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long DeliveredAgain { get; init; }
 
-    public static SummaryEvent Of(BroadcastStatistics sums) =>
-        new(sums.Broadcasts, sums.DeliveryRate, sums.CopiesPerPeer, sums.DeliveriesPerSecond);
+    public static SummaryEvent Of(BroadcastStatistics statistics) =>
+        new(statistics.Broadcasts, statistics.DeliveryRate, statistics.CopiesPerPeer, statistics.DeliveriesPerSecond);
 
     public override IEnumerable<string> ToLines() =>
     [

@@ -12,6 +12,5 @@ internal interface IUpOutput : IAsyncDisposable
     /// <summary>Shows the statistics of the running network from now on.</summary>
     void ShowStatistics(Func<int> livePeers, BroadcastTotals totals);
 
-    /// <summary>Reports an event.</summary>
     void Report(ProgramEvent programEvent);
 }

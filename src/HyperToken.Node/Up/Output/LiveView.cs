@@ -22,8 +22,8 @@ internal sealed class LiveView : IUpOutput
     private readonly IAnsiConsole _console;
     private readonly LineEditor? _editor;
     private readonly Task _drawing;
-    private volatile StartProgress? _starting;
-    private volatile Running? _running;
+    private volatile StartProgress? _startProgress;
+    private volatile StatisticsSource? _statistics;
 
     /// <param name="console">The terminal.</param>
     /// <param name="editor">The line being typed; null if lines come from elsewhere.</param>
@@ -34,12 +34,12 @@ internal sealed class LiveView : IUpOutput
         _drawing = _console.Live(new Rows(Lines())).AutoClear(true).StartAsync(DrawAsync);
     }
 
-    public void ShowStartProgress(StartProgress progress) => _starting = progress;
+    public void ShowStartProgress(StartProgress progress) => _startProgress = progress;
 
     void IUpOutput.ShowStatistics(Func<int> livePeers, BroadcastTotals totals)
     {
-        _starting = null;
-        _running = new Running(livePeers, totals);
+        _startProgress = null;
+        _statistics = new StatisticsSource(livePeers, totals);
     }
 
     public void Report(ProgramEvent programEvent) => _reports.Enqueue(programEvent);
@@ -91,10 +91,10 @@ internal sealed class LiveView : IUpOutput
     private IEnumerable<IRenderable> Lines()
     {
         yield return new Rule().RuleStyle("grey");
-        if (_starting is { } starting)
-            yield return new Text($"{starting}", Style.Parse("yellow"));
-        else if (_running is { } running)
-            yield return new Text(FormatStatistics(running.LivePeers(), running.Totals), Style.Parse("green"));
+        if (_startProgress is { } progress)
+            yield return new Text($"{progress}", Style.Parse("yellow"));
+        else if (_statistics is { } statistics)
+            yield return new Text(FormatStatistics(statistics.LivePeers(), statistics.Totals), Style.Parse("green"));
         else
             yield return new Text("");
 
@@ -125,5 +125,5 @@ internal sealed class LiveView : IUpOutput
         return typed.Length <= maxLength ? typed : typed[^maxLength..];
     }
 
-    private sealed record Running(Func<int> LivePeers, BroadcastTotals Totals);
+    private sealed record StatisticsSource(Func<int> LivePeers, BroadcastTotals Totals);
 }
