@@ -20,7 +20,7 @@ public sealed class NodeLookup
     private readonly int _maxCandidates;
     private LookupPaths _paths;
     private int _inFlight;
-    private int _repeated;
+    private int _retriedQueries;
     private TimeSpan? _longestResponse;
     private Instant? _firstResponseAt;
     private Instant _lateResponseAt = Instant.Never;
@@ -170,8 +170,8 @@ public sealed class NodeLookup
     /// <summary>Applies every time-out that is due.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="givenUp">Receives the contacts that did not answer at all.</param>
-    /// <param name="repeated">Receives the contacts to send the query to once more. This happens only with a <see cref="Timing"/>.</param>
-    internal void Advance(Instant now, ICollection<Contact> givenUp, ICollection<Contact> repeated)
+    /// <param name="toRetry">Receives the contacts to send the query to once more. This happens only with a <see cref="Timing"/>.</param>
+    internal void Advance(Instant now, ICollection<Contact> givenUp, ICollection<Contact> toRetry)
     {
         for (var i = 0; i < _candidates.Count; i++)
         {
@@ -182,12 +182,12 @@ public sealed class NodeLookup
                 candidate.LateSince = now;
             }
 
-            if (IsRepeatDue(candidate))
+            if (IsRetryDue(candidate))
             {
                 (candidate.WasRetried, candidate.LateSince) = (true, now);
-                _repeated++;
+                _retriedQueries++;
                 Queries++;
-                repeated.Add(candidate.Contact);
+                toRetry.Add(candidate.Contact);
             }
 
             if (candidate.State == CandidateState.Late && DeadlineOf(candidate) <= now)
@@ -215,7 +215,7 @@ public sealed class NodeLookup
 
         return new LookupResult(Target, closest, Queries, rounds, Failures, IsAtQueryLimit && FirstPending(static _ => true) >= 0)
         {
-            RetriedQueries = _repeated,
+            RetriedQueries = _retriedQueries,
             HasLateAnswers = _lateResponseAt != Instant.Never,
         };
     }
@@ -260,7 +260,8 @@ public sealed class NodeLookup
     }
 
     /// <summary>
-    /// Returns the next candidate to query, or -1. A lookup with a pace prefers its paths, because it has to wait for them anyway.
+    /// Returns the next candidate to query, or -1. A lookup with a <see cref="Timing"/> prefers its paths, because it has to wait for them
+    /// anyway.
     /// </summary>
     private int NextToQuery()
     {
@@ -281,9 +282,9 @@ public sealed class NodeLookup
     /// Whether to retry the query to a silent contact. Retries help against lost frames but not against dead contacts. So the lookup
     /// retries a few queries, and the rest only after a late response has arrived.
     /// </summary>
-    private bool IsRepeatDue(in LookupCandidate candidate) =>
+    private bool IsRetryDue(in LookupCandidate candidate) =>
         candidate is { State: CandidateState.Late, WasRetried: false } && Timing is not null && !IsAtQueryLimit
-        && (Timing.RepeatsAll || _repeated < LookupTiming.TrialRepeats || _lateResponseAt != Instant.Never);
+        && (Timing.RepeatsAll || _retriedQueries < LookupTiming.TrialRepeats || _lateResponseAt != Instant.Never);
 
     private void SetState(int index, CandidateState state)
     {
@@ -300,15 +301,15 @@ public sealed class NodeLookup
         foreach (ref readonly var candidate in _candidates.All)
         {
             if (candidate.State is CandidateState.InFlight or CandidateState.Late)
-                earliest = Instant.Min(earliest, IsRepeatDue(candidate) ? _lateResponseAt : DeadlineOf(candidate));
+                earliest = Instant.Min(earliest, IsRetryDue(candidate) ? _lateResponseAt : DeadlineOf(candidate));
         }
 
         return earliest;
     }
 
     /// <summary>
-    /// Returns the time at which a queried contact counts as late or, if it is late, as failed. With a pace, the second time-out starts at
-    /// the retry, so that a pause of this process does not fail all contacts at once.
+    /// Returns the time at which a queried contact counts as late or, if it is late, as failed. With a <see cref="Timing"/>, the second
+    /// time-out starts at the retry, so that a pause of this process does not fail all contacts at once.
     /// </summary>
     private Instant DeadlineOf(in LookupCandidate candidate)
     {
@@ -329,7 +330,7 @@ public sealed class NodeLookup
     /// <summary>
     /// Returns the limit of queries in flight that applies to this contact. α bounds the queries that may turn out to be unnecessary. Once
     /// the lookup has converged, all of the closest contacts have to respond (Maymounkov and Mazières 2002, section 2.3), as do those
-    /// within the pace's radius. Delaying these queries would save nothing.
+    /// within <see cref="LookupTiming.Radius"/>. Delaying these queries would save nothing.
     /// </summary>
     private int LimitFor(Contact contact) =>
         Timing is not null && (HasConverged() || Target.DistanceTo(contact.Id).Prefix < Timing.Radius)
@@ -355,6 +356,6 @@ public sealed class NodeLookup
     private void AddCandidate(Contact contact, int depth)
     {
         if (contact.Id != _self && contact.Mode != ContactMode.Leaf)
-            _candidates.Add(contact, (byte)depth, limit: _maxCandidates + Queries - _repeated);
+            _candidates.Add(contact, (byte)depth, limit: _maxCandidates + Queries - _retriedQueries);
     }
 }

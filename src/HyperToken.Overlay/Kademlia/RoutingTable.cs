@@ -15,7 +15,7 @@ public sealed class RoutingTable : IBucketsByDepth
     private NeighbourSnapshot _snapshot;
     private readonly Instant _restoredAt;
     private readonly NetworkLimits _limits;
-    private bool _isPartial;
+    private bool _hasRejectedContacts;
 
     // The depths between which buckets have changed since the last snapshot. Usually only one has, and the next snapshot skips the others.
     private (int First, int Last)? _changed;
@@ -42,7 +42,7 @@ public sealed class RoutingTable : IBucketsByDepth
     {
         _snapshot = snapshot;
         _restoredAt = now;
-        _isPartial = snapshot.HasRejectedContacts;
+        _hasRejectedContacts = snapshot.HasRejectedContacts;
         Count = snapshot.Count;
         LowestBucket = snapshot.LowestBucket;
     }
@@ -93,7 +93,7 @@ public sealed class RoutingTable : IBucketsByDepth
         ref var bucket = ref Load(depth);
         if (_limits.Rejects(contact, bucket, this))
         {
-            _isPartial = true;
+            _hasRejectedContacts = true;
             return SeenOutcome.Crowded;
         }
 
@@ -188,11 +188,11 @@ public sealed class RoutingTable : IBucketsByDepth
         for (var index = PeerId.Bits - 1; index >= LowestBucket; index--)
         {
             var depth = PeerId.Bits - 1 - index;
-            var touched = IsLoaded(depth) ? _buckets[depth].TouchedAt : _restoredAt;
-            if (touched >= before || SizeAt(depth) == 0)
+            var touchedAt = IsLoaded(depth) ? _buckets[depth].TouchedAt : _restoredAt;
+            if (touchedAt >= before || SizeAt(depth) == 0)
                 continue;
 
-            before = touched;
+            before = touchedAt;
             found = index;
         }
 
@@ -206,7 +206,7 @@ public sealed class RoutingTable : IBucketsByDepth
             return _snapshot;
 
         _changed = null;
-        return _snapshot = _snapshot.With(_buckets, first..(last + 1), Count, _isPartial);
+        return _snapshot = _snapshot.With(_buckets, first..(last + 1), Count, _hasRejectedContacts);
     }
 
     private void NoteChange(int depth)

@@ -53,7 +53,6 @@ public readonly struct TableEntry
         return Fresh(contact, lastSeen).WithRoundTrip(roundTrip);
     }
 
-    /// <summary>Whether this is the entry of the contact with this id.</summary>
     internal bool HasId(in PeerId id) => _idByte == (byte)id.Prefix && Contact.Id == id;
 
     internal static TableEntry Fresh(Contact contact, Instant now) => new(contact, Ticks(now), 0, 0);

@@ -14,14 +14,14 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
     /// <summary>The maximum number of searches at a time. Further ones are rejected and counted.</summary>
     public const int MaxSearches = 64;
 
-    private readonly Dictionary<ulong, TSearch> _byRequest = [];
+    private readonly Dictionary<ulong, TSearch> _byLookupNumber = [];
 
-    public int Count => _byRequest.Count;
+    public int Count => _byLookupNumber.Count;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(Running, search => search.Deadline);
 
-    protected IReadOnlyCollection<TSearch> Running => _byRequest.Values;
+    protected IReadOnlyCollection<TSearch> Running => _byLookupNumber.Values;
 
     public void OnLookupCompleted(LookupCompleted lookup, Turn turn)
     {
@@ -34,9 +34,9 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
     }
 
     /// <summary>Stops waiting for a keeper that cannot be reached.</summary>
-    public void OnSendFailed(Contact keeper, ulong request, Turn turn)
+    public void OnSendFailed(Contact keeper, ulong lookupNumber, Turn turn)
     {
-        if (SearchOf(request) is { } search && search.PendingKeepers.Remove(keeper.Id))
+        if (SearchOf(lookupNumber) is { } search && search.PendingKeepers.Remove(keeper.Id))
             Continue(search, turn);
     }
 
@@ -54,16 +54,16 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
         }
     }
 
-    protected TSearch? SearchOf(ulong request) => _byRequest.GetValueOrDefault(request);
+    protected TSearch? SearchOf(ulong lookupNumber) => _byLookupNumber.GetValueOrDefault(lookupNumber);
 
-    /// <summary>Starts a search, or gives a running one a new lookup and request number.</summary>
+    /// <summary>Starts a search, or gives a running one a new lookup, with a new number.</summary>
     protected void LookUp(TSearch search, int width, Turn turn)
     {
         // Add the search before the lookup starts: a host may run all of it synchronously.
-        _byRequest.Remove(search.LookupNumber);
+        _byLookupNumber.Remove(search.LookupNumber);
         search.LookupNumber = lookups.NextNumber;
         search.IsLookingUp = true;
-        _byRequest.Add(search.LookupNumber, search);
+        _byLookupNumber.Add(search.LookupNumber, search);
         lookups.Start(purpose, search.Key, width, turn.Neighbours, turn.Output, search.Range);
     }
 
@@ -73,7 +73,7 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
     protected void Continue(TSearch search, Turn turn)
     {
         search.Continue(turn);
-        if (!search.IsWaiting && _byRequest.Remove(search.LookupNumber))
+        if (!search.IsWaiting && _byLookupNumber.Remove(search.LookupNumber))
             OnEnded(search, turn);
     }
 

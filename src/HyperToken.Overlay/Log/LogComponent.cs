@@ -38,7 +38,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly LogReaders _readers;
     private readonly SubscriptionTable _subscriptions;
     private readonly LogPartners _partners;
-    private readonly DiskWaitTracker _copies;
+    private readonly DiskWaitTracker _diskWaits;
     private readonly StreamEnds _ends;
     private readonly HandOverSender _handOver;
     private readonly HandOverReceiver _handOverReceiver;
@@ -67,7 +67,7 @@ internal sealed class LogComponent : INodeComponent
             _signatures = new SignatureChecks(new ContactVerifier(new PeerCounters()), context.PeerSettings.Signatures, new PeerCounters());
 
         _ends = new StreamEnds(context, _catalog, _partners);
-        _copies = new DiskWaitTracker(context, _catalog, _file, _partners, _requests);
+        _diskWaits = new DiskWaitTracker(context, _catalog, _file, _partners, _requests);
         _heads = new HeadExchange(context, _catalog, _ends, _partners, _requests, hasFile: store is not null);
         _sender = new PageSender(context, _catalog, _local, _partners, _requests, MayPassOn);
         _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
@@ -93,7 +93,7 @@ internal sealed class LogComponent : INodeComponent
 
     /// <summary>Whether this log has to query other logs, and does not only respond to them.</summary>
     private bool NeedsPartners =>
-        _file is not null || _subscriptions.All.Count > 0 || _cursors.InMemory.Count > 0 || _copies.NextDeadline != Instant.Never;
+        _file is not null || _subscriptions.All.Count > 0 || _cursors.InMemory.Count > 0 || _diskWaits.NextDeadline != Instant.Never;
 
     /// <inheritdoc cref="LocalLog.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
@@ -106,7 +106,7 @@ internal sealed class LogComponent : INodeComponent
         {
             case BroadcastsKept kept:
                 foreach (var wait in kept.Waits)
-                    _copies.Add(wait);
+                    _diskWaits.Add(wait);
 
                 OnUpdate(kept.Update);
                 break;
@@ -129,7 +129,7 @@ internal sealed class LogComponent : INodeComponent
                 _partners.OnDirectoryFound(found.Closest);
                 break;
             case PeerCrashed crashed:
-                _copies.FailAll(crashed.Cause);
+                _diskWaits.FailAll(crashed.Cause);
                 _handOver.Cancel();
                 break;
             case HandOverLog:
@@ -158,7 +158,7 @@ internal sealed class LogComponent : INodeComponent
         _file?.Advance();
         _subscriptions.Advance();
         HandOver();
-        _copies.Advance();
+        _diskWaits.Advance();
         _sender.Advance();
         _memory.Evict();
         if (_bytesRead > 0)
@@ -171,7 +171,7 @@ internal sealed class LogComponent : INodeComponent
             _tickedAt + TickInterval,
             Instant.EarliestOf(_subscriptions.All, static each => each.NextDeadline),
             _file?.NextDeadline ?? Instant.Never,
-            _copies.NextDeadline,
+            _diskWaits.NextDeadline,
             _sender.NextDeadline) + -_context.ClockOffset;
     }
 
@@ -266,7 +266,7 @@ internal sealed class LogComponent : INodeComponent
         stream.Arrivals.Add(entry.Last - entry.First + 1, entry.At);
         _readers.OnBroadcast(stream, entry);
         if (stream.IsOwn)
-            _copies.OnOwnEntry(entry);
+            _diskWaits.OnOwnEntry(entry);
         if (stream.IsOwn && entry.At >= _context.StartedAt && !_handOver.HasBegun)
             _ends.OnOwnBroadcast(stream);
     }
@@ -301,7 +301,7 @@ internal sealed class LogComponent : INodeComponent
             if (query.ListHeads is not null)
                 _heads.OnListHeads(from, query);
             else
-                _copies.OnCheckRequest(from, query);
+                _diskWaits.OnCheckRequest(from, query);
         }
 
         _pendingQueries.Clear();
@@ -313,7 +313,7 @@ internal sealed class LogComponent : INodeComponent
         _requests.Expire();
         _catalog.Expire();
         _chunks.Expire();
-        _copies.Expire();
+        _diskWaits.Expire();
         _memory.CheckBacklogs();
         _partners.Expire();
         if (!NeedsPartners)

@@ -18,7 +18,7 @@ namespace HyperToken.Overlay.Log;
 internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettings Settings, PeerSettings PeerSettings, INodeOutput Output)
     : ComponentContext(Output)
 {
-    private long _deliveries;
+    private long _lastDeliveryNumber;
 
     /// <summary>Whether the node belongs to a cluster. If so, the log trusts only other members.</summary>
     public bool IsClusterMember => ClusterAddress.Length > 0;
@@ -44,7 +44,7 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     /// <summary>The maximum size of a response to a read request.</summary>
     public int MaxPageBytes => Math.Min(256 << 10, PeerSettings.Broadcast.MaxFramePayloadBytes);
 
-    public long NextDeliveryNumber() => ++_deliveries;
+    public long NextDeliveryNumber() => ++_lastDeliveryNumber;
 
     public ulong AgeOf(Instant time) => (ulong)Math.Max(0, Now.Micros - time.Micros);
 

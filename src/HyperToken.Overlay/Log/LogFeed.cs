@@ -11,16 +11,16 @@ namespace HyperToken.Overlay.Log;
 internal sealed class LogFeed
 {
     private readonly MessageMemory _memory;
-    private readonly TimeSpan _offset;
+    private readonly TimeSpan _clockOffset;
     private readonly List<HeldMessage> _fresh = [];
     private (StreamId, TimestampedSequence)[] _evicted;
 
     /// <param name="memory">The peer's memory.</param>
     /// <param name="now">The time by the peer's clock.</param>
-    /// <param name="offset">How far the log's clock is ahead of the peer's.</param>
-    public LogFeed(MessageMemory memory, Instant now, TimeSpan offset)
+    /// <param name="clockOffset">How far the log's clock is ahead of the peer's.</param>
+    public LogFeed(MessageMemory memory, Instant now, TimeSpan clockOffset)
     {
-        (_memory, _offset) = (memory, offset);
+        (_memory, _clockOffset) = (memory, clockOffset);
         for (var i = 0; i < memory.Window.Count; i++)
             _fresh.Add(memory.Window[i]);
 
@@ -57,7 +57,7 @@ internal sealed class LogFeed
             foreach (var envelope in entry.Envelopes())
             {
                 if (envelope.TryOpenAll(out var messages))
-                    _memory.TryHold(envelope, messages, now, out _, toldAge: now + _offset - entry.At);
+                    _memory.TryHold(envelope, messages, now, out _, toldAge: now + _clockOffset - entry.At);
             }
         }
 
@@ -70,7 +70,7 @@ internal sealed class LogFeed
         var large = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromWire(held.Envelope.Bytes).OpenAll()[0])
             .Select(chunk => (StreamId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation)), chunk.Chunk!.MessageSequence))
             .ToHashSet();
-        var evictedBefore = Instant.Max(_memory.CompleteSince, now + -_memory.Keeps) + _offset;
+        var evictedBefore = Instant.Max(_memory.CompleteSince, now + -_memory.Keeps) + _clockOffset;
         var streams = _memory.StreamTable;
         for (var place = Math.Max(0, streams.Count - (StreamCatalog.MaxStreams / 2)); place < streams.Count; place++)
         {
@@ -85,7 +85,7 @@ internal sealed class LogFeed
     }
 
     private LogEntry EntryOf(HeldMessage held) =>
-        new(held.Stream, held.Sequence, held.Envelope.Range.Last, held.ReceivedAt + _offset, held.Envelope.Bytes, IsChunked: false);
+        new(held.Stream, held.Sequence, held.Envelope.Range.Last, held.ReceivedAt + _clockOffset, held.Envelope.Bytes, IsChunked: false);
 }
 
 /// <summary>An update from a peer to its log.</summary>

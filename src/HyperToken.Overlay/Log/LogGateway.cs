@@ -26,7 +26,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     private readonly int _maxBytes = DefaultMaxBytes;
     private List<DiskWait> _waits = [];
     private long _bytes;
-    private int _publishers;
+    private int _pendingDiskWaits;
     private Instant _packLeftAt;
     private bool _isNew = true;
 
@@ -38,7 +38,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     public long Dropped { get; private set; }
 
     /// <summary>Whether the peer may publish another message. It turns false before anything has to be dropped.</summary>
-    public bool MayPublish => _publishers < MaxDiskWaits && _bytes < _maxBytes / 2;
+    public bool MayPublish => _pendingDiskWaits < MaxDiskWaits && _bytes < _maxBytes / 2;
 
     private bool IsFull => _bytes > _maxBytes;
 
@@ -61,14 +61,14 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     public void AwaitDisk(DiskWait wait)
     {
         _waits.Add(wait);
-        _publishers++;
+        _pendingDiskWaits++;
     }
 
     /// <summary>Handles a signal from the log. Ignores signals that do not affect capacity.</summary>
     public void Handle(NodeSignal signal)
     {
         _bytes -= (signal as LogInputRead)?.Bytes ?? 0;
-        _publishers -= signal is DiskWaitEnded ? 1 : 0;
+        _pendingDiskWaits -= signal is DiskWaitEnded ? 1 : 0;
     }
 
     /// <summary>Passes the broadcasts and waits of this turn to the log.</summary>
@@ -80,7 +80,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
             return;
 
         if (peerMemory?.SendBuffer is { } pack && pack.LastSentAt != _packLeftAt)
-            (pack.GroupCommitSize, _packLeftAt) = (_publishers, pack.LastSentAt);
+            (pack.GroupCommitSize, _packLeftAt) = (_pendingDiskWaits, pack.LastSentAt);
 
         Send(new BroadcastsKept(update, _waits, update.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length) + Overhead));
         _waits = [];

@@ -45,9 +45,9 @@ internal sealed class BroadcastOutbox(
         return (body.Id, LastRecipientCount);
     }
 
-    private void OnPublished(int sentTo, Turn turn)
+    private void OnPublished(int recipientCount, Turn turn)
     {
-        LastRecipientCount = sentTo;
+        LastRecipientCount = recipientCount;
         repair.OnNewMessage(turn);
         router.Archive();
     }

@@ -130,7 +130,7 @@ public sealed class PeerComponent
     /// <summary>Whether all broadcasts of this peer, and those that it has accepted from its leaves, are acknowledged.</summary>
     internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _features.Broadcasts.PendingFromLeaves == 0;
 
-    /// <summary>Numbers the messages that <see cref="Buffer"/> takes.</summary>
+    /// <summary>The host uses it to create and number the messages that it passes to <see cref="Buffer"/>.</summary>
     internal MessageFactory MessageFactory => _features.MessageFactory;
 
     /// <inheritdoc cref="BroadcastPublisher.UnsentCount"/>
@@ -175,7 +175,7 @@ public sealed class PeerComponent
         var turn = _features.BeginTurn(now, output);
         _features.Repair.OnStarted(now);
 
-        // With the automatic strategy, a peer starts as a server and may have become a leaf since.
+        // With the automatic strategy, a peer starts as a server (a peer that is in routing tables) and may have become a leaf since.
         var isServer = !_features.Strategy.StartsAsLeaf && !_neighbours.IsLeaf;
         if (_features.Strategy.HasRole)
             output.Signal(new RoleStarted(seeds, _features.Strategy.Current, isServer));

@@ -20,7 +20,7 @@ internal sealed class PeerFeatures
     private readonly LookupStarter _lookups;
 
     // These start on first use, because most simulated peers never need them.
-    private ChunkSender? _sender;
+    private ChunkSender? _directSender;
     private ClaimExchange? _claims;
 
     private IPeerFeature[] _features;
@@ -77,7 +77,7 @@ internal sealed class PeerFeatures
 
     public BroadcastOutbox Outbox { get; }
 
-    public ChunkSender DirectSender => _sender ??= Start(new ChunkSender(_settings.Broadcast, DirectRouter, Records));
+    public ChunkSender DirectSender => _directSender ??= Start(new ChunkSender(_settings.Broadcast, DirectRouter, Records));
 
     public ClaimExchange Claims => _claims ??= Start(
         new ClaimExchange(_neighbours.Table.Self, _settings.Claims, _lookups, _lookups.Counters, BroadcastConflict)
@@ -164,7 +164,7 @@ internal sealed class PeerFeatures
     {
         turn.Signal(new LeafLocated(located));
         DirectRouter.OnLeafLocated(located, turn);
-        _sender?.OnLeafLocated(located, turn);
+        _directSender?.OnLeafLocated(located, turn);
     }
 
     private void OnConflict(EnvelopeBody broadcast, Turn turn) => Claims.OnConflict(broadcast, turn);

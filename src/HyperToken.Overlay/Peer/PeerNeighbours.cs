@@ -57,7 +57,6 @@ public sealed class PeerScratch
     /// <summary>The subtrees of the broadcast that is being forwarded.</summary>
     internal Broadcast.Tree.SubtreeSplit Subtrees { get; } = new();
 
-    /// <summary>Builds digests.</summary>
     internal Broadcast.Repair.DigestBuilder DigestBuilder { get; } = new();
 
     /// <summary>Compares a received digest with this peer's messages.</summary>

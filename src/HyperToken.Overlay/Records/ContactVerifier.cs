@@ -14,7 +14,7 @@ internal sealed class ContactVerifier
     private const int HalfCapacity = 4096;
 
     private readonly PeerCounters _counters;
-    private readonly PeerRateLimiter _budget = new();
+    private readonly PeerRateLimiter _rateLimiter = new();
     private Dictionary<PeerId, Contact> _recent = [];
     private Dictionary<PeerId, Contact> _earlier = [];
 
@@ -102,7 +102,7 @@ internal sealed class ContactVerifier
         if (accepted is not null && (accepted.Sequence > received.Sequence || accepted.IsSameAs(received)))
             return true;
 
-        if (!received.IsSigned || !_budget.TrySpend(sender, now))
+        if (!received.IsSigned || !_rateLimiter.TrySpend(sender, now))
         {
             _counters.ContactsRefused++;
             return true;
@@ -130,8 +130,8 @@ internal sealed class ContactVerifier
 }
 
 /// <summary>
-/// Limits the signature checks that one peer can cause: a check takes about a tenth of a millisecond, while sending a contact
-/// costs nothing. By default each peer may cause <see cref="Burst"/> checks at once, which is more than a joining peer needs, and
+/// A token bucket for each peer. The defaults suit signature checks: a check takes about a tenth of a millisecond, while sending a contact
+/// costs nothing. Each peer may then cause <see cref="Burst"/> checks at once, which is more than a joining peer needs, and
 /// <see cref="PerSecond"/> afterwards.
 /// </summary>
 internal sealed class PeerRateLimiter(int burst = PeerRateLimiter.Burst, int perSecond = PeerRateLimiter.PerSecond)
@@ -144,7 +144,7 @@ internal sealed class PeerRateLimiter(int burst = PeerRateLimiter.Burst, int per
     /// <summary>The time at which each peer's budget is full again.</summary>
     private readonly Dictionary<PeerId, Instant> _fullAt = [];
 
-    /// <summary>Takes one check from a peer's budget. Returns false if the budget is spent.</summary>
+    /// <summary>Takes one token from a peer's budget. Returns false if the budget is spent.</summary>
     public bool TrySpend(in PeerId sender, Instant now)
     {
         var fullAt = (_fullAt.TryGetValue(sender, out var known) && known > now ? known : now) + _cost;

@@ -69,16 +69,16 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
 
     private void Handle(Request request, ClientMessage message, RelayTurn turn)
     {
-        var account = request.Client.ClaimAccount ??= new ClientClaimState();
+        var state = request.Client.ClaimAccount ??= new ClientClaimState();
         if (request.Type == "relay:contradictions")
         {
-            account.WantsContradictions = true;
+            state.WantsContradictions = true;
             request.Respond(ClaimMessage.Response(request.Type, request.Number));
             return;
         }
 
         counters.ClaimRequests++;
-        if (_running.Count >= MaxRunning || !account.Admit(turn.Now))
+        if (_running.Count >= MaxRunning || !state.Admit(turn.Now))
         {
             counters.ClaimRequestsRefused++;
             request.Respond(ClaimMessage.Failure(request.Type, request.Number, "There are too many requests.", RetryAfter));

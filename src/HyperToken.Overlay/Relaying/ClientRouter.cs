@@ -13,7 +13,7 @@ internal sealed class ClientRouter(
     RoomRequests requests,
     MemberRequests members,
     ClaimRequests claims,
-    JsModuleRequests module,
+    JsModuleRequests jsModule,
     LetterReceiver letters,
     OverlaySender overlay,
     RelayCounters counters)
@@ -34,7 +34,7 @@ internal sealed class ClientRouter(
         HandleOrQueue(client, message, turn);
     }
 
-    /// <summary>Decides pending room requests, and then handles the messages that were queued behind them.</summary>
+    /// <summary>Resolves pending room requests, and then handles the messages that were queued behind them.</summary>
     public void DecideRoomRequests(RelayTurn turn) =>
         requests.ResolvePending(turn.Now, (client, message) => HandleOrQueue(client, message, turn));
 
@@ -51,9 +51,9 @@ internal sealed class ClientRouter(
     /// <summary>Handles a message, or queues it while the client waits for a room.</summary>
     private void HandleOrQueue(RelayClient client, ClientMessage message, RelayTurn turn)
     {
-        if (client.PendingRoomRequest is not { } wait)
+        if (client.PendingRoomRequest is not { } pending)
             Handle(client, message, turn);
-        else if (!wait.TryQueueMessage(message))
+        else if (!pending.TryQueueMessage(message))
             counters.MeanwhileDropped++;
     }
 
@@ -61,7 +61,7 @@ internal sealed class ClientRouter(
     {
         if (settings.HasRooms && (requests.TryHandle(client, message, turn.Now) || members.TryHandle(client, message, turn)))
             return;
-        if (claims.TryHandle(client, message, turn) || module.TryHandle(client, message, turn.Now))
+        if (claims.TryHandle(client, message, turn) || jsModule.TryHandle(client, message, turn.Now))
             return;
 
         if (ServerNotices.IsReserved(message.Type))

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Handles the requests and welcome fields that are specific to the <i>module</i>, <c>hypertoken.js</c>. For all other clients these
+/// Handles the requests and welcome fields that are specific to the JavaScript module, <c>hypertoken.js</c>. For all other clients these
 /// message types have no special meaning.
 /// </summary>
 internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters counters)

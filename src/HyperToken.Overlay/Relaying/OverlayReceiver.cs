@@ -79,7 +79,7 @@ internal sealed class OverlayReceiver(
         }
         else if (message.ClientId is { } client)
         {
-            // SenderOf also records that the relay is alive.
+            // GetOrAddSender also records that the relay is alive.
             var relay = relays.GetOrAddSender(message, turn.Now);
             if (Read(client, message.Payload, message.Origin, relay) is { } clientMessage)
                 counters.Direct += rooms.Lobby.Send(clientMessage.From(client), Urgency.Broadcast, direct: clientMessage.DirectPeerIds);
@@ -141,8 +141,8 @@ internal sealed class OverlayReceiver(
 
     private ClientMessage? Read(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay, bool isMember = false)
     {
-        var hasModule = isMember || relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
-        var message = RemoteMessageReader.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, hasModule);
+        var usesJsModule = isMember || relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
+        var message = RemoteMessageReader.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, usesJsModule);
         counters.Refused += message is null ? 1 : 0;
         return message;
     }

@@ -28,7 +28,7 @@ public sealed class RelayComponent
     private readonly RoomSync _sync;
     private readonly RoomRequests _roomRequests;
     private readonly SessionList _sessions;
-    private readonly JsModuleRequests _module;
+    private readonly JsModuleRequests _jsModule;
     private readonly ClaimRequests _claims;
     private readonly Greeter _greeter;
     private readonly ClientRouter _router;
@@ -48,26 +48,27 @@ public sealed class RelayComponent
         _self = self;
         _secrets = secrets;
         _sessions = new SessionList(settings.ResumeLimit, Counters);
-        _module = new JsModuleRequests(settings, Counters);
-        var stream = new RelaySequencer(secrets);
+        _jsModule = new JsModuleRequests(settings, Counters);
+        var sequencer = new RelaySequencer(secrets);
         var syncs = new SyncQueue();
-        _presence = new PresencePublisher(settings, _clients, stream);
+        _presence = new PresencePublisher(settings, _clients, sequencer);
         _rooms = new RoomList(settings, Counters);
-        _moves = new RoomMoves(_rooms, _clients, _presence, stream, Counters);
-        Snapshots = new RoomSnapshots(_rooms, stream, Counters);
+        _moves = new RoomMoves(_rooms, _clients, _presence, sequencer, Counters);
+        Snapshots = new RoomSnapshots(_rooms, sequencer, Counters);
         var posts = new RemotePosts(settings.Rooms, _rooms);
         _remoteClients = new RemoteClientList(settings, _clients, _rooms, _moves, syncs, Counters);
         _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
         _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
         _claims = new ClaimRequests(_clients, secrets, Counters);
-        _greeter = new Greeter(_clients, _remoteClients, _relays, _module, secrets);
+        _greeter = new Greeter(_clients, _remoteClients, _relays, _jsModule, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
         _start = new RelayStartup(settings, _relays, syncs, posts);
         _sync = new RoomSync(settings, _rooms, Snapshots, syncs, _start, _letterSender, Counters);
         var sender = new OverlaySender(self, settings, _presence, _relays, _start, _letterSender, Counters);
-        var members = new MemberRequests(settings, secrets, _rooms, _moves, stream, _module, sender, Counters);
+        var members = new MemberRequests(settings, secrets, _rooms, _moves, sequencer, _jsModule, sender, Counters);
         _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _start, _relays, Counters);
-        _router = new ClientRouter(settings, _clients, _rooms, _roomRequests, members, _claims, _module, _letterReceiver, sender, Counters);
+        _router = new ClientRouter(
+            settings, _clients, _rooms, _roomRequests, members, _claims, _jsModule, _letterReceiver, sender, Counters);
         _overlay = new OverlayReceiver(
             settings, _rooms, Snapshots, posts, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
     }
@@ -90,8 +91,8 @@ public sealed class RelayComponent
     /// </summary>
     public DateTimeOffset TimeOrigin
     {
-        get => _module.TimeOrigin;
-        set => _module.TimeOrigin = value;
+        get => _jsModule.TimeOrigin;
+        set => _jsModule.TimeOrigin = value;
     }
 
     /// <summary>
@@ -319,7 +320,7 @@ public sealed class RelayComponent
         new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell() });
 
     /// <summary>Applies a new rate limit and TURN servers to future welcomes, and a new address to future heartbeats.</summary>
-    internal void Reload(RelaySettings settings) => (_module.Settings, _presence.Address) = (settings, settings.Address);
+    internal void Reload(RelaySettings settings) => (_jsModule.Settings, _presence.Address) = (settings, settings.Address);
 
     /// <summary>Defers room requests until the relay has synchronized the rooms. Call it before the first client connects.</summary>
     /// <param name="now">The current time.</param>

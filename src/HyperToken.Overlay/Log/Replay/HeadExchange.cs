@@ -37,7 +37,8 @@ internal sealed class HeadExchange(
             .OrderBy(stream => stream.Version)
             .Take(LogFrame.MaxItems)
             .ToArray();
-        var files = partners.KnownPeers.Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer))
+        var peersWithFile = partners.KnownPeers
+            .Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer))
             .Take(LogFrame.MaxPeersWithFile);
         var list = new HeadList
         {
@@ -45,7 +46,7 @@ internal sealed class HeadExchange(
             Version = changed.Length > 0 ? changed[^1].Version : asked.After,
             HasMore = changed.Length == LogFrame.MaxItems,
             HasFile = hasFile,
-            Files = { files.Select(peer => ContactCodec.ToRecord(peer.Contact).ToByteString()) },
+            Files = { peersWithFile.Select(peer => ContactCodec.ToRecord(peer.Contact).ToByteString()) },
             HasTwin = partners.Trusts(from) && IsNameTaken(from, asked.Node),
             Running = hasFile ? ByteString.Empty : ends.OwnOpenStream?.Id.ToBytes() ?? ByteString.Empty,
         };
@@ -106,8 +107,8 @@ internal sealed class HeadExchange(
         SetHasFile(from, list.HasFile);
         foreach (var head in list.Heads)
             MergeHead(head);
-        if (!list.Running.IsEmpty && catalog.Find(list.Running.ToStreamId()) is { } running)
-            ends.OnStillPublishing(from, running);
+        if (!list.Running.IsEmpty && catalog.Find(list.Running.ToStreamId()) is { } openStream)
+            ends.OnStillPublishing(from, openStream);
 
         foreach (var contact in list.Files.Select(ContactCodec.Read).OfType<Contact>())
             partners.OnReferral(contact);

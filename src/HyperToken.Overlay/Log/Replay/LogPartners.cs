@@ -80,9 +80,9 @@ internal sealed class LogPartners(LogContext context)
     public bool Trusts(LogPeer peer) => peer.SupportsLog && (!context.IsClusterMember || !peer.IsLinked || peer.ClusterAddress is not null);
 
     /// <param name="contact">The other side.</param>
-    /// <param name="node">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
+    /// <param name="clusterAddress">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
     /// <param name="abilities">The frames that it accepts.</param>
-    public void OnLinkOpened(Contact contact, string? node, LinkAbilities abilities)
+    public void OnLinkOpened(Contact contact, string? clusterAddress, LinkAbilities abilities)
     {
         // A lookup that ran without any link found no peers, so repeat it.
         if (!KnownPeers.Any(each => each.IsLinked))
@@ -90,7 +90,7 @@ internal sealed class LogPartners(LogContext context)
 
         var peer = Get(contact);
         (peer.Contact, peer.ClusterAddress, peer.Abilities, peer.IsLinked, peer.SilentSince) =
-            (contact, node, abilities, true, Instant.Never);
+            (contact, clusterAddress, abilities, true, Instant.Never);
         (peer.HasListedStreams, peer.NextListingAt, IsStale) = (false, Instant.Zero, true);
     }
 
@@ -248,7 +248,7 @@ internal sealed class LogPeer(Contact contact)
     public Instant NextListingAt { get; set; }
 
     /// <summary>
-    /// The peer's node name, and the first and last time that the peer sent it. <c>FirstArrivalAt</c> is moved up to stay within two
+    /// The peer's node name, and the first and last time that the peer sent it. <c>FirstAt</c> is moved up to stay within two
     /// polling intervals of <c>LastAt</c>.
     /// </summary>
     public (string Name, Instant FirstAt, Instant LastAt)? ReportedName { get; set; }

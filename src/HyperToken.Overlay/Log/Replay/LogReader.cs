@@ -266,9 +266,9 @@ internal sealed class LogReader(
     {
         var isOverdue = context.Now - hole.KnownSince >= context.Settings.GapTimeout;
 
-        // Waiting for messages that have expired everywhere would only let the next ones expire too.
-        var hasExpired = hole.Last <= Math.Max(hole.LastEvicted, local.HasFile ? 0 : hole.Stream.LastEvicted.Number);
-        return HasEvidenceOfLoss(hole) && (isOverdue || (!hole.AwaitsOfflinePeer && (hasExpired || IsHistory(track))));
+        // Waiting for messages that are already evicted would only let the next ones be evicted too.
+        var isEvicted = hole.Last <= Math.Max(hole.LastEvicted, local.HasFile ? 0 : hole.Stream.LastEvicted.Number);
+        return HasEvidenceOfLoss(hole) && (isOverdue || (!hole.AwaitsOfflinePeer && (isEvicted || IsHistory(track))));
     }
 
     /// <summary>Whether there is evidence that the messages are lost. Being unable to reach any peer is no evidence.</summary>

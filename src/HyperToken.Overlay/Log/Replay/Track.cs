@@ -31,7 +31,7 @@ internal sealed class Track(LogStream stream)
     public Queue<LogEntry> ReadAhead { get; } = [];
 
     /// <summary>The state in which the local log was last searched. Another search would give the same result.</summary>
-    public (ulong Next, long Additions, ulong Version) LastSearchState { get; set; }
+    public (ulong Next, long EntriesAdded, ulong Version) LastSearchState { get; set; }
 
     public Hole? Hole { get; set; }
 
@@ -65,7 +65,7 @@ internal sealed class Track(LogStream stream)
 
     public void BeginAfter(ulong number) => Seek(Position with { LastSkipped = StartsAfter = number });
 
-    /// <summary>Moves past the messages that are done. Returns true if there were any.</summary>
+    /// <summary>Moves past the messages in <see cref="ConfirmedAhead"/>. Returns true if there were any.</summary>
     public bool SkipConfirmed()
     {
         var before = Next;

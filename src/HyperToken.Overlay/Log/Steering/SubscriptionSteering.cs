@@ -63,8 +63,8 @@ internal sealed class SubscriptionSteering(
             case RetryOrSkipMessages when !info.RunsHere:
                 Refuse(request, $"The {info.Name.Describe()} has no subscriber. Start one, and try again.");
                 break;
-            case RetryOrSkipMessages steer:
-                Steer(steer, source);
+            case RetryOrSkipMessages retryOrSkip:
+                RetryOrSkip(retryOrSkip, source);
                 break;
             case DeleteSubscription when info.RunsHere && info.State != (uint)SubscriptionState.NoSubscriber:
                 Refuse(request, $"The {info.Name.Describe()} has a subscriber on {found.SourceName}. Stop the subscriber first.");
@@ -87,7 +87,7 @@ internal sealed class SubscriptionSteering(
             onRead([.. list.Messages]);
     });
 
-    private void Steer(RetryOrSkipMessages request, LogPeer? source)
+    private void RetryOrSkip(RetryOrSkipMessages request, LogPeer? source)
     {
         var steer = new Steer { Name = request.Name, IsRetry = request.IsRetry };
         if (request.Id is { } id)

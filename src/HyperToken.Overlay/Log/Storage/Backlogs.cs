@@ -21,7 +21,6 @@ internal sealed class Backlogs
 
     public bool IsEmpty => _cursors.Length == 0;
 
-    /// <summary>Returns the first message of a stream that is unread.</summary>
     public ulong FirstUnreadOf(StreamId stream) => IsEmpty ? ulong.MaxValue : UnreadOf(stream)?.First ?? 1;
 
     public bool Contains(LogEntry entry) => !IsEmpty && UnreadOf(entry.Stream)?.Overlaps(entry.First, entry.Last) != false;

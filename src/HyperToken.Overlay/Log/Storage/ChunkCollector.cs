@@ -13,7 +13,7 @@ internal sealed class ChunkCollector(LogContext context)
 
     /// <summary>Whether a message's chunks are still arriving, so that no fetch is needed.</summary>
     public bool IsArriving(StreamId stream, ulong number) =>
-        _messages.TryGetValue((stream, number), out var chunks) && (chunks.IsOwn || context.Now - chunks.LatestAt < StallTimeout);
+        _messages.TryGetValue((stream, number), out var chunks) && (chunks.IsOwn || context.Now - chunks.LastArrivalAt < StallTimeout);
 
     /// <summary>Adds a chunk. Returns the entry of its message if the message is complete now.</summary>
     public LogEntry? Add(LogEntry part)
@@ -30,7 +30,7 @@ internal sealed class ChunkCollector(LogContext context)
         }
 
         if (place.IsOfSameMessage(chunks.Place))
-            (chunks.Envelopes[place.Index], chunks.LatestAt) = (part.Bytes, context.Now);
+            (chunks.Envelopes[place.Index], chunks.LastArrivalAt) = (part.Bytes, context.Now);
 
         return chunks.Envelopes.Count == chunks.Place.Count && _messages.Remove((stream, place.MessageSequence))
             ? LogEntry.OfChunks(stream, place.MessageSequence, part.At, chunks.Envelopes.Values)
@@ -45,9 +45,9 @@ internal sealed class ChunkCollector(LogContext context)
     {
         var limits = context.PeerSettings.Broadcast.Repair;
         var bytes = _messages.Values.Sum(chunks => (long)chunks.Place.MessageLength);
-        foreach (var (key, chunks) in _messages.OrderBy(each => each.Value.LatestAt).ToArray())
+        foreach (var (key, chunks) in _messages.OrderBy(each => each.Value.LastArrivalAt).ToArray())
         {
-            if (context.Now - chunks.LatestAt < limits.Window
+            if (context.Now - chunks.LastArrivalAt < limits.Window
                 && (chunks.IsOwn || (bytes <= limits.MaxBytes && _messages.Count < MaxMessages)))
                 continue;
 
@@ -61,6 +61,6 @@ internal sealed class ChunkCollector(LogContext context)
     {
         public SortedDictionary<int, ReadOnlyMemory<byte>> Envelopes { get; } = [];
 
-        public Instant LatestAt { get; set; }
+        public Instant LastArrivalAt { get; set; }
     }
 }

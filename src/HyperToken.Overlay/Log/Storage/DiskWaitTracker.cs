@@ -20,7 +20,7 @@ internal sealed class DiskWaitTracker(LogContext context, StreamCatalog catalog,
     /// <summary>Begins a wait. Call it before the message's entry arrives.</summary>
     public void Add(DiskWait wait) =>
         _awaitingEntry.Add(
-            (wait.Stream, wait.Number), new PendingWait(wait, wait.Timeout is { } limit ? context.Now + limit : Instant.Never));
+            (wait.Stream, wait.Number), new PendingWait(wait, wait.Timeout is { } timeout ? context.Now + timeout : Instant.Never));
 
     public void OnOwnEntry(LogEntry entry)
     {

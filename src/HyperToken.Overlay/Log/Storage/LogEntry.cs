@@ -82,7 +82,7 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
     }
 }
 
-/// <summary>The entries of one stream in memory, by the rules of <see cref="ILogStore"/>.</summary>
+/// <summary>The entries of one stream in memory. Overlapping entries are treated as in <see cref="ILogStore.Write"/>.</summary>
 internal sealed class EntryIndex
 {
     private readonly SortedSet<ulong> _ends = [];

@@ -26,7 +26,7 @@ internal sealed class CursorLineage
     /// <param name="context">The log's context.</param>
     /// <param name="catalog">The streams.</param>
     /// <param name="reader">The subscription's reader, which has not read anything yet.</param>
-    /// <param name="search">The search, which has found enough.</param>
+    /// <param name="search">The search for the cursor, which has enough responses for the subscription to begin.</param>
     /// <param name="found">Its best copy, or null to begin a new lineage at the reader's start.</param>
     public CursorLineage(LogContext context, StreamCatalog catalog, LogReader reader, CursorSearch search, Cursor? found)
     {
@@ -107,9 +107,9 @@ internal sealed class CursorLineage
             return false;
         }
 
-        long[] absorbed = [.. _head.Absorbed.Union(other.Absorbed).Append(other.Created).Distinct().TakeLast(LogFrame.MaxMergedLineages)];
+        long[] merged = [.. _head.Absorbed.Union(other.Absorbed).Append(other.Created).Distinct().TakeLast(LogFrame.MaxMergedLineages)];
         _head.Absorbed.Clear();
-        _head.Absorbed.Add(absorbed);
+        _head.Absorbed.Add(merged);
 
         // Mistaking an earlier lineage for a later one would skip messages, so both the clocks and the positions have to agree.
         if (isOverruled || (!_isCreatedHere && other.Created > _head.Created && saved.Any(each => each.Value.Start > each.Key.StartsAfter)))

@@ -149,7 +149,7 @@ internal sealed class Lease
 
     public ulong GrantedUpTo { get; set; }
 
-    /// <summary>The lease in the latest save.</summary>
+    /// <summary>The lease in the latest save. It becomes <see cref="GrantedUpTo"/> when that save succeeds.</summary>
     public ulong RequestedUpTo { get; set; }
 
     /// <summary>Counts the messages that the subscription has read.</summary>

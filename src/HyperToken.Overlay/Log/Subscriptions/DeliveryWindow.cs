@@ -44,7 +44,6 @@ internal sealed class DeliveryWindow(LogContext context)
     /// <summary>The number of open messages that have failed at least once.</summary>
     public int FailingCount { get; private set; }
 
-    /// <summary>The number of all messages that were opened so far.</summary>
     public long TotalOpened { get; private set; }
 
     /// <summary>The number of messages opened before the oldest open one.</summary>
@@ -105,22 +104,21 @@ internal sealed class DeliveryWindow(LogContext context)
 /// <summary>A message that a subscriber has to confirm.</summary>
 /// <param name="number">Identifies the delivery within this log.</param>
 /// <param name="message">The message.</param>
-/// <param name="at">The time of its arrival.</param>
+/// <param name="arrivedAt">The time of its arrival.</param>
 /// <param name="track">The reader's progress in the stream, positioned just before the message.</param>
-internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Track track)
+internal sealed class Delivery(long number, EnvelopeBody message, Instant arrivedAt, Track track)
 {
     public long Number => number;
 
     public EnvelopeBody Message => message;
 
-    public Instant ArrivedAt => at;
+    public Instant ArrivedAt => arrivedAt;
 
     public Track Track => track;
 
-    /// <summary>The position of its track before the message.</summary>
     public Position PositionBefore { get; } = track.Position;
 
-    public ObjectStamp Stamp => ObjectStamp.Of(message, at);
+    public ObjectStamp Stamp => ObjectStamp.Of(message, arrivedAt);
 
     public long Index { get; set; }
 

@@ -51,7 +51,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
         return true;
     }
 
-    /// <summary>Keeps a cursor of this node. Returns the copy that stays in memory instead, as <see cref="Keep"/> does.</summary>
+    /// <summary>Keeps a cursor of this node. Returns null, or the existing copy if that one stays (see <see cref="Keep"/>).</summary>
     public Cursor? KeepOwn(Cursor cursor)
     {
         file?.Save(FileKeyOf(cursor.Name), cursor.ToByteArray());

@@ -187,7 +187,7 @@ internal sealed class NamedSubscription
     {
         if (!running.Lineage.IsSupersededBy(other) || (other.IsDeleted && _subscriber.IsAttached))
         {
-            Absorb(running, other);
+            Merge(running, other);
             return;
         }
 
@@ -203,7 +203,7 @@ internal sealed class NamedSubscription
         (_running, HasEnded) = other.IsDeleted ? (null, true) : (Begin(marked), false);
     }
 
-    private void Absorb(Running running, Cursor other)
+    private void Merge(Running running, Cursor other)
     {
         if (!running.Lineage.HasNewInformation(other))
             return;

@@ -4,8 +4,8 @@ namespace HyperToken.Overlay.Log;
 
 /// <summary>Writes a <see cref="Track"/>, a reader's progress in one stream, into a cursor, and reads it back.</summary>
 /// <remarks>
-/// The position lies before the oldest message that is unconfirmed or parked, and ranges say which later ones are done. An earlier release
-/// knows no ranges, so it redelivers those messages, and skips none.
+/// The position lies before the oldest message that is unconfirmed or parked, and ranges say which later ones are confirmed or unreadable.
+/// An earlier release knows no ranges, so it redelivers those messages, and skips none.
 /// </remarks>
 internal static class SavedTrack
 {
@@ -13,17 +13,17 @@ internal static class SavedTrack
     /// <param name="unconfirmed">Its messages that are unconfirmed or parked.</param>
     public static CursorStream Of(Track track, IReadOnlyList<Delivery> unconfirmed)
     {
-        var done = RangeSet.Of(track.ConfirmedAhead.Bounds.Concat(track.Unreadable.Bounds));
-        done.Add(1, track.Position.LastRead);
+        var confirmed = RangeSet.Of(track.ConfirmedAhead.Bounds.Concat(track.Unreadable.Bounds));
+        confirmed.Add(1, track.Position.LastRead);
         foreach (var delivery in unconfirmed)
-            done.Remove(delivery.Message.Sequence, delivery.Message.Sequence);
+            confirmed.Remove(delivery.Message.Sequence, delivery.Message.Sequence);
 
         var position = unconfirmed.Select(delivery => delivery.PositionBefore).Append(track.Position).MinBy(each => each.Next);
-        done.Remove(1, position.Next - 1);
-        if (done.First == position.Next)
+        confirmed.Remove(1, position.Next - 1);
+        if (confirmed.First == position.Next)
         {
-            position = new Position(done.Ranges[0].Last, LastSkipped: 0);
-            done.Remove(1, position.LastRead);
+            position = new Position(confirmed.Ranges[0].Last, LastSkipped: 0);
+            confirmed.Remove(1, position.LastRead);
         }
 
         var failures = unconfirmed.Where(each => each.Failure is not null).Select(each => Write(each.Message.Sequence, each.Failure!))
@@ -37,7 +37,7 @@ internal static class SavedTrack
             IsSigned = track.Stream.IsSigned == true,
             Start = track.StartsAfter,
             AwaitsEnd = track.AwaitsEnd,
-            Done = { done.Bounds.Take(2 * (DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked)) },
+            Done = { confirmed.Bounds.Take(2 * (DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked)) },
             Unreadable = { track.Unreadable.Bounds },
             Failures = { failures },
         };
@@ -71,9 +71,9 @@ internal static class SavedTrack
     /// <summary>Returns the messages beyond the position that the subscription has finished with.</summary>
     public static RangeSet ConfirmedAheadOf(CursorStream saved)
     {
-        var done = RangeSet.Of(saved.Done);
-        done.Add(saved.ResumeAfter + 1, saved.ResumeTo);
-        return done;
+        var confirmed = RangeSet.Of(saved.Done);
+        confirmed.Add(saved.ResumeAfter + 1, saved.ResumeTo);
+        return confirmed;
     }
 
     private static CursorFailure Write(ulong number, Failure failure) => new()

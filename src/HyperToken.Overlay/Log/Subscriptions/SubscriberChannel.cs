@@ -194,13 +194,13 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     private void Offer(Delivery delivery)
     {
-        var pause = delivery.Failure?.RemainingDelayAt(context.Now) ?? TimeSpan.Zero;
-        (delivery.IsInFlight, delivery.OfferCount, delivery.AvailableSince) = (true, delivery.OfferCount + 1, context.Now + pause);
+        var retryDelay = delivery.Failure?.RemainingDelayAt(context.Now) ?? TimeSpan.Zero;
+        (delivery.IsInFlight, delivery.OfferCount, delivery.AvailableSince) = (true, delivery.OfferCount + 1, context.Now + retryDelay);
         Notify(new MessageDelivered(delivery.Number, delivery.Message, delivery.IsPossibleDuplicate)
         {
             At = delivery.ArrivedAt,
             Failures = delivery.Failure?.Attempts ?? 0,
-            RetryDelay = pause,
+            RetryDelay = retryDelay,
         });
     }
 

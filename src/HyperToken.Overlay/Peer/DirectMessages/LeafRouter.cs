@@ -14,7 +14,7 @@ internal sealed class LeafRouter
     private readonly LeafLocator _locator;
     private readonly TimeSpan _responseTimeout;
     private readonly PeerCounters _counters;
-    private readonly Dictionary<PeerId, List<Route>> _searching = [];
+    private readonly Dictionary<PeerId, List<Route>> _awaitingSearch = [];
     private readonly LinkedList<Route> _handedOver = [];
 
     public LeafRouter(PeerId self, LeafLocator locator, PeerSettings settings, PeerCounters counters)
@@ -29,7 +29,7 @@ internal sealed class LeafRouter
     public Instant NextDeadline => _handedOver.First?.Value.LeafDelivery!.NextTryAt ?? Instant.Never;
 
     /// <summary>The number of messages that wait for a search for their target.</summary>
-    public int AwaitingSearchCount => _searching.Sum(waiting => waiting.Value.Count);
+    public int AwaitingSearchCount => _awaitingSearch.Sum(waiting => waiting.Value.Count);
 
     /// <summary>
     /// Whether this peer got the message because of a locate record. Otherwise a peer sends a message only to contacts closer
@@ -46,25 +46,25 @@ internal sealed class LeafRouter
         if (route.LeafDelivery is null && !Begin(route, turn))
             return false;
 
-        var handOver = route.LeafDelivery!;
-        if (handOver.Next(route, _self) is { } supernode)
+        var delivery = route.LeafDelivery!;
+        if (delivery.Next(route, _self) is { } supernode)
         {
             _counters.RoutesHandedOver++;
             route.Tried.Add(supernode);
-            handOver.NextTryAt = turn.Now + _responseTimeout;
-            handOver.Waiting = _handedOver.AddLast(route);
+            delivery.NextTryAt = turn.Now + _responseTimeout;
+            delivery.Waiting = _handedOver.AddLast(route);
             turn.Send(supernode, route.Frame);
             return true;
         }
 
-        if (handOver.MaySearch && _locator.Search(route.Frame.Target, turn))
+        if (delivery.MaySearch && _locator.Search(route.Frame.Target, turn))
         {
             Waiting(route.Frame.Target).Add(route);
             return true;
         }
 
         // A silent supernode may have delivered the message, so keep waiting for its answer.
-        return handOver.WasSilent;
+        return delivery.WasSilent;
     }
 
     /// <summary>Removes and returns the first message whose supernode has been silent for too long, or null.</summary>
@@ -81,7 +81,7 @@ internal sealed class LeafRouter
     /// <summary>Removes and returns the messages that waited for this search.</summary>
     public IReadOnlyList<Route> TakeLocated(LocateResult located)
     {
-        if (!_searching.Remove(located.Leaf, out var waiting))
+        if (!_awaitingSearch.Remove(located.Leaf, out var waiting))
             return [];
 
         foreach (var route in waiting)
@@ -93,15 +93,15 @@ internal sealed class LeafRouter
     /// <summary>Stops waiting for a supernode's response to a message, or for the search for its target.</summary>
     public void Forget(Route route)
     {
-        if (route.LeafDelivery is not { } handOver)
+        if (route.LeafDelivery is not { } delivery)
             return;
 
-        if (handOver.Waiting is { } waiting)
+        if (delivery.Waiting is { } waiting)
             _handedOver.Remove(waiting);
 
-        handOver.Waiting = null;
-        if (_searching.TryGetValue(route.Frame.Target, out var searching) && searching.Remove(route) && searching.Count == 0)
-            _searching.Remove(route.Frame.Target);
+        delivery.Waiting = null;
+        if (_awaitingSearch.TryGetValue(route.Frame.Target, out var searching) && searching.Remove(route) && searching.Count == 0)
+            _awaitingSearch.Remove(route.Frame.Target);
     }
 
     private static bool IsLeaf(Contact contact, PeerNeighbours neighbours) =>
@@ -131,8 +131,8 @@ internal sealed class LeafRouter
 
     private List<Route> Waiting(in PeerId leaf)
     {
-        if (!_searching.TryGetValue(leaf, out var waiting))
-            _searching.Add(leaf, waiting = []);
+        if (!_awaitingSearch.TryGetValue(leaf, out var waiting))
+            _awaitingSearch.Add(leaf, waiting = []);
 
         return waiting;
     }

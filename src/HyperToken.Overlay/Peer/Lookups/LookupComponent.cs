@@ -21,7 +21,7 @@ public sealed class LookupComponent
     private readonly PeerId _self;
     private readonly LookupRequested _request;
     private readonly KademliaSettings _settings;
-    private readonly LookupWidener? _range;
+    private readonly LookupWidener? _widener;
     private NodeLookup _lookup;
 
     /// <summary>Prepares a lookup; <see cref="Start"/> sends its first queries.</summary>
@@ -30,7 +30,7 @@ public sealed class LookupComponent
         ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(settings);
         (_self, _request, _settings, Number) = (self, request, settings, request.Number);
-        _range = request.Range is { } range ? new LookupWidener(self, request, range) : null;
+        _widener = request.Range is { } range ? new LookupWidener(self, request, range) : null;
         _lookup = Begin(request.Width);
     }
 
@@ -58,17 +58,17 @@ public sealed class LookupComponent
             case QueryAnswered answer when NumberOf(answer.Request) == Number:
                 if (_lookup.Answered(answer.From.Id, answer.Contacts, now) is { } roundTrip)
                 {
-                    _range?.OnResponse(answer.From.Id, answer.Contacts);
-                    if (_range?.IsWidened != true && answer.Request == Number)
+                    _widener?.OnResponse(answer.From.Id, answer.Contacts);
+                    if (_widener?.IsWidened != true && answer.Request == Number)
                         output.Signal(new RoundTripMeasured(answer.From.Id, roundTrip));
                 }
 
                 break;
             case SendFailed failed when _lookup.Failed(failed.Contact.Id):
-                _range?.OnFailure(failed.Contact.Id);
+                _widener?.OnFailure(failed.Contact.Id);
                 break;
             case LinkClosed closed when _lookup.Failed(closed.Contact.Id):
-                _range?.OnFailure(closed.Contact.Id);
+                _widener?.OnFailure(closed.Contact.Id);
                 break;
             default:
                 return;
@@ -81,9 +81,9 @@ public sealed class LookupComponent
     public void Advance(Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
-        List<Contact> givenUp = [], repeated = [];
-        _lookup.Advance(now, givenUp, repeated);
-        foreach (var contact in repeated)
+        List<Contact> givenUp = [], toRetry = [];
+        _lookup.Advance(now, givenUp, toRetry);
+        foreach (var contact in toRetry)
             Query(contact, Number | RetryFlag, output);
 
         foreach (var contact in givenUp)
@@ -103,10 +103,10 @@ public sealed class LookupComponent
             foreach (var silent in _lookup.Stragglers)
                 GiveUp(silent, output);
 
-            if (_range?.TryWiden() != true)
+            if (_widener?.TryWiden() != true)
                 break;
 
-            _lookup = Begin(_range.Width);
+            _lookup = Begin(_widener.Width);
             Query(now, output);
         }
 
@@ -118,7 +118,7 @@ public sealed class LookupComponent
 
     private void GiveUp(Contact contact, IPeerOutput output)
     {
-        _range?.OnFailure(contact.Id);
+        _widener?.OnFailure(contact.Id);
 
         // A latency-sensitive lookup has not waited long enough to count a failure. The routing table pings the contact.
         output.Signal(_request.Timing is null ? new ContactFailed(contact, Refused: false) : new ContactSuspected(contact));
@@ -136,7 +136,7 @@ public sealed class LookupComponent
     {
         while (_lookup.TryNext(now, out var contact))
         {
-            if (_range?.TryReplay(contact.Id, _lookup, now) == true)
+            if (_widener?.TryReplay(contact.Id, _lookup, now) == true)
                 continue;
 
             Query(contact, Number, output);

@@ -23,7 +23,7 @@ internal sealed class LookupConditions(KademliaSettings settings)
     private double _failedShare;
     private int _lossyLookups;
 
-    /// <summary>Whether a silent contact has recently turned out to be alive, so that repeating a query is worth it.</summary>
+    /// <summary>Whether a silent contact has recently turned out to be alive, so that retrying a query is worth it.</summary>
     public bool IsLossy => _lossyLookups > 0;
 
     /// <summary>The number of queries to keep in flight.</summary>

@@ -50,7 +50,7 @@ internal sealed class LookupStarter
 
         // Maintenance is not latency-sensitive, and should cost as little as possible. A range lookup may query only a limited number of
         // contacts, so it does not replace unresponsive ones.
-        var pace = purpose == LookupPurpose.Maintenance
+        var timing = purpose == LookupPurpose.Maintenance
             ? null
             : LookupTiming.Of(neighbours.Table, _settings, width) with
             {
@@ -59,7 +59,7 @@ internal sealed class LookupStarter
                 Spares = range is null ? Conditions.SparesFor(width) : 0,
                 RepeatsAll = range is not null || Conditions.IsLossy,
             };
-        return Start(purpose, target, width, seeds, output, range, pace);
+        return Start(purpose, target, width, seeds, output, range, timing);
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ internal sealed class LookupStarter
         IReadOnlyList<Contact> seeds,
         IPeerOutput output,
         LookupRange? range = null,
-        LookupTiming? pace = null)
+        LookupTiming? timing = null)
     {
         var number = ++_lastNumber;
         Counters.Lookups++;
@@ -94,14 +94,14 @@ internal sealed class LookupStarter
         // A bucket refresh is not latency-sensitive. With one query at a time, it finds as many contacts with a third of the queries. A
         // range lookup for a claim is latency-sensitive, and all of the closest contacts have to respond anyway.
         var alpha = range is not null ? Math.Max(_settings.Alpha, _settings.K)
-            : pace is not null ? Conditions.Alpha
+            : timing is not null ? Conditions.Alpha
             : width < _settings.K ? 1
             : _settings.Alpha;
 
         // A latency-sensitive lookup queries k contacts at once. If each listed the whole mesh, the responses would time out on a slow
         // connection.
-        var wanted = Math.Max(pace is null ? _meshReplySize : 0, _settings.ResponseSizeFor(width));
-        output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds) { Range = range, Timing = pace });
+        var wanted = Math.Max(timing is null ? _meshReplySize : 0, _settings.ResponseSizeFor(width));
+        output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds) { Range = range, Timing = timing });
         return number;
     }
 }

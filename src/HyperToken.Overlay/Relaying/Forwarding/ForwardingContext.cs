@@ -3,7 +3,7 @@ namespace HyperToken.Overlay.Relaying;
 /// <summary>The numbers, limits and counters that every <see cref="ForwardingTree"/> of a relay shares.</summary>
 internal sealed class ForwardingContext(RoomSettings settings, RelayCounters counters)
 {
-    private const int MaxWindow = 4 << 20;
+    private const int LagCeilingBytes = 4 << 20;
     private const int MaxRetainedBytes = 32 << 20;
     private const int MaxDetailLength = 200;
 
@@ -13,10 +13,10 @@ internal sealed class ForwardingContext(RoomSettings settings, RelayCounters cou
 
     /// <summary>
     /// How many bytes of <see cref="RoomNews"/> a page may fall behind while it waits for its parent. If the relay dies meanwhile, the page
-    /// needs these bytes from another relay's history. So the window is at most half of the history; the rest covers broadcasts during the
+    /// needs these bytes from another relay's history. So the lag is at most half of the history; the rest covers broadcasts during the
     /// reconnection.
     /// </summary>
-    public int MaxLagBytes { get; } = Math.Min(settings.HistoryBytes / 2, MaxWindow);
+    public int MaxLagBytes { get; } = Math.Min(settings.HistoryBytes / 2, LagCeilingBytes);
 
     /// <summary>The total size of the payloads that are retained for repair.</summary>
     public long RetainedBytes { get; set; }

@@ -3,7 +3,8 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Sends each new client a welcome with its id and the addresses of other relays, and then the list of other clients.</summary>
-internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRelayList relays, JsModuleRequests module, Func<ulong> secrets)
+internal sealed class Greeter(
+    ClientList own, RemoteClientList remote, RemoteRelayList relays, JsModuleRequests jsModule, Func<ulong> secrets)
 {
     /// <summary>How many other relays a welcome names. A client needs one that works, and welcomes should stay short.</summary>
     private const int RelaysInWelcome = 5;
@@ -40,7 +41,7 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     {
         var count = own.Count + remote.Announced.Count;
         foreach (var client in newcomers)
-            client.Send(module.ExtendWelcome(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now), Urgency.Certain);
+            client.Send(jsModule.ExtendWelcome(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now), Urgency.Certain);
     }
 
     /// <summary>Welcomes a client that has resumed its session, and sends it the other clients and its room.</summary>
@@ -48,7 +49,7 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     {
         var count = own.Count + remote.Announced.Count;
         client.Send(
-            module.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
+            jsModule.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
         SendClientList([client]);
 
         // A member requests its room again, because it has to send its stream positions.

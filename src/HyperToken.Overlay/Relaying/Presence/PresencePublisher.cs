@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Relaying;
 /// Publishes this relay's list of clients to the other relays, as numbered changes. A relay that has missed changes requests the whole
 /// list, the <i>roster</i>. The roster is also broadcast, so it arrives in order with the changes.
 /// </summary>
-internal sealed class PresencePublisher(RelaySettings settings, ClientList clients, RelaySequencer stream)
+internal sealed class PresencePublisher(RelaySettings settings, ClientList clients, RelaySequencer sequencer)
 {
     /// <summary>The minimum time between two rosters of one relay.</summary>
     public static readonly TimeSpan RosterInterval = TimeSpan.FromSeconds(1);
@@ -83,7 +83,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         HeartbeatCount++;
         _heartbeatAt = turn.Now + settings.HeartbeatInterval;
         if (!isAlone)
-            turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = Address, Place = stream.End } });
+            turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = Address, Place = sequencer.End } });
     }
 
     private void PublishRoster(RelayTurn turn)

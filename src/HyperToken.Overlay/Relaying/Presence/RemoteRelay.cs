@@ -128,14 +128,14 @@ internal static class RemoteMessageReader
     /// <param name="bytes">The message as the client sent it.</param>
     /// <param name="relay">The relay that passed it on.</param>
     /// <param name="maxUnpackedBytes">The maximum length of a compressed message when it is unpacked.</param>
-    /// <param name="hasModule">Whether the client uses <c>hypertoken.js</c>.</param>
+    /// <param name="usesJsModule">Whether the client uses <c>hypertoken.js</c>.</param>
     /// <returns>
     /// The message, or null if the client does not belong to that relay, the message is unreadable, or only relays may send it.
     /// </returns>
     public static ClientMessage? TryRead(
-        string client, ReadOnlyMemory<byte> bytes, in PeerId relay, int maxUnpackedBytes, bool hasModule = false) =>
+        string client, ReadOnlyMemory<byte> bytes, in PeerId relay, int maxUnpackedBytes, bool usesJsModule = false) =>
         ClientId.TryReadHome(client, out var home) && home == relay.Prefix
-        && ClientMessage.TryRead(bytes, maxUnpackedBytes, hasModule, out var message) is null && !ServerNotices.IsReserved(message!.Type)
+        && ClientMessage.TryRead(bytes, maxUnpackedBytes, usesJsModule, out var message) is null && !ServerNotices.IsReserved(message!.Type)
             ? message
             : null;
 }

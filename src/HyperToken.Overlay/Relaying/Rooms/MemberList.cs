@@ -33,7 +33,7 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     /// <summary>Converts the member for a snapshot that another relay fetches.</summary>
     public ClientState ToSnapshot(string room) => new() { Id = address, Room = room, Module = moduleVersion, Member = state };
 
-    public static long ProfileBytesOf(string me) => 3L * me.Length;
+    public static long ProfileBytesOf(string profileJson) => 3L * profileJson.Length;
 
     /// <summary>Whether a member record from another relay is safe to pass on to pages.</summary>
     public static bool IsValid(MemberState member) => ClientId.TryReadHome(member.Id, out _) && member.User.Length <= MaxUserLength
