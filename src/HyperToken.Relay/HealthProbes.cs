@@ -32,8 +32,8 @@ internal sealed class HealthProbes
         if (context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))
             return WriteAsync(context, health());
 
-        return peer.NotReadyReason is { } obstacle
-            ? RefuseAsync(context, $"The {_name} is alone. {obstacle}")
+        return peer.NotReadyReason is { } reason
+            ? RefuseAsync(context, $"The {_name} is alone. {reason}")
             : WriteAsync(context, new { ready = true });
     }
 

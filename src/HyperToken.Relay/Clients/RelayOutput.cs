@@ -20,7 +20,7 @@ internal sealed class RelayOutput : IRelayOutput
 
     public RelayOutput(HyperTokenPeer peer, IActorRef relay) => (_peer, _relay) = (peer, relay);
 
-    /// <summary>Whether the peer is behind, so that clients should send nothing more for now.</summary>
+    /// <summary>Whether the peer's publishing backlog is full, so that clients should send nothing more for now.</summary>
     public bool IsBacklogFull => Volatile.Read(ref _pending) >= MaxPending;
 
     /// <summary>Publishes a message. The relay's actor is notified only of a failure, or when back-pressure ends.</summary>
@@ -148,6 +148,5 @@ internal sealed class RelayOutput : IRelayOutput
     /// <summary>The keepers of a key were not asked, or the peer crashed before they had answered.</summary>
     internal sealed record ClaimRequestFailed(ulong Number, string Reason) : IInternalMessage;
 
-    /// <summary>A lookup has ended.</summary>
     internal sealed record LookupCompleted(PeerId Target, IReadOnlyList<Contact> Closest) : IInternalMessage;
 }

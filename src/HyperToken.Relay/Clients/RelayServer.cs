@@ -18,7 +18,7 @@ public sealed class RelayServer : IAsyncDisposable
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private readonly OverlayAcceptor _overlay = new(settings: null);
-    private readonly HealthProbes _status = new("relay");
+    private readonly HealthProbes _probes = new("relay");
     private readonly TaskCompletionSource<ClientRelay> _relay = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CertificateFiles? _certificate;
     private EdgeServer _server = null!;
@@ -134,7 +134,7 @@ public sealed class RelayServer : IAsyncDisposable
         // admission checks.
         if (!context.WebSockets.IsWebSocketRequest && ClientEndpoint.ModuleVersionOf(context.Request) == 0)
         {
-            return HealthProbes.Matches(context) ? WriteStatusAsync(context, Relay)
+            return HealthProbes.Matches(context) ? HandleProbeAsync(context, Relay)
                 : BrowserFile.Find(context.Request, context.Request.Path) is { } file ? file.ServeAsync(context)
                 : PlainTextResponse.UpgradeRequiredAsync(context);
         }
@@ -142,8 +142,8 @@ public sealed class RelayServer : IAsyncDisposable
         return OverlayEndpoint.Matches(context) ? _overlay.HandleAsync(context) : ConnectAsync(context);
     }
 
-    private Task WriteStatusAsync(HttpContext context, ClientRelay? relay) =>
-        _status.HandleAsync(context, relay?.Shared.Peer, relay?.Stopped ?? CancellationToken.None, () => Health(relay!));
+    private Task HandleProbeAsync(HttpContext context, ClientRelay? relay) =>
+        _probes.HandleAsync(context, relay?.Shared.Peer, relay?.Stopped ?? CancellationToken.None, () => Health(relay!));
 
     private object Health(ClientRelay relay)
     {
@@ -151,7 +151,7 @@ public sealed class RelayServer : IAsyncDisposable
         return new
         {
             status = "healthy",
-            uptime = _status.Uptime,
+            uptime = _probes.Uptime,
             connections = relay.Clients,
             protocol = settings.Relay.Codec == MessageFormat.Json ? "json" : "msgpack",
             rateLimit = settings.MessageLimit is not { } limit ? null : new

@@ -22,7 +22,6 @@ internal sealed class RequestAborter
             _request?.Abort();
     }
 
-    /// <summary>Notes that the request is about to end.</summary>
     public void OnRequestEnding()
     {
         lock (_gate)

@@ -36,6 +36,5 @@ internal sealed class SharedRelayState
     /// <summary>Returns 64 bits from a cryptographic random source.</summary>
     public static ulong GenerateSecret() => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
-    /// <summary>Notes that the relay has stopped for good.</summary>
     public void MarkStopped() => _stopped.Cancel();
 }

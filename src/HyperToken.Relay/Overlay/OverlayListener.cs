@@ -29,7 +29,7 @@ public sealed class OverlayListener : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         var acceptor = new OverlayAcceptor(settings);
-        var status = new HealthProbes("peer");
+        var probes = new HealthProbes("peer");
         return new OverlayListener(
             await EdgeServer.StartAsync(endpoint, HandleAsync, acceptor.AcceptTlsAsync, () => FileDescriptorLimit.Warn(acceptor.Peer))
                 .ConfigureAwait(false),
@@ -40,11 +40,11 @@ public sealed class OverlayListener : IAsyncDisposable
             if (OverlayEndpoint.Matches(context))
                 return acceptor.HandleAsync(context);
             if (HealthProbes.Matches(context))
-                return status.HandleAsync(
+                return probes.HandleAsync(
                     context,
                     acceptor.Peer,
                     acceptor.Peer?.Stopped ?? CancellationToken.None,
-                    () => new { status = "healthy", uptime = status.Uptime });
+                    () => new { status = "healthy", uptime = probes.Uptime });
 
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return Task.CompletedTask;

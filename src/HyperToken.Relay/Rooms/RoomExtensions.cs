@@ -27,15 +27,15 @@ public static class RoomExtensions
         ArgumentNullException.ThrowIfNull(options);
         var code = (options.IsExact ? RoomCode.OfExact(room) : RoomCode.Of(room)) ?? throw new ArgumentException(
             $"The code of a room can have {EnvelopeFields.MaxRoomCodeLength} characters. With IsExact it can have more.", nameof(room));
-        var me = JsonSerializer.Serialize(options.Me, options.Json);
-        if (me.Length > MemberMessage.MaxProfileLength || options.User?.Length > RoomMember.MaxUserLength)
+        var profileJson = JsonSerializer.Serialize(options.Me, options.Json);
+        if (profileJson.Length > MemberMessage.MaxProfileLength || options.User?.Length > RoomMember.MaxUserLength)
             throw new ArgumentException(
                 $"Me can have {MemberMessage.MaxProfileLength} characters of JSON, and User {RoomMember.MaxUserLength}.", nameof(options));
 
         var joinOptions =
             new RoomJoinOptions(code)
             {
-                ProfileJson = me,
+                ProfileJson = profileJson,
                 WantsMemberList = options.HasMemberList,
                 StateRetention = Room.ClampInfinite(options.KeepState),
             };

@@ -58,11 +58,11 @@ internal sealed class ObjectGraphCopier
     {
         private readonly Dictionary<object, int> _numbers = new(ReferenceEqualityComparer.Instance);
         private readonly Stack<(int Number, Action<IReferenceVisitor, object> VisitAll)> _open = new();
-        private readonly ObjectGraphCopier _graph;
+        private readonly ObjectGraphCopier _copier;
 
-        public GraphWalker(ObjectGraphCopier graph, object[] replaced)
+        public GraphWalker(ObjectGraphCopier copier, object[] replaced)
         {
-            _graph = graph;
+            _copier = copier;
             foreach (var original in replaced)
                 Add(original);
         }
@@ -72,12 +72,12 @@ internal sealed class ObjectGraphCopier
             NumberOf(root);
             while (_open.TryPop(out var holder))
             {
-                _graph._holders.Add(holder);
-                holder.VisitAll(this, _graph._originals[holder.Number]);
+                _copier._holders.Add(holder);
+                holder.VisitAll(this, _copier._originals[holder.Number]);
             }
         }
 
-        public void Visit(ref object? reference) => _graph._targets.Add(NumberOf(reference));
+        public void Visit(ref object? reference) => _copier._targets.Add(NumberOf(reference));
 
         private int NumberOf(object? original)
         {
@@ -93,7 +93,7 @@ internal sealed class ObjectGraphCopier
                 return number;
 
             number = Add(original);
-            _graph._cloned.Add(number);
+            _copier._cloned.Add(number);
             if (layout.VisitAll is not null)
                 _open.Push((number, layout.VisitAll));
 
@@ -106,14 +106,14 @@ internal sealed class ObjectGraphCopier
             if (target == Shared)
                 return Shared;
 
-            _graph._delegates.Add((Add(call), target));
-            return _graph._delegates[^1].Number;
+            _copier._delegates.Add((Add(call), target));
+            return _copier._delegates[^1].Number;
         }
 
         private int Add(object original)
         {
-            _graph._originals.Add(original);
-            return _numbers[original] = _graph._originals.Count - 1;
+            _copier._originals.Add(original);
+            return _numbers[original] = _copier._originals.Count - 1;
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed class ServiceHistory
     /// <summary>How often each documented exemption has applied.</summary>
     public Dictionary<Exemption, int> Exemptions { get; } = [];
 
-    /// <summary>Starts the history of a subscription. A plain subscription needs a new history for each process.</summary>
+    /// <summary>Adds the checker of a subscription. A plain subscription needs a new checker for each process.</summary>
     public SubscriptionChecker AddSubscription(SubscriptionKind kind, string name, string topic)
     {
         _subscriptions.Add(new SubscriptionChecker(this, kind, name, topic));

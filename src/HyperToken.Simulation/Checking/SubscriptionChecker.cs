@@ -54,11 +54,11 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     /// <summary>Records that a process runs the subscription, or is a member of the group.</summary>
     /// <param name="process">The process.</param>
-    /// <param name="since">The time from which a new subscription must receive messages.</param>
+    /// <param name="deliverFrom">The time from which a new subscription must receive messages.</param>
     /// <param name="at">The time at which the subscription started in this process.</param>
-    public void OnBegun(ProcessHistory process, Instant since, Instant at)
+    public void OnBegun(ProcessHistory process, Instant deliverFrom, Instant at)
     {
-        _runs.Add(new SubscriptionRun(process, since, at));
+        _runs.Add(new SubscriptionRun(process, deliverFrom, at));
         _needlessMarks = 0;
     }
 
@@ -151,11 +151,11 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>
     /// The time from which messages are expected. A group starts with its first dispatcher, which other members do not wait for.
     /// </summary>
-    private Instant Since =>
+    private Instant DeliverFrom =>
         kind == SubscriptionKind.Group ? Instant.Max(_runs[0].DeliverFrom, _exemptions.CreatedAt) : _runs[0].DeliverFrom;
 
     private IEnumerable<MessageHistory> Outstanding() => _runs.Count == 0 ? [] : history.Messages.Where(message =>
-        message.IsAccepted && message.Topic == topic && message.At > Since
+        message.IsAccepted && message.Topic == topic && message.At > DeliverFrom
         && !(_failedOrSlow.Contains(message) ? _confirmed.Contains(message) : _receipts.ContainsKey(message))
         && (kind != SubscriptionKind.Plain || _exemptions.MustReachPlainSubscriber(message, _runs[0].Process)));
 
@@ -205,9 +205,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         if (KeyOf is null)
             return;
 
-        var lane = (message.Publisher, KeyOf(message));
-        var latest = _latestOfKey.GetValueOrDefault(lane);
-        _latestOfKey[lane] = Math.Max(latest, message.Number);
+        var publisherAndKey = (message.Publisher, KeyOf(message));
+        var latest = _latestOfKey.GetValueOrDefault(publisherAndKey);
+        _latestOfKey[publisherAndKey] = Math.Max(latest, message.Number);
         if (message.Number < latest && !_confirmed.Contains(message) && !_setAside.Contains(message)
             && !_gaps.Exists(gap => gap.Covers(message))
             && !_exemptions.HasRestartedWithoutCursor && !_isRewound)

@@ -25,14 +25,14 @@ internal sealed class ClaimLog
     private readonly Instant[] _askedAt;
     private readonly ClaimState[] _states;
     private readonly int[] _findMicros;
-    private readonly int[] _contacts;
+    private readonly int[] _peersQueried;
     private readonly Instant[] _contradictedAt;
     private readonly Instant[][] _notifiedAt;
 
     /// <summary>
     /// The contradicting claims: second claims for the same keys, by other authors. An entry is null if no keeper accepted the claim.
     /// </summary>
-    private readonly Claim?[] _secondClaims;
+    private readonly Claim?[] _contradictions;
 
     public ClaimLog(SimulationOptions options)
     {
@@ -44,9 +44,9 @@ internal sealed class ClaimLog
         _askedAt = new Instant[options.Claims];
         _states = new ClaimState[options.Claims];
         _findMicros = new int[options.Claims];
-        _contacts = new int[options.Claims];
+        _peersQueried = new int[options.Claims];
         _contradictedAt = new Instant[options.SecondClaims];
-        _secondClaims = new Claim?[options.SecondClaims];
+        _contradictions = new Claim?[options.SecondClaims];
         _notifiedAt = new Instant[options.SecondClaims][];
         for (var i = 0; i < _notifiedAt.Length; i++)
             Array.Fill(_notifiedAt[i] = new Instant[options.Peers], Instant.Never);
@@ -70,7 +70,7 @@ internal sealed class ClaimLog
         var author = _authors[(number + (isContradiction ? 1 : 0)) % _authors.Length];
         var claim = Claim.Sign(author, KeyOf(_options, number), [], DateTimeOffset.UnixEpoch + (now - Instant.Zero) + Lifetime);
         if (isContradiction)
-            (_secondClaims[number], _contradictedAt[number]) = (claim, now);
+            (_contradictions[number], _contradictedAt[number]) = (claim, now);
         else
             _states[number] = ClaimState.Making;
 
@@ -91,10 +91,10 @@ internal sealed class ClaimLog
     public void Completed(ClaimResult result, Instant now)
     {
         var number = _numbers[result.Key];
-        _contacts[number] = Math.Max(_contacts[number], result.PeersQueried);
-        if (result is { Keepers: 0, Claims: [var refused] } && ReferenceEquals(refused, _secondClaims.ElementAtOrDefault(number)))
+        _peersQueried[number] = Math.Max(_peersQueried[number], result.PeersQueried);
+        if (result is { Keepers: 0, Claims: [var refused] } && ReferenceEquals(refused, _contradictions.ElementAtOrDefault(number)))
         {
-            _secondClaims[number] = null;
+            _contradictions[number] = null;
         }
         else if (_states[number] == ClaimState.Making)
         {
@@ -117,7 +117,6 @@ internal sealed class ClaimLog
         }
     }
 
-    /// <summary>Records that a peer was notified of a contradiction.</summary>
     public void OnContradictionNotified(in PeerId key, int peer, Instant now)
     {
         if (_numbers[key] is var number && number < _notifiedAt.Length)
@@ -134,7 +133,7 @@ internal sealed class ClaimLog
     /// </summary>
     public bool AwaitsNotification(int peer) => Enumerable.Range(0, _notifiedAt.Length)
         .Any(number =>
-            _secondClaims[number] is not null && _states[number] != ClaimState.Refused && _notifiedAt[number][peer] == Instant.Never);
+            _contradictions[number] is not null && _states[number] != ClaimState.Refused && _notifiedAt[number][peer] == Instant.Never);
 
     public ClaimFigures Figures(SimulationWorld world)
     {
@@ -157,7 +156,7 @@ internal sealed class ClaimLog
             lost,
             found + lost == 0 ? 0 : (double)found / (found + lost),
             (double)honest.Sum(peer => peer.Local!.Peer.ClaimKeysKept) / _options.Claims,
-            _contacts.Max(),
+            _peersQueried.Max(),
             DeliveryStatistics.Percentiles(finds),
             _notifiedAt.Length == 0 ? null : (double)notificationTimes.Count / _notifiedAt.Length / honest.Length,
             DeliveryStatistics.Percentiles(notificationTimes));

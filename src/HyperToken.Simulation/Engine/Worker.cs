@@ -9,7 +9,7 @@ namespace HyperToken.Simulation.Engine;
 internal sealed class Worker
 {
     private readonly ChunkPool _pool = new();
-    private readonly WindowSorter _order = new();
+    private readonly WindowSorter _sorter = new();
     private readonly EventCalendar[] _toWorkers;
     private readonly SimulatedPeer[] _peers;
     private readonly long _windowMicros;
@@ -18,7 +18,7 @@ internal sealed class Worker
     /// <summary>Creates a worker.</summary>
     /// <param name="workers">The number of workers.</param>
     /// <param name="peers">All peers of the simulation, by index. This worker touches only its own.</param>
-    /// <param name="windowMicros">The length of a window, which must not exceed the shortest travel time of a frame.</param>
+    /// <param name="windowMicros">The length of a window, which must not exceed the lowest latency of a frame.</param>
     public Worker(int workers, SimulatedPeer[] peers, long windowMicros)
     {
         _peers = peers;
@@ -74,7 +74,7 @@ internal sealed class Worker
     {
         _window = window;
         foreach (var from in workers)
-            from._toWorkers[self].Take(window, _order.Chunks);
+            from._toWorkers[self].Take(window, _sorter.Chunks);
     }
 
     /// <summary>Processes the prepared window.</summary>
@@ -82,18 +82,18 @@ internal sealed class Worker
     {
         var start = _window * _windowMicros;
         var end = new Instant(start + _windowMicros);
-        _order.Sort(start);
-        for (var first = 0; first < _order.Count;)
+        _sorter.Sort(start);
+        for (var first = 0; first < _sorter.Count;)
         {
-            var peer = _peers[_order[first].Receiver];
-            for (; first < _order.Count && _order[first].Receiver == peer.Index; first++)
-                Dispatch(peer, _order[first]);
+            var peer = _peers[_sorter[first].Receiver];
+            for (; first < _sorter.Count && _sorter[first].Receiver == peer.Index; first++)
+                Dispatch(peer, _sorter[first]);
 
             RunTimers(peer, end);
             peer.ScheduleTimer(end);
         }
 
-        _order.Release(_pool);
+        _sorter.Release(_pool);
     }
 
     private void Dispatch(SimulatedPeer peer, in SimulatedEvent item)

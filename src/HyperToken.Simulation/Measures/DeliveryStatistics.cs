@@ -10,11 +10,11 @@ namespace HyperToken.Simulation.Measures;
 /// </summary>
 internal sealed record DeliveryStatistics
 {
-    private static readonly (string Name, int Micros)[] Limits =
+    private static readonly (string Name, int Micros)[] TimeLimits =
         [("1s", 1_000_000), ("2s", 2_000_000), ("3s", 3_000_000), ("10s", 10_000_000), ("13s", 13_000_000), ("30s", 30_000_000)];
 
     /// <summary>The names of the time limits for which deliveries are counted, in ascending order.</summary>
-    public static IEnumerable<string> TimeLimitNames => Limits.Select(limit => limit.Name);
+    public static IEnumerable<string> TimeLimitNames => TimeLimits.Select(limit => limit.Name);
 
     public required int Broadcasts { get; init; }
 
@@ -46,7 +46,7 @@ internal sealed record DeliveryStatistics
             Broadcasts = numbers.Sum(group => group.Count()),
             Expected = expected,
             Rate = expected == 0 ? null : RateWithin(int.MaxValue),
-            RateWithin = Limits.ToDictionary(limit => limit.Name, limit => RateWithin(limit.Micros)),
+            RateWithin = TimeLimits.ToDictionary(limit => limit.Name, limit => RateWithin(limit.Micros)),
             UnexplainedMisses = small.Unexplained + large.Unexplained,
             Latencies = Percentiles(small.Latencies),
             LargeLatencies = Percentiles(large.Latencies),

@@ -109,13 +109,13 @@ internal static class ResultBuilder
         return count == 0 ? new MinAvgMax(0, 0, 0) : new MinAvgMax(min, (double)sum / count, max);
     }
 
-    /// <summary>Computes a fingerprint of every event at every peer.</summary>
+    /// <summary>Computes a hash of every event at every peer.</summary>
     public static ulong TraceHashOf(SimulatedPeer[] peers)
     {
-        var trace = 0UL;
+        var traceHash = 0UL;
         foreach (var peer in peers.OrderBy(peer => peer.Contact.Id))
-            trace = StatelessRandom.Mix(trace ^ peer.TraceHash);
+            traceHash = StatelessRandom.Mix(traceHash ^ peer.TraceHash);
 
-        return trace;
+        return traceHash;
     }
 }

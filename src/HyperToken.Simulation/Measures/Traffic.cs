@@ -9,7 +9,7 @@ internal sealed class Traffic
     private static readonly int Kinds = (int)Enum.GetValues<FrameKind>().Max() + 1;
     private readonly long[] _frames = new long[Kinds];
     private readonly long[] _bytes = new long[Kinds];
-    private readonly long[] _crossingBytes = new long[Kinds];
+    private readonly long[] _crossRegionBytes = new long[Kinds];
 
     public long PayloadFramesSent => _frames[(int)FrameKind.Broadcast];
 
@@ -45,7 +45,7 @@ internal sealed class Traffic
     public long SentOf(FrameKind kind) => _frames[(int)kind];
 
     /// <summary>Returns the bytes of the frames with one purpose that went from one region to another.</summary>
-    public long CrossRegionBytesOf(FramePurpose use) => Sum(_crossingBytes, use);
+    public long CrossRegionBytesOf(FramePurpose purpose) => Sum(_crossRegionBytes, purpose);
 
     /// <summary>Counts a frame, whether or not it arrives. Only broadcast and digest frames count.</summary>
     public void CountSent(Frame frame, bool crossesRegions = false)
@@ -58,7 +58,7 @@ internal sealed class Traffic
         var length = FrameCodec.LengthOf(frame);
         _bytes[(int)kind] += length;
         if (crossesRegions)
-            _crossingBytes[(int)kind] += length;
+            _crossRegionBytes[(int)kind] += length;
         if (frame is not BroadcastFrame broadcast)
             return;
 
@@ -92,7 +92,7 @@ internal sealed class Traffic
         {
             _frames[kind] += other._frames[kind];
             _bytes[kind] += other._bytes[kind];
-            _crossingBytes[kind] += other._crossingBytes[kind];
+            _crossRegionBytes[kind] += other._crossRegionBytes[kind];
         }
 
         PayloadsSent += other.PayloadsSent;
@@ -107,11 +107,11 @@ internal sealed class Traffic
     private static double ShareOf(BroadcastFrame frame) =>
         frame.Envelope.TryOpen(out var body) ? 1.0 / body.ChunkCount : frame.Envelope.Count;
 
-    private static long Sum(long[] counts, FramePurpose use)
+    private static long Sum(long[] counts, FramePurpose purpose)
     {
         var sum = 0L;
         for (var kind = 0; kind < Kinds; kind++)
-            sum += FramePurposes.Of((FrameKind)kind) == use ? counts[kind] : 0;
+            sum += FramePurposes.Of((FrameKind)kind) == purpose ? counts[kind] : 0;
 
         return sum;
     }

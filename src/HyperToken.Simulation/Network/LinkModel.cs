@@ -73,7 +73,7 @@ internal sealed class LinkModel
     /// <param name="receiver">The receiver's index.</param>
     /// <param name="sequence">The sender's event count, which distinguishes the frames on a link.</param>
     /// <param name="at">The time of departure.</param>
-    /// <param name="micros">The travel time in microseconds, if the frame arrives.</param>
+    /// <param name="micros">The latency in microseconds, if the frame arrives.</param>
     public bool TryTransmit(int sender, int receiver, uint sequence, Instant at, out long micros)
     {
         micros = 0;
@@ -87,7 +87,7 @@ internal sealed class LinkModel
         return true;
     }
 
-    /// <summary>Returns the travel time of something that cannot be lost, such as the opening of a link.</summary>
+    /// <summary>Returns the latency of something that cannot be lost, such as the opening of a link.</summary>
     public long LatencyMicros(int sender, int receiver, uint sequence) =>
         LatencyMicros(sender, receiver, StatelessRandom.Bits(_frameSeed, Pair(sender, receiver), sequence));
 

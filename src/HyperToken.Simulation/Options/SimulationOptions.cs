@@ -214,7 +214,6 @@ public sealed record SimulationOptions
     public NetworkBuild EffectiveBuild =>
         Build ?? (Peers <= MaxPeersByProtocol || Topologies.HasRoles(Topology) ? NetworkBuild.Protocol : NetworkBuild.Warm);
 
-    /// <summary>The length of the longest payload in bytes.</summary>
     internal int MaxPayloadBytes => Math.Max(Size, Large?.Size ?? 0);
 
     /// <summary>The share of the eligible peers that crash.</summary>

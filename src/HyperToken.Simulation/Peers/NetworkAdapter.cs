@@ -196,10 +196,10 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             return;
 
         var neighbours = _peer!.Peer.Neighbours;
-        foreach (var excess in _links.LinksToEvict(contact, maxLinks, neighbours.Table, neighbours.Role))
+        foreach (var evicted in _links.LinksToEvict(contact, maxLinks, neighbours.Table, neighbours.Role))
         {
-            OnClosed(excess, isLost: false);
-            Notify(excess, LinkNotice.Closed, now);
+            OnClosed(evicted, isLost: false);
+            Notify(evicted, LinkNotice.Closed, now);
         }
     }
 

@@ -54,7 +54,6 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     public bool IsHostile => _hostile is not null;
 
-    /// <summary>Whether the peer is a leaf.</summary>
     public bool IsLeaf => _peer?.Peer.Self.Mode == ContactMode.Leaf;
 
     /// <summary>The time at which the peer last became a supernode or stopped being one.</summary>
@@ -63,13 +62,13 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// <summary>The time of the last start. It has no meaning while the peer is down.</summary>
     public Instant UpSince { get; private set; }
 
-    /// <summary>A fingerprint of all events at this peer, in order.</summary>
+    /// <summary>A hash of all events at this peer, in order.</summary>
     public ulong TraceHash => _traceHash;
 
     /// <summary>The number of broadcast frames sent. A pack counts as its number of messages.</summary>
     public int PayloadsSent { get; private set; }
 
-    /// <summary>The number of lookups and other tasks from the simulation that have not ended.</summary>
+    /// <summary>The number of lookups and other operations from the simulation that have not ended.</summary>
     public int PendingOperations { get; private set; }
 
     /// <summary>The number of this peer's broadcasts that wait to be published, sent or acknowledged.</summary>
@@ -241,9 +240,9 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _world.Observer?.PeerStarted(Index, join.Seeds);
                 _peer!.Join(join.Seeds, now);
                 break;
-            case PeerCommand.ReplaceRoutingTable reload when IsUp:
+            case PeerCommand.ReplaceRoutingTable replace when IsUp:
                 Contact[] linked = [.. _peer!.Peer.Neighbours.Linked];
-                Resume(reload.Since, now, reload.Table);
+                Resume(replace.Since, now, replace.Table);
                 foreach (var contact in linked)
                     _network.OnOpened(_world.Directory.IndexOf(contact.Id), now);
 
@@ -342,8 +341,8 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     private void NotifyObserver(in SimulatedEvent item)
     {
-        if (_world.Observer is { } watch && item.Content is BroadcastFrame frame)
-            watch.Arrived(Index, frame, IsUp, item.Time);
+        if (_world.Observer is { } observer && item.Content is BroadcastFrame frame)
+            observer.Arrived(Index, frame, IsUp, item.Time);
     }
 
     private void AddToTrace(in SimulatedEvent item) =>

@@ -139,7 +139,7 @@ internal static class DifferenceReasons
     public const string LessLatencyOfTree =
         "shorter p99: the tree plan picks a nearby contact for each subtree. The original design only estimated the figure.";
 
-    /// <summary>Compares the expected latency with what a sum of link latencies can reach.</summary>
+    /// <summary>Compares the expected latency with the <see cref="PathLatency"/> for the measured number of hops.</summary>
     public static string LatencyOfHops(SimulationResult result, double expectedP99) => string.Create(
         CultureInfo.InvariantCulture,
         $"p99 of {result.Topology.ToString().ToLowerInvariant()} with {result.Peers} peers: a copy makes {result.Hops!.Avg:0.0} hops. That "

@@ -52,7 +52,7 @@ internal static class ResultsTable
     }
 }
 
-/// <summary>The table of each run's random seed, event fingerprint, running time and memory.</summary>
+/// <summary>The table of each run's random seed, trace hash, running time and memory.</summary>
 internal static class RunTable
 {
     private const double Mebibyte = 1024 * 1024;

@@ -6,14 +6,14 @@ namespace HyperToken.Simulation.Results;
 /// <summary>The figures of a result, in the order of the JSON output.</summary>
 public static class ResultFigures
 {
-    private static readonly string[] Times = [.. DeliveryStatistics.TimeLimitNames];
+    private static readonly string[] TimeLimitNames = [.. DeliveryStatistics.TimeLimitNames];
 
     /// <summary>All figures.</summary>
     public static IReadOnlyList<ResultFigure> All { get; } =
     [
         new("broadcasts", result => result.Broadcasts),
         new("deliveryRate", result => result.DeliveryRate),
-        .. Times.Select(time => new ResultFigure($"deliveredWithin{time}", result => ValueOf(result.DeliveredWithin, time))),
+        .. TimeLimitNames.Select(time => new ResultFigure($"deliveredWithin{time}", result => ValueOf(result.DeliveredWithin, time))),
         new("unexplainedMisses", result => result.UnexplainedMisses),
         new("deliveredTwice", result => result.DeliveredTwice),
         new("copiesPerPeer", result => result.CopiesPerPeer),

@@ -13,14 +13,14 @@ internal sealed class DeliveryLog
 {
     private const string TypePrefix = "sim-";
     private readonly int _broadcasts;
-    private readonly int[] _micros;
+    private readonly int[] _latencyMicros;
     private readonly Instant[] _publishedAt;
     private readonly int[] _origins;
 
     public DeliveryLog(int peers, int broadcasts)
     {
         _broadcasts = broadcasts;
-        _micros = new int[(long)peers * broadcasts];
+        _latencyMicros = new int[(long)peers * broadcasts];
         _publishedAt = new Instant[broadcasts];
         _origins = new int[broadcasts];
         Array.Fill(_publishedAt, Instant.Never);
@@ -50,7 +50,7 @@ internal sealed class DeliveryLog
     /// <summary>Records a delivery. Returns false if the peer had received the broadcast before.</summary>
     public bool RecordDelivery(int peer, int number, Instant now)
     {
-        ref var micros = ref _micros[((long)peer * _broadcasts) + number];
+        ref var micros = ref _latencyMicros[((long)peer * _broadcasts) + number];
         if (micros != 0)
             return false;
 
@@ -59,10 +59,10 @@ internal sealed class DeliveryLog
     }
 
     /// <summary>Clears the deliveries of a peer that restarts.</summary>
-    public void Forget(int peer) => Array.Clear(_micros, peer * _broadcasts, _broadcasts);
+    public void Forget(int peer) => Array.Clear(_latencyMicros, peer * _broadcasts, _broadcasts);
 
     /// <summary>Returns the microseconds from publishing to delivery, or 0 if the broadcast did not arrive.</summary>
-    public int LatencyMicros(int peer, int number) => _micros[((long)peer * _broadcasts) + number];
+    public int LatencyMicros(int peer, int number) => _latencyMicros[((long)peer * _broadcasts) + number];
 }
 
 /// <summary>Observes the fate of every broadcast frame, and the peers that join. Several workers call it at the same time.</summary>
@@ -80,7 +80,6 @@ internal interface IPayloadObserver
     /// <summary>A peer has handed a broadcast to its application.</summary>
     void Delivered(EnvelopeBody message);
 
-    /// <summary>A peer has started.</summary>
     void PeerStarted(int peer, IReadOnlyList<Contact> seeds);
 }
 

@@ -11,28 +11,28 @@ internal sealed class EndOfBroadcasts
 {
     private readonly SimulationWorld _world;
     private readonly Instant _earliestEnd;
-    private readonly Instant _end;
+    private readonly Instant _latestEnd;
     private readonly PendingSubtrees _pendingSubtrees;
     private readonly ExpectedDeliveries _expectedDeliveries;
 
     /// <summary>Starts watching.</summary>
     /// <param name="world">The simulated network.</param>
-    /// <param name="earliestEnd">The time of the last broadcast or crash. The simulation cannot be over before it.</param>
-    /// <param name="end">The latest end.</param>
-    public EndOfBroadcasts(SimulationWorld world, Instant earliestEnd, Instant end)
+    /// <param name="earliestEnd">The time until which the simulation runs even if everything is delivered.</param>
+    /// <param name="latestEnd">The time at which the simulation ends in any case.</param>
+    public EndOfBroadcasts(SimulationWorld world, Instant earliestEnd, Instant latestEnd)
     {
         _world = world;
         _earliestEnd = earliestEnd;
-        _end = end;
+        _latestEnd = latestEnd;
         _pendingSubtrees = new PendingSubtrees(world);
-        _expectedDeliveries = new ExpectedDeliveries(world, end);
+        _expectedDeliveries = new ExpectedDeliveries(world, latestEnd);
     }
 
     /// <summary>Whether the simulation is over. This is called after every time step, so it is cheap while frames are in flight.</summary>
     public bool IsReached()
     {
         var now = _world.Loop.Now;
-        return now >= _end
+        return now >= _latestEnd
             || (now > _earliestEnd && _world.FramesInFlight == 0 && _pendingSubtrees.AreNone() && _expectedDeliveries.AreComplete());
     }
 }
@@ -44,17 +44,17 @@ internal sealed class EndOfBroadcasts
 internal sealed class ExpectedDeliveries
 {
     private readonly SimulationWorld _world;
-    private readonly Instant _end;
+    private readonly Instant _latestEnd;
     private int _peer;
     private int _number;
 
     /// <summary>Starts the search.</summary>
     /// <param name="world">The simulated network.</param>
-    /// <param name="end">The end of the simulation. Deliveries to peers that are cut off until then are not expected.</param>
-    public ExpectedDeliveries(SimulationWorld world, Instant end)
+    /// <param name="latestEnd">The end of the simulation. Deliveries to peers that are cut off until then are not expected.</param>
+    public ExpectedDeliveries(SimulationWorld world, Instant latestEnd)
     {
         _world = world;
-        _end = end;
+        _latestEnd = latestEnd;
     }
 
     /// <summary>
@@ -83,7 +83,7 @@ internal sealed class ExpectedDeliveries
         var (peer, publishedAt) = (_world.Peers[_peer], log.PublishedAt(_number));
         return peer is { IsUp: true, IsHostile: false }
             && peer.UpSince <= publishedAt
-            && _world.Links.Partition?.Separates(log.OriginOf(_number), _peer, publishedAt, _end) != true;
+            && _world.Links.Partition?.Separates(log.OriginOf(_number), _peer, publishedAt, _latestEnd) != true;
     }
 }
 

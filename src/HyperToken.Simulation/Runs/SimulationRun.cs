@@ -52,7 +52,6 @@ internal sealed class SimulationRun
     /// <summary>The number of events in the broadcast phase, and the bytes that the whole process allocated during it.</summary>
     public (long Events, long AllocatedBytes) BroadcastCost { get; private set; }
 
-    /// <summary>The time of the first broadcast.</summary>
     public Instant FirstBroadcastAt { get; private set; } = Instant.Never;
 
     /// <summary>The latest end of the broadcast phase, which is also the end of the churn.</summary>
@@ -154,7 +153,7 @@ internal sealed class SimulationRun
             _world.Commands.Add(
                 peer.Index, _world.Loop.Now + TimeSpan.FromMicroseconds(_random.Next(1_000_000)), PeerCommand.Maintain.Instance);
 
-        // Peers start within the first second. Until then, a peer without open tasks may simply not have started.
+        // Peers start within the first second. Until then, a peer without pending operations may simply not have started.
         var begun = _world.Loop.Now + TimeSpan.FromSeconds(1);
         RunTasks(
             SimulationPhase.Settling,
@@ -189,8 +188,8 @@ internal sealed class SimulationRun
 
         var start = _world.Loop.Now;
         var times = new BroadcastTimes(_options);
-        var (last, end) = (start + times.EarliestEnd, start + times.LatestEnd);
-        (FirstBroadcastAt, LatestEnd) = (start, end);
+        var (earliestEnd, latestEnd) = (start + times.EarliestEnd, start + times.LatestEnd);
+        (FirstBroadcastAt, LatestEnd) = (start, latestEnd);
         _world.Deliveries = new DeliveryLog(_options.Peers, _options.Broadcasts);
         _world.Links.Partition?.BeginAt(start);
         if (_options is { EffectiveCrashShare: > 0, CrashBefore: false })
@@ -198,14 +197,14 @@ internal sealed class SimulationRun
 
         var upAtStart = _world.Alive.Select(peer => peer.Index).ToArray();
         if (_churn is not null)
-            ScheduleChurn(_churn, upAtStart, start, end);
+            ScheduleChurn(_churn, upAtStart, start, latestEnd);
 
         ScheduleBroadcasts(upAtStart, start, times);
-        var over = new EndOfBroadcasts(_world, last, end);
+        var over = new EndOfBroadcasts(_world, earliestEnd, latestEnd);
         var (events, allocated) = (_world.Events, GC.GetTotalAllocatedBytes());
         _world.Loop.RunUntil(() =>
         {
-            _progress.Report(SimulationPhase.Broadcasting, Math.Min(1, (_world.Loop.Now - start) / (end - start)));
+            _progress.Report(SimulationPhase.Broadcasting, Math.Min(1, (_world.Loop.Now - start) / (latestEnd - start)));
             return _stop.IsCancellationRequested || over.IsReached();
         });
         BroadcastCost = (_world.Events - events, GC.GetTotalAllocatedBytes() - allocated);

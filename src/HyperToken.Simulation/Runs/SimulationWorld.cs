@@ -16,7 +16,7 @@ namespace HyperToken.Simulation.Runs;
 /// <summary>The state that all peers of a simulation share, and the peers themselves.</summary>
 internal sealed class SimulationWorld
 {
-    private readonly Instant[] _goneSince;
+    private readonly Instant[] _crashTimes;
     private readonly byte[] _payload;
 
     public SimulationWorld(SimulationOptions options)
@@ -41,8 +41,8 @@ internal sealed class SimulationWorld
             ? [.. Contacts.Select(peer =>
                 new Contact(peer.Id, peer.Address, ContactMode.Leaf, peer.Plans, peer.Sequence).With(peer.Region))]
             : Contacts;
-        _goneSince = new Instant[options.Peers];
-        Array.Fill(_goneSince, Instant.Never);
+        _crashTimes = new Instant[options.Peers];
+        Array.Fill(_crashTimes, Instant.Never);
         Directory = new PeerDirectory(Contacts);
         Peers = new SimulatedPeer[options.Peers];
         Workers = new Worker[Math.Min(options.Threads, options.Peers)];
@@ -113,11 +113,11 @@ internal sealed class SimulationWorld
     /// </summary>
     public Func<SimulationOptions, SimulationWorld> Copier()
     {
-        // The batch is reachable through this delegate. It is listed as its own replacement, so that the copies share it.
+        // ConcurrentRuns refers to the BatchRun, which must not be copied. So the batch is listed as its own replacement.
         var batch = Loop.ConcurrentRuns.Target!;
-        var graph = new ObjectGraphCopier(this, replaced: PartsOf(Options, Settings, Links, _payload));
+        var copier = new ObjectGraphCopier(this, replaced: PartsOf(Options, Settings, Links, _payload));
         return options =>
-            (SimulationWorld)graph.Copy(PartsOf(options, PeerSettingsOfRun.Of(options), new LinkModel(options), PayloadBytesOf(options)));
+            (SimulationWorld)copier.Copy(PartsOf(options, PeerSettingsOfRun.Of(options), new LinkModel(options), PayloadBytesOf(options)));
 
         object[] PartsOf(SimulationOptions options, PeerSettings settings, LinkModel links, byte[] payload) =>
             [options, settings, settings.Broadcast, links, payload, batch];
@@ -135,10 +135,9 @@ internal sealed class SimulationWorld
     /// Records when a peer crashes permanently. Call this ahead of time or while the workers are paused, because a worker may read the
     /// entries of other workers' peers.
     /// </summary>
-    public void SetCrashTime(int peer, Instant time) => _goneSince[peer] = time;
+    public void SetCrashTime(int peer, Instant time) => _crashTimes[peer] = time;
 
-    /// <summary>Whether a peer has crashed permanently.</summary>
-    public bool HasCrashedPermanently(int peer, Instant now) => _goneSince[peer] <= now;
+    public bool HasCrashedPermanently(int peer, Instant now) => _crashTimes[peer] <= now;
 
     /// <summary>Returns the broadcast traffic of all peers.</summary>
     public Traffic TotalTraffic()

@@ -21,9 +21,9 @@ public sealed class Expectations
     public IEnumerable<string> BrokenBy(SimulationResult result) => Limits.Select(limit => limit.BrokenBy(result)).OfType<string>();
 
     /// <summary>Combines two sets of expectations. Where both set a limit or a comparison, this one wins.</summary>
-    internal Expectations WithFallback(Expectations other) => new(
-        [.. Limits, .. other.Limits.Where(theirs => !Limits.Any(own => own.Figure == theirs.Figure && own.Kind == theirs.Kind))],
-        Comparison ?? other.Comparison);
+    internal Expectations WithFallback(Expectations fallback) => new(
+        [.. Limits, .. fallback.Limits.Where(theirs => !Limits.Any(own => own.Figure == theirs.Figure && own.Kind == theirs.Kind))],
+        Comparison ?? fallback.Comparison);
 
     /// <summary>Combines two sets of expectations and keeps all limits.</summary>
     internal Expectations And(Expectations other) => new([.. Limits.Union(other.Limits)], Comparison ?? other.Comparison);

@@ -47,13 +47,13 @@ public sealed class ScenarioRun
     }
 
     /// <summary>Combines two sets of values and expectations. Where both set a value, this one wins.</summary>
-    internal ScenarioRun WithFallback(ScenarioRun other)
+    internal ScenarioRun WithFallback(ScenarioRun fallback)
     {
-        var values = new Dictionary<SimulationSetting, IReadOnlyList<string>>(other._values);
+        var values = new Dictionary<SimulationSetting, IReadOnlyList<string>>(fallback._values);
         foreach (var (setting, texts) in _values)
             values[setting] = texts;
 
-        return new ScenarioRun(values, Case ?? other.Case, Expected.WithFallback(other.Expected));
+        return new ScenarioRun(values, Case ?? fallback.Case, Expected.WithFallback(fallback.Expected));
     }
 
     /// <summary>The number of runs.</summary>

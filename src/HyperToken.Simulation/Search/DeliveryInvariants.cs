@@ -33,7 +33,7 @@ internal static class DeliveryInvariants
         CheckMisses(world, ledger, findings);
     }
 
-    /// <summary>Checks that no message was delivered twice or changed, repaired ones included.</summary>
+    /// <summary>Checks that no message was delivered twice or corrupted, repaired ones included.</summary>
     public static void CheckDelivered(SimulationWorld world, PayloadLedger ledger, Findings findings)
     {
         var twice = world.TotalTraffic().DeliveredTwice;

@@ -34,7 +34,7 @@ internal sealed class InvariantRun
     /// <summary>The broadcast frames of the run.</summary>
     public PayloadLedger Ledger { get; }
 
-    /// <summary>A fingerprint of all events.</summary>
+    /// <summary>A hash of all events.</summary>
     public ulong TraceHash => ResultBuilder.TraceHashOf(_run.World.Peers);
 
     /// <summary>Runs the scenario and returns the violated invariants.</summary>
@@ -85,7 +85,7 @@ internal sealed class InvariantRun
         _scenario.Partition is { } partition ? _run.FirstBroadcastAt + partition.Start + partition.Length : Instant.Zero;
 
     /// <summary>
-    /// Waits until each peer has been without open tasks at least once. Periodic maintenance never ends, so they need not be
+    /// Waits until each peer has had no pending operations at least once. Periodic maintenance never ends, so they need not be
     /// idle at the same time.
     /// </summary>
     private void WaitUntilIdle(Findings findings)
@@ -208,8 +208,8 @@ internal static class TableInvariants
     /// </summary>
     public static IEnumerable<SimulatedPeer> JoinedPeers(SimulationWorld world, PayloadLedger ledger)
     {
-        var members = world.Alive.Where(peer => peer.Local!.Peer.Neighbours.Table.Count > 0 || CouldJoin(world, ledger, peer)).ToArray();
-        return members.Length > 0 ? members : world.Alive;
+        var joined = world.Alive.Where(peer => peer.Local!.Peer.Neighbours.Table.Count > 0 || CouldJoin(world, ledger, peer)).ToArray();
+        return joined.Length > 0 ? joined : world.Alive;
     }
 
     /// <summary>Whether the peer could join at all. If all of its bootstrap peers are down permanently, no protocol can help it.</summary>

@@ -39,7 +39,7 @@ internal sealed class RandomFaults
         var (names, length) = (string.Join('+', some), _dice.UpTo(_dice.OneOf(2, 15, 15, 60, 200)));
 
         // The first fault is listed twice, which doubles its probability.
-        var (name, begin) = _dice.OneOf<(string, Action)>(
+        var (name, inject) = _dice.OneOf<(string, Action)>(
             ($"{names} stopped", () => some.ForEach(each => Stop(each, length))),
             ($"{names} stopped", () => some.ForEach(each => Stop(each, length))),
             ($"all but {node} restarted in turn, while it is away", () => RestartOthersInTurn(node)),
@@ -56,7 +56,7 @@ internal sealed class RandomFaults
         _described.Add(FormattableString.Invariant($"{name} at {_service.Now.Micros / 1e6:0.0}+{length.TotalSeconds:0.0} s"));
         _service.WriteTrace("fault", _described[^1]);
         EndAt = Instant.Max(EndAt, _service.Now + length);
-        begin();
+        inject();
     }
 
     public override string ToString() => string.Join(", ", _described);

@@ -19,7 +19,6 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
     private readonly int _rewindPercent = dice.OneOf(0, 0, 20);
     private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
 
-    /// <summary>Whether the handlers have stopped failing.</summary>
     public bool HaveStoppedFailing { get; set; }
 
     /// <summary>Generates the handler of one subscription. All members of a group run the same handler.</summary>

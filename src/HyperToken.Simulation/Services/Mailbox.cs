@@ -16,7 +16,6 @@ internal sealed class Mailbox(INodeComponent component)
 
     public Instant NextDeadline => Instant.Min(_readAt, component.NextDeadline);
 
-    /// <summary>The number of times that the component has run its timers.</summary>
     public int TimerRuns { get; private set; }
 
     public void Post(NodeSignal signal, Instant now)

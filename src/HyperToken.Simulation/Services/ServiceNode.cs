@@ -47,13 +47,13 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
 
     private FileHistory? File { get; set; } = hasFile ? new FileHistory() : null;
 
-    private bool IsCut => service.Now < _cut.Until;
+    private bool IsCutOff => service.Now < _cut.Until;
 
     /// <summary>Starts a process with a new peer id.</summary>
     public void Start()
     {
         var history = new ProcessHistory($"{_label}/{++_processCount}", _label, service.Now, File);
-        if (IsCut)
+        if (IsCutOff)
             history.Outages.Add((service.Now, _cut.Until));
 
         service.History.Processes.Add(history);
@@ -96,11 +96,12 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     }
 
     public bool Reaches(ServiceNode other) =>
-        (IsCut && other.IsCut && _cut.Side == other._cut.Side) || !(Blocks(CutDirection.Outgoing) || other.Blocks(CutDirection.Incoming));
+        (IsCutOff && other.IsCutOff && _cut.Side == other._cut.Side)
+        || !(Blocks(CutDirection.Outgoing) || other.Blocks(CutDirection.Incoming));
 
     public override string ToString() => _label;
 
-    private bool Blocks(CutDirection direction) => IsCut && _cut.Direction.HasFlag(direction);
+    private bool Blocks(CutDirection direction) => IsCutOff && _cut.Direction.HasFlag(direction);
 }
 
 [Flags]

@@ -53,7 +53,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         Components.Signal(new OwnObjectBroadcast(message.Topic, new HostHandle(message)));
     });
 
-    /// <summary>Returns the publication that one of its broadcasts carries, if any.</summary>
+    /// <summary>Returns the publication that a broadcast of this process carries, if any.</summary>
     public Publication? PublicationOf(EnvelopeBody body) => _broadcasts.GetValueOrDefault(body.Sequence);
 
     /// <summary>Stops the subscriptions, then the topics, and then the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.</summary>
@@ -107,8 +107,8 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
             case Answer { Caller.Target: Action<object?> read } answer:
                 read(answer.Result);
                 break;
-            case Answer { Caller.Target: Action then }:
-                process.DoAfter(TimeSpan.Zero, then);
+            case Answer { Caller.Target: Action callback }:
+                process.DoAfter(TimeSpan.Zero, callback);
                 break;
             case BroadcastObject broadcast:
                 Send(Read(TopicMessage.TryRead(broadcast.Payload.Span)!), TopicMessage.MessageType, broadcast.Payload, copies: 0);

@@ -32,7 +32,6 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
     /// <summary>The time by the log's clock.</summary>
     public Instant LogTime => process.LocalNow + _offset;
 
-    /// <inheritdoc cref="Mailbox.TimerRuns"/>
     public int LogTimerRuns => _log?.Mailbox.TimerRuns ?? 0;
 
     private ServiceNode Node => process.Node;

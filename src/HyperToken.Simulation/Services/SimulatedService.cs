@@ -51,7 +51,7 @@ internal sealed class SimulatedService
 
     public ServiceHistory History { get; } = new();
 
-    /// <summary>The history of the one group, which all nodes share.</summary>
+    /// <summary>The checker of the one group, which all nodes share.</summary>
     public SubscriptionChecker GroupChecker => field ??= History.AddSubscription(SubscriptionKind.Group, "the group", Topic);
 
     public List<ServiceNode> Nodes { get; } = [];

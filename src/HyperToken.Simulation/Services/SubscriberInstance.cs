@@ -163,11 +163,11 @@ internal sealed class SubscriberInstance : IWorkerOutput
             : new Job(new HostHandle(delivered.DeliveryNumber), new HostHandle(gap)) { IsNotice = true };
     }
 
-    private void OnBegun(Instant since)
+    private void OnBegun(Instant deliverFrom)
     {
         HasBegun = true;
         _service.WriteTrace(_process.History, $"{_checker.Kind} has begun");
-        _checker.OnBegun(_process.History, since, _service.Now);
+        _checker.OnBegun(_process.History, deliverFrom, _service.Now);
     }
 
     private void OnReceived(Publication message, bool isMarked)

@@ -49,11 +49,11 @@ internal ref struct BucketBuilder
     }
 
     /// <summary>Fills the rest of the bucket with the peers of a <see cref="PrefixRange"/> that joined first.</summary>
-    public void AddEarliest(Generation all, PrefixRange branch)
+    public void AddEarliest(Generation all, PrefixRange range)
     {
-        if (branch.Count <= _chosen.Length - _count)
+        if (range.Count <= _chosen.Length - _count)
         {
-            for (var place = branch.First; place < branch.First + branch.Count; place++)
+            for (var place = range.First; place < range.First + range.Count; place++)
                 TryAdd(all[place], all.PrefixAt(place));
 
             return;
@@ -61,7 +61,7 @@ internal ref struct BucketBuilder
 
         // The k earliest peers are always enough to fill the bucket.
         var earliest = new PriorityQueue<int, int>();
-        for (var place = branch.First; place < branch.First + branch.Count; place++)
+        for (var place = range.First; place < range.First + range.Count; place++)
         {
             var peer = all[place];
             if (earliest.Count < _chosen.Length)

@@ -3,8 +3,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Simulation.Warm;
 
 /// <summary>
-/// The peers that joined a network first, sorted by id. The peers that share an id prefix, a <see cref="PrefixRange"/>, form a contiguous
-/// range.
+/// The peers that joined a network first, sorted by id. Those that share an id prefix form a <see cref="PrefixRange"/>.
 /// </summary>
 internal sealed class Generation
 {
@@ -34,14 +33,14 @@ internal sealed class Generation
     /// <summary>Returns the first 64 bits of the id at a position.</summary>
     public ulong PrefixAt(int place) => _prefixes[place];
 
-    /// <summary>Divides a branch by its next bit into the half that contains the given id and the other half.</summary>
-    public (PrefixRange Own, PrefixRange Other) Split(PrefixRange branch, ulong prefix, int depth)
+    /// <summary>Divides a range by its next bit into the half that contains the given id and the other half.</summary>
+    public (PrefixRange Own, PrefixRange Other) Split(PrefixRange range, ulong prefix, int depth)
     {
         var bit = 1UL << (63 - depth);
         var boundary = (prefix & ~(bit - 1)) | bit;
-        var middle = branch.First + CountBelow(_prefixes.AsSpan(branch.First, branch.Count), boundary);
-        var low = new PrefixRange(branch.First, middle - branch.First);
-        var high = new PrefixRange(middle, branch.First + branch.Count - middle);
+        var middle = range.First + CountBelow(_prefixes.AsSpan(range.First, range.Count), boundary);
+        var low = new PrefixRange(range.First, middle - range.First);
+        var high = new PrefixRange(middle, range.First + range.Count - middle);
         return (prefix & bit) == 0 ? (low, high) : (high, low);
     }
 

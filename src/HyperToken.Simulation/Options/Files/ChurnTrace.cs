@@ -24,10 +24,10 @@ internal sealed record ChurnTrace
             throw file.Error($"has no column {Columns[missing]} in its first row");
 
         var rows = table.Rows().Skip(1);
-        var numbers = new CellNumberParser(file, table.Separator, rows, columnIndexes);
-        _absences = new List<Absence>(numbers.Rows);
+        var parser = new CellNumberParser(file, table.Separator, rows, columnIndexes);
+        _absences = new List<Absence>(parser.Rows);
         _absences.AddRange(
-            rows.Select(row => AbsenceIn(row.Line, row[columnIndexes[0]], row[columnIndexes[1]], row[columnIndexes[2]], numbers)));
+            rows.Select(row => AbsenceIn(row.Line, row[columnIndexes[0]], row[columnIndexes[1]], row[columnIndexes[2]], parser)));
         _absences.Sort(Absence.Order);
         foreach (var (earlier, later) in _absences.Zip(_absences.Skip(1)))
         {
@@ -36,7 +36,7 @@ internal sealed record ChurnTrace
         }
 
         FirstLeave = _absences.Min(each => (TimeSpan?)each.Leaves);
-        Warnings = [.. table.Warnings, .. numbers.Warnings];
+        Warnings = [.. table.Warnings, .. parser.Warnings];
     }
 
     public string Path => _file.Path;
@@ -65,10 +65,10 @@ internal sealed record ChurnTrace
     private static int[] ColumnIndexesIn(string[] cells) =>
         [.. Columns.Select(name => Array.FindIndex(cells, cell => cell.Equals(name, StringComparison.OrdinalIgnoreCase)))];
 
-    private Absence AbsenceIn(int line, string peer, string leaves, string returns, CellNumberParser numbers) =>
-        numbers.Read(peer) is >= 0 and < SimulationOptions.MaxPeers and var index && double.IsInteger(index)
-        && numbers.ReadTime(leaves, Unit) is >= 0 and var from
-        && (returns.Length == 0 ? LongestSeconds : numbers.ReadTime(returns, Unit)) is <= LongestSeconds and var until && from <= until
+    private Absence AbsenceIn(int line, string peer, string leaves, string returns, CellNumberParser parser) =>
+        parser.Read(peer) is >= 0 and < SimulationOptions.MaxPeers and var index && double.IsInteger(index)
+        && parser.ReadTime(leaves, Unit) is >= 0 and var from
+        && (returns.Length == 0 ? LongestSeconds : parser.ReadTime(returns, Unit)) is <= LongestSeconds and var until && from <= until
             ? new Absence(line, (int)index, TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(until))
             : throw _file.Error($"has peer '{peer}' leave at '{leaves}' and return at '{returns}' in line {line}");
 

@@ -12,23 +12,23 @@ internal sealed class MatrixReader
     private readonly CsvTable _table;
     private readonly string[]? _names;
     private readonly bool _isHeaderAmbiguous;
-    private readonly CellNumberParser _numbers;
+    private readonly CellNumberParser _parser;
 
     /// <exception cref="SimulationOptionsException">The file is not a valid table.</exception>
     public MatrixReader(CsvFile file)
     {
         (_file, _table) = (file, new CsvTable(file, MatrixLayout.IsFirstRow));
         (_names, _isHeaderAmbiguous) = MatrixLayout.Of(_table.FirstRow, _table.Rows().ElementAtOrDefault(1).Cells ?? []);
-        _numbers = new CellNumberParser(
+        _parser = new CellNumberParser(
             file, _table.Separator, Rows, [.. Enumerable.Range(HeaderSize, _names?.Length ?? _table.FirstRow.Length)]);
     }
 
-    public IEnumerable<string> Warnings => _table.Warnings.Concat(_numbers.Warnings).Concat(HeaderWarnings().Select(_file.Warning));
+    public IEnumerable<string> Warnings => _table.Warnings.Concat(_parser.Warnings).Concat(HeaderWarnings().Select(_file.Warning));
 
     /// <summary>The number of rows and columns that hold names.</summary>
     private int HeaderSize => _names is null ? 0 : 1;
 
-    private int Places => _names?.Length ?? _numbers.Rows;
+    private int Places => _names?.Length ?? _parser.Rows;
 
     private IEnumerable<CsvRow> Rows => _table.Rows().Skip(HeaderSize);
 
@@ -62,8 +62,8 @@ internal sealed class MatrixReader
     {
         if (_names is null && Rows.Max(row => row.Width) is var width && (width > Places || _table.FirstRow.Length < Places))
             throw _file.Error($"has no names, {width} columns and {Places} rows");
-        if (Places == 0 || _numbers.Rows < Places)
-            throw _file.Error($"names {Places} places in its first row, and has {_numbers.Rows} rows below it");
+        if (Places == 0 || _parser.Rows < Places)
+            throw _file.Error($"names {Places} places in its first row, and has {_parser.Rows} rows below it");
 
         // Each pair of places needs a digit and a separator. A small file must not cause the allocation of a huge matrix.
         if ((long)Places * (Places - 1) > _file.Bytes)
@@ -101,7 +101,7 @@ internal sealed class MatrixReader
 
     /// <summary>Converts a round trip in ms to a one-way latency in µs.</summary>
     private int MicrosIn(string cell, int line) => MatrixLayout.IsBlank(cell) ? Blank
-        : _numbers.ReadTime(cell, MatrixLayout.Unit) is >= 0 and <= MatrixLayout.LongestMs and var roundTrip
+        : _parser.ReadTime(cell, MatrixLayout.Unit) is >= 0 and <= MatrixLayout.LongestMs and var roundTrip
             ? Math.Max(ShortestMicros, (int)(roundTrip * 500))
             : throw _file.Error($"has '{cell}' in line {line}");
 

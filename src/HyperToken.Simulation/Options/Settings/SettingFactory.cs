@@ -185,7 +185,7 @@ internal sealed class SettingFactory(SettingGroup group)
             Unset = ByDefault,
         };
 
-    /// <summary>Creates a setting with a text format of its own.</summary>
+    /// <summary>Creates a setting with a custom text format.</summary>
     public SimulationSetting Custom<TValue>(
         string name,
         string valueName,
@@ -212,7 +212,7 @@ internal sealed class SettingFactory(SettingGroup group)
             Default = write(get(Defaults)),
         };
 
-    /// <summary>Creates a setting with a text format of its own, or none.</summary>
+    /// <summary>Creates a setting with a custom text format, or none.</summary>
     public SimulationSetting CustomOrNone<TValue>(
         string name,
         string valueName,

@@ -16,7 +16,7 @@ internal sealed class PlotData
     private readonly string? _axis;
     private readonly string[] _others;
     private readonly bool _hasCases;
-    private readonly bool _hasNetworks;
+    private readonly bool _hasTopologiesOrPlans;
     private readonly bool _hasSizes;
     private readonly bool _hasBuilds;
 
@@ -29,7 +29,7 @@ internal sealed class PlotData
             .MaxBy(name => results.Select(result => NumberOf(result, name)).Distinct().Count());
         _others = [.. swept.Where(name => name != _axis)];
         _hasCases = results.Any(result => result.Case is not null);
-        _hasNetworks = results.Select(FigureText.TopologyAndPlan).Distinct().Skip(1).Any();
+        _hasTopologiesOrPlans = results.Select(FigureText.TopologyAndPlan).Distinct().Skip(1).Any();
         _hasSizes = results.Select(result => result.Peers).Distinct().Skip(1).Any();
 
         // Large networks get generated routing tables by default. So builds get separate lines only if they differ at the same size.
@@ -74,7 +74,7 @@ internal sealed class PlotData
         var parts = new List<string>();
         if (_hasCases)
             parts.Add(result.Case ?? "no name");
-        if (_hasNetworks || !_hasCases)
+        if (_hasTopologiesOrPlans || !_hasCases)
             parts.Add(FigureText.TopologyAndPlan(result));
         if (_hasSizes && _axis is not null)
             parts.Add(Size(result));
