@@ -21,19 +21,19 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     /// <summary>The time at which the next suspended session expires.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_suspended, client => client.OfflineBuffer!.ExpiresAt);
 
-    /// <summary>Gives a client a session, unless the client requires authorization or the session is in use.</summary>
-    public void Add(RelayClient client, string session)
+    /// <summary>Gives a client a session, unless the client requires authorization or the secret is in use.</summary>
+    public void Add(RelayClient client, string sessionSecret)
     {
-        if (!client.Traits.RequiresAuthorization && _sessions.TryAdd(session, client))
-            client.SessionSecret = session;
+        if (!client.Traits.RequiresAuthorization && _sessions.TryAdd(sessionSecret, client))
+            client.SessionSecret = sessionSecret;
     }
 
     /// <summary>Ends the session of a client that has left, if it has one.</summary>
     public void Remove(RelayClient client)
     {
         _suspended.Remove(client);
-        if (client.SessionSecret is { } session)
-            _sessions.Remove(session);
+        if (client.SessionSecret is { } sessionSecret)
+            _sessions.Remove(sessionSecret);
     }
 
     /// <summary>Suspends the session of a disconnected client, and starts to buffer its messages.</summary>
@@ -50,7 +50,7 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     }
 
     /// <summary>Resumes a session on a new connection.</summary>
-    /// <param name="session">The session that the client names.</param>
+    /// <param name="sessionSecret">The secret that the client presents.</param>
     /// <param name="port">Sends messages to the client.</param>
     /// <param name="client">The client.</param>
     /// <param name="previous">
@@ -58,10 +58,10 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     /// </param>
     /// <returns>False if no client has this session, or the new connection requires authorization.</returns>
     public bool TryResume(
-        string session, IClientPort port, [NotNullWhen(true)] out RelayClient? client, [NotNullWhen(true)] out IClientPort? previous)
+        string sessionSecret, IClientPort port, [NotNullWhen(true)] out RelayClient? client, [NotNullWhen(true)] out IClientPort? previous)
     {
         (client, previous) = (null, null);
-        if (port is IClientTraits { Traits.RequiresAuthorization: true } || !_sessions.TryGetValue(session, out client))
+        if (port is IClientTraits { Traits.RequiresAuthorization: true } || !_sessions.TryGetValue(sessionSecret, out client))
             return false;
 
         _suspended.Remove(client);

@@ -28,7 +28,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The most <see cref="Topics"/> that an answer lists.</summary>
     internal const int MaxTopics = 16;
 
-    private const int MaxEncryptions = 8, MaxTroubles = 8, MaxSecrets = 8;
+    private const int MaxEncryptions = 8, MaxTroubles = 8, MaxSecretFingerprints = 8;
     private const int MaxTroubleLength = 400;
 
     /// <summary>Whether clients can connect to it.</summary>
@@ -185,7 +185,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(wire.TopicCount),
             Troubles = [.. TruncateTroubles(wire.Troubles)],
-            SecretFingerprints = [.. wire.Secrets.Take(MaxSecrets).Select(Truncate)],
+            SecretFingerprints = [.. wire.Secrets.Take(MaxSecretFingerprints).Select(Truncate)],
         };
     }
 

@@ -43,8 +43,7 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     public double CostRelativeTo(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceRelativeTo(other));
 
     /// <summary>
-    /// Samples the round trip. A lower sample applies at once. A higher one is smoothed, because it may include opening a link or a busy
-    /// machine.
+    /// A lower round-trip sample applies at once. A higher one is smoothed, because it may include opening a link or a busy machine.
     /// </summary>
     public void SampleRoundTrip(Instant now)
     {

@@ -5,10 +5,10 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// The supernodes of a leaf: a primary that sends it payloads, and standbys that announce message ids. Each gets regular
-/// heartbeats. A supernode that leaves three requests within one heartbeat interval unanswered is replaced, or later if
-/// answers are slow. The leaf attaches to a new primary before it demotes the old one, so it misses nothing.
-/// A leaf with a region prefers a primary in that region, and a standby in another region to survive a regional outage.
+/// The supernodes of a leaf: a primary that sends it payloads, and standbys that announce message ids. Each gets regular heartbeats. A
+/// supernode is replaced after three unanswered requests. That takes at most one heartbeat interval, unless responses have been slow. The
+/// leaf attaches to a new primary before it demotes the old one, so it misses nothing. A leaf with a region prefers a primary in that
+/// region, and a standby in another region to survive a regional outage.
 /// </summary>
 internal sealed class ChosenSupernodes
 {
@@ -76,10 +76,9 @@ internal sealed class ChosenSupernodes
 
     public bool Contains(in PeerId id) => Find(id) is not null;
 
-    /// <summary>Registers with further supernodes until the leaf has enough.</summary>
     public void RegisterUntilEnough(SupernodeDirectory directory, Turn turn)
     {
-        while (_all.Count < _settings.SupernodesPerLeaf && Draw(directory, turn) is { } known)
+        while (_all.Count < _settings.SupernodesPerLeaf && PickAnother(directory, turn) is { } known)
             AddAndRegister(known, isPrimary: !HasPrimary && !_all.Exists(attachment => attachment.WantsPrimary), directory, turn);
 
         ChoosePrimary(directory, turn);
@@ -197,7 +196,8 @@ internal sealed class ChosenSupernodes
         var lacksForeign = _settings.SupernodesPerLeaf > 1 && !_all.Exists(attachment => IsForeign(attachment.Contact, turn));
         if (lacksLocal && StandbysWithCapacity.FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
             SendRegister(standby, isPrimary: true, turn);
-        else if ((lacksLocal || lacksForeign) && Draw(directory, turn, contact => IsForeign(contact, turn) == lacksForeign) is { } other)
+        else if ((lacksLocal || lacksForeign)
+            && PickAnother(directory, turn, contact => IsForeign(contact, turn) == lacksForeign) is { } other)
             AddAndRegister(other, isPrimary: lacksLocal, directory, turn);
         else
             return false;
@@ -211,13 +211,13 @@ internal sealed class ChosenSupernodes
         _all.TrueForAll(other => IsForeign(other.Contact, turn) == (other == attachment));
 
     /// <summary>Picks another supernode that may have capacity, at random.</summary>
-    private SupernodeDirectory.Entry? Draw(SupernodeDirectory directory, Turn turn, Predicate<Contact>? isWanted = null) =>
+    private SupernodeDirectory.Entry? PickAnother(SupernodeDirectory directory, Turn turn, Predicate<Contact>? isWanted = null) =>
         directory.PickLessLoadedOfTwo(
             _random, known => Find(known.Contact.Id) is null && HasCapacity(known, turn.Now) && isWanted?.Invoke(known.Contact) != false);
 
     private void Exchange(SupernodeDirectory directory, Turn turn)
     {
-        if (Count == 1 || Count < _settings.SupernodesPerLeaf || Draw(directory, turn) is not { } other)
+        if (Count == 1 || Count < _settings.SupernodesPerLeaf || PickAnother(directory, turn) is not { } other)
             return;
 
         var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.LeafCount);
@@ -326,7 +326,7 @@ internal sealed class ChosenSupernodes
         var standby = StandbysWithCapacity.MinBy(attachment => (IsForeign(attachment.Contact, turn), attachment.Load.PrimaryLeaves));
         if (standby is not null)
             SendRegister(standby, isPrimary: true, turn);
-        else if (Draw(directory, turn) is { } known)
+        else if (PickAnother(directory, turn) is { } known)
             AddAndRegister(known, isPrimary: true, directory, turn);
     }
 

@@ -13,7 +13,7 @@ internal sealed class LeafDuties(
 {
     private readonly Election _election = new();
     private Candidacy? _candidacy;
-    private Instant? _leavingSince;
+    private Instant? _leavingMeshSince;
     private HashSet<PeerId>? _expectedLeaves;
     private Instant _expectedLeavesDeadline = Instant.Never;
     private bool _isJoinReported;
@@ -174,7 +174,7 @@ internal sealed class LeafDuties(
     {
         own.Enter(RolePhase.Entering, output);
         _candidacy = null;
-        _leavingSince = null;
+        _leavingMeshSince = null;
         own.SetMode(ContactMode.Server, output);
         output.Signal(new MeshWanted([.. Supernodes.ToContacts().Concat(directory.Contacts).DistinctBy(contact => contact.Id)]));
     }
@@ -217,7 +217,7 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>Records that the peer is a leaf again, but still in the mesh.</summary>
-    public void BeginLeavingMesh(Instant now) => _leavingSince = now;
+    public void BeginLeavingMesh(Instant now) => _leavingMeshSince = now;
 
     /// <summary>
     /// Gives up the routing table some time after stepping down. Until then, supernodes that do not know of the change may
@@ -225,17 +225,17 @@ internal sealed class LeafDuties(
     /// </summary>
     public void LeaveMesh(Turn turn)
     {
-        if (_leavingSince is not { } since || turn.Now < since + (2 * settings.HeartbeatInterval))
+        if (_leavingMeshSince is not { } since || turn.Now < since + (2 * settings.HeartbeatInterval))
             return;
 
-        _leavingSince = null;
+        _leavingMeshSince = null;
         turn.Signal(MeshUnwanted.Instance);
     }
 
     /// <summary>Closes links left over from newcomers, lookups and former supernodes.</summary>
     public void CloseStrayLinks(IPeerOutput output)
     {
-        if (!Supernodes.HasPrimary || _leavingSince is not null)
+        if (!Supernodes.HasPrimary || _leavingMeshSince is not null)
             return;
 
         foreach (var contact in neighbours.Linked)

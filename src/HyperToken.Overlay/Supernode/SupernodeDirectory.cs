@@ -106,11 +106,11 @@ internal sealed class SupernodeDirectory
     }
 
     /// <summary>
-    /// Draws two supernodes at random and returns the less loaded one (Mitzenmacher 2001, "The power of two choices"). If
-    /// everybody took the least loaded of all, it would be overloaded next.
+    /// Picks two supernodes at random and returns the less loaded one (Mitzenmacher 2001, "The power of two choices"). If everybody took
+    /// the least loaded of all, it would be overloaded next.
     /// </summary>
     /// <param name="random">The peer's source of randomness.</param>
-    /// <param name="isAllowed">Selects the supernodes to draw from.</param>
+    /// <param name="isAllowed">Selects the supernodes to pick from.</param>
     public Entry? PickLessLoadedOfTwo(RandomSource random, Func<Entry, bool> isAllowed)
     {
         Entry[] allowed = [.. _known.Values.Where(isAllowed)];

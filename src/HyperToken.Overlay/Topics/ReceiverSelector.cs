@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class ReceiverSelector(TopicContext context, SessionTable sessions, Registry registry)
 {
-    private long _turn;
+    private long _round;
 
     /// <summary>Hands a message to one or all of this node's actors under a registration. Returns false if there are none.</summary>
     public delegate bool DeliverHere(Registration to, bool isForAll);
@@ -38,7 +38,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
             to.Label).MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastChosenRound)) is not { } chosen)
             return false;
 
-        chosen.LastChosenRound = ++_turn;
+        chosen.LastChosenRound = ++_round;
         if (chosen.Node == context.Self)
             deliverHere(to, isForAll: false);
         else

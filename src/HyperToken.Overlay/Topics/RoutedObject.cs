@@ -21,7 +21,8 @@ internal readonly record struct RoutedObject(
 internal sealed record RouteScope(bool IsThisNode)
 {
     /// <summary>
-    /// The registrations for which one receiver already has the object, so that no second receiver gets it. Both parts share this set.
+    /// The registrations for which one receiver already has the object, so that no second receiver gets it. The local and the remote scope
+    /// share this set.
     /// </summary>
     public HashSet<Registration> Served { get; } = [];
 

@@ -81,8 +81,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
             case BroadcastsTaken taken:
                 _broadcasts.Taken = taken.Count;
                 break;
-            case RetainedBroadcastsListed recalled:
-                ReplayAndSubscribe(recalled);
+            case RetainedBroadcastsListed retained:
+                ReplayAndSubscribe(retained);
                 break;
             case SubscriberSignal fromLog:
                 OnGroupSignal(fromLog);
@@ -279,9 +279,9 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _requests.OnMemberRemoved(request, member);
     }
 
-    private void ReplayAndSubscribe(RetainedBroadcastsListed recalled)
+    private void ReplayAndSubscribe(RetainedBroadcastsListed retained)
     {
-        var recent = _awaitingReplay.Count == 0 ? [] : recalled.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
+        var recent = _awaitingReplay.Count == 0 ? [] : retained.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
         foreach (var request in _awaitingReplay)
         {
             _receiver.Replay(recent, request);

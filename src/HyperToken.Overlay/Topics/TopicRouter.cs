@@ -25,7 +25,7 @@ internal sealed class TopicRouter : ISessionHandler
     private readonly RegistryExchange _exchange;
     private readonly Outbox _outbox;
     private readonly ReceiverSelector _receivers;
-    private readonly HashSet<PeerId> _olderPeers = [];
+    private readonly HashSet<PeerId> _legacyPeers = [];
     private readonly HashSet<Registration> _loggedPatterns = [];
     private Instant _startedAt = Instant.Never;
     private Instant _joinedAt = Instant.Never;
@@ -102,19 +102,19 @@ internal sealed class TopicRouter : ISessionHandler
     /// </summary>
     public void OnLegacyNeighbour(PeerId id)
     {
-        if (_olderPeers.Add(id))
-            RegisterOlderPeers();
+        if (_legacyPeers.Add(id))
+            RegisterLegacyPeers();
     }
 
-    /// <summary>Forgets an older peer that has left or was updated.</summary>
+    /// <summary>Forgets a legacy peer that has left or was updated.</summary>
     public void ForgetLegacyPeer(PeerId id)
     {
-        if (_olderPeers.Remove(id))
-            RegisterOlderPeers();
+        if (_legacyPeers.Remove(id))
+            RegisterLegacyPeers();
     }
 
     /// <summary>
-    /// Opens a session with a node that has broadcast a selective topic. If only older peers lie between the two, no node has introduced
+    /// Opens a session with a node that has broadcast a selective topic. If only legacy peers lie between the two, no node has introduced
     /// them.
     /// </summary>
     public void OnSelectiveBroadcast(PeerId origin)
@@ -258,8 +258,8 @@ internal sealed class TopicRouter : ISessionHandler
                 lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
     }
 
-    private void RegisterOlderPeers() =>
-        Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), Math.Min(1, _olderPeers.Count));
+    private void RegisterLegacyPeers() =>
+        Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), Math.Min(1, _legacyPeers.Count));
 
     /// <summary>Handles an item from a session. Items of later versions are skipped.</summary>
     private void OnItem(TopicNode from, SessionItem? item)

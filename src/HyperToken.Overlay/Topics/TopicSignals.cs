@@ -19,7 +19,7 @@ internal sealed record PacketArrived(PeerId From, SessionPacket Packet) : NodeSi
 internal sealed record SendPacket(PeerId To, SessionPacket Packet, HostHandle Link) : NodeSignal;
 
 /// <summary>
-/// Broadcasts an object that otherwise goes only to nodes with subscribers, because logs or older peers need it. The peer sends the
+/// Broadcasts an object that otherwise goes only to nodes with subscribers, because logs or legacy peers need it. The peer sends the
 /// receipt, if there is one, when it has done so.
 /// </summary>
 internal sealed record BroadcastObject(ReadOnlyMemory<byte> Payload, BroadcastsTaken? Receipt) : NodeSignal;
@@ -27,11 +27,11 @@ internal sealed record BroadcastObject(ReadOnlyMemory<byte> Payload, BroadcastsT
 /// <summary>The peer has taken this many <see cref="BroadcastObject"/> signals in total.</summary>
 internal sealed record BroadcastsTaken(long Count) : NodeSignal;
 
-/// <summary>Asks the peer for the broadcasts that it still keeps. The response is <see cref="RetainedBroadcastsListed"/>.</summary>
+/// <summary>Asks the peer for the broadcasts that it still retains. The response is <see cref="RetainedBroadcastsListed"/>.</summary>
 internal sealed record GetRetainedBroadcasts : NodeSignal;
 
 /// <summary>
-/// The broadcasts that the peer keeps, in the order of their arrival. It comes in order with <see cref="BroadcastsReceived"/>.
+/// The broadcasts that the peer retains, in the order of their arrival. It comes in order with <see cref="BroadcastsReceived"/>.
 /// </summary>
 internal sealed record RetainedBroadcastsListed(IReadOnlyList<Envelope> Envelopes) : NodeSignal;
 

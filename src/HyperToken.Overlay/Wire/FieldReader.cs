@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Wire;
 internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
 {
     private const int MaxNumberBytes = 10;
-    private const int MaxField = (1 << 29) - 1;
+    private const int MaxFieldNumber = (1 << 29) - 1;
 
     private readonly ReadOnlySpan<byte> _bytes = bytes;
     private int _start;
@@ -39,7 +39,7 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
         var at = End;
 
         // Reject field numbers out of range. The generated parser of version 0.1 would misread them as other fields, or read none.
-        if (!TryReadNumber(ref at, out var tag) || tag >> 3 is 0 or > MaxField)
+        if (!TryReadNumber(ref at, out var tag) || tag >> 3 is 0 or > MaxFieldNumber)
             return false;
 
         var (type, number) = ((WireFormat.WireType)(tag & 7), 0UL);

@@ -15,7 +15,6 @@ internal static class FrameLayout
     /// <summary>The length of a height or a prefix length, whose values are 0 to 256.</summary>
     public const int HeightBytes = 2;
 
-    /// <summary>The length of a peer count.</summary>
     public const int PeerCountBytes = 4;
 
     /// <summary>Creates a frame of this length with its version and kind filled in.</summary>

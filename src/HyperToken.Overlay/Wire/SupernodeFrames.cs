@@ -166,9 +166,9 @@ internal static class SupernodeFrameCodec
         return bytes;
     }
 
-    public static byte[] Encode(InviteFrame invite) => EncodeFlag(FrameKind.Invite, invite.IsUrgent);
+    public static byte[] Encode(InviteFrame invite) => EncodeInviteOrConfirm(FrameKind.Invite, invite.IsUrgent);
 
-    public static byte[] Encode(ConfirmFrame confirm) => EncodeFlag(FrameKind.Confirm, confirm.IsConfirmed);
+    public static byte[] Encode(ConfirmFrame confirm) => EncodeInviteOrConfirm(FrameKind.Confirm, confirm.IsConfirmed);
 
     public static Registered ToMessage(RegisteredFrame registered)
     {
@@ -236,7 +236,6 @@ internal static class SupernodeFrameCodec
         return FrameError.None;
     }
 
-    /// <summary>Decodes frames of the kinds Invite and Confirm.</summary>
     public static FrameError DecodeInviteOrConfirm(FrameKind kind, in EncodedFrame encoded, out Frame? frame)
     {
         frame = null;
@@ -315,7 +314,7 @@ internal static class SupernodeFrameCodec
 
     public static bool IsScore(float score) => score is >= 0 and <= 1;
 
-    private static byte[] EncodeFlag(FrameKind kind, bool isSet)
+    private static byte[] EncodeInviteOrConfirm(FrameKind kind, bool isSet)
     {
         var bytes = FrameLayout.CreateFrame(kind, InviteOrConfirmBytes);
         bytes[FrameLayout.PrefixBytes] = isSet ? (byte)1 : (byte)0;

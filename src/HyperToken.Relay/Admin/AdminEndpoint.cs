@@ -91,7 +91,6 @@ public sealed class AdminEndpoint : IDisposable
                 .ConfigureAwait(false);
     }
 
-    /// <summary>Answers requests to any other path.</summary>
     internal Task HandleUnknownPathAsync(HttpContext http) =>
         AnswerAsync(
             http, _ => throw new AdminException(StatusCodes.Status404NotFound, "there is nothing here; /admin lists what can be asked"));

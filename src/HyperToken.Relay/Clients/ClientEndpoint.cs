@@ -22,7 +22,7 @@ namespace HyperToken.Relay.Clients;
 internal sealed class ClientEndpoint
 {
     /// <summary>
-    /// A session is the secret with which a client resumes. It must be unguessable, because knowing it is enough to impersonate its client.
+    /// A client resumes its session with a secret. The secret must be unguessable, because knowing it is enough to impersonate its client.
     /// </summary>
     private const int MinSessionLength = 16;
 
@@ -112,10 +112,10 @@ internal sealed class ClientEndpoint
                 return;
         }
 
-        var abort = new RequestAborter(context);
+        var aborter = new RequestAborter(context);
         try
         {
-            UpgradeInterceptor.Install(context.Features, stream => WrapStream(context, stream, isInline, abort, address));
+            UpgradeInterceptor.Install(context.Features, stream => WrapStream(context, stream, isInline, aborter, address));
             await admission.Handshake.Invoke(context).ConfigureAwait(false);
             if (context.Response.StatusCode == StatusCodes.Status403Forbidden)
             {
@@ -126,7 +126,7 @@ internal sealed class ClientEndpoint
         }
         finally
         {
-            abort.OnRequestEnding();
+            aborter.OnRequestEnding();
             _connections.Leave(address);
         }
     }
@@ -163,7 +163,7 @@ internal sealed class ClientEndpoint
             return;
         }
 
-        if (SessionOf(context.Request) is { Length: < MinSessionLength or > MaxSessionLength })
+        if (SessionSecretOf(context.Request) is { Length: < MinSessionLength or > MaxSessionLength })
         {
             await PlainTextResponse.WriteAsync(
                 context,
@@ -197,7 +197,7 @@ internal sealed class ClientEndpoint
             .ConfigureAwait(false);
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
         (connection.Traits, connection.ModuleVersion) = (traits, ModuleVersionOf(context.Request));
-        connection.SessionSecret = SessionOf(context.Request);
+        connection.SessionSecret = SessionSecretOf(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
         _relay.Tell(new RelayActor.Connected(connection), ActorRefs.NoSender);
         var end = await ReadAsync(socket, connection, authorizer, HostStoppingToken.Of(context)).ConfigureAwait(false);
@@ -218,8 +218,8 @@ internal sealed class ClientEndpoint
             socket.Dispose();
     }
 
-    /// <summary>Reads the session from the query string, because browsers cannot set headers for a WebSocket.</summary>
-    private static string? SessionOf(HttpRequest request) => request.Query["hypertoken-session"].FirstOrDefault();
+    /// <summary>Reads the secret from the query string, because browsers cannot set headers for a WebSocket.</summary>
+    private static string? SessionSecretOf(HttpRequest request) => request.Query["hypertoken-session"].FirstOrDefault();
 
     /// <summary>Reads the version of <c>hypertoken.js</c> from the query string; 0 if there is none.</summary>
     internal static int ModuleVersionOf(HttpRequest request) =>
@@ -232,19 +232,19 @@ internal sealed class ClientEndpoint
     /// stops.
     /// </summary>
     private async Task<ReadEnd> ReadAsync(
-        WebSocket socket, ClientConnection connection, RoomAuthorizer? authorizer, CancellationToken hostStop)
+        WebSocket socket, ClientConnection connection, RoomAuthorizer? authorizer, CancellationToken hostStopping)
     {
         await using var abortOnStop = _shared.Stopped.Register(connection.Abort).ConfigureAwait(false);
-        await using var close = hostStop
+        await using var close = hostStopping
             .Register(() => _relay.Tell(new RelayActor.CloseConnection(connection, CloseReason.Stopping), ActorRefs.NoSender))
             .ConfigureAwait(false);
         return await new ClientReader(_shared, _relay, connection, authorizer).RunAsync(socket).ConfigureAwait(false);
     }
 
-    private ClientStream WrapStream(HttpContext context, Stream stream, bool isInline, RequestAborter abort, IPAddress address)
+    private ClientStream WrapStream(HttpContext context, Stream stream, bool isInline, RequestAborter aborter, IPAddress address)
     {
         var socket = isInline && !context.Request.IsHttps ? context.Features.Get<IConnectionSocketFeature>()?.Socket : null;
-        var connection = new ClientConnection(_shared, socket is null ? stream : new NetworkStream(socket), abort.Abort)
+        var connection = new ClientConnection(_shared, socket is null ? stream : new NetworkStream(socket), aborter.Abort)
         {
             Address = address,
         };

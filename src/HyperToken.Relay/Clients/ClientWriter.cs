@@ -10,7 +10,7 @@ namespace HyperToken.Relay.Clients;
 internal sealed class ClientWriter
 {
     private readonly IActorRef _relay;
-    private readonly List<ClientConnection> _waiting = [];
+    private readonly List<ClientConnection> _scheduled = [];
     private bool _isFlushScheduled;
 
     /// <param name="relay">The relay's actor. It is notified when there is something to write, and when a pending write completes.</param>
@@ -31,11 +31,10 @@ internal sealed class ClientWriter
         return Congested.Count > 0;
     }
 
-    /// <summary>Schedules a connection for the next flush.</summary>
     public void ScheduleFlush(ClientConnection connection)
     {
         FlushSoon();
-        _waiting.Add(connection);
+        _scheduled.Add(connection);
     }
 
     /// <summary>Schedules a flush behind the messages that are now in the actor's mailbox.</summary>
@@ -48,13 +47,13 @@ internal sealed class ClientWriter
         _relay.Tell(RelayActor.Flush.Instance, ActorRefs.NoSender);
     }
 
-    /// <summary>Writes to all connections that were added.</summary>
+    /// <summary>Writes to all scheduled connections.</summary>
     /// <param name="onOverflow">Closes a connection whose queue has overflowed. It may schedule further connections.</param>
     public void Flush(Action<ClientConnection> onOverflow)
     {
-        for (var i = 0; i < _waiting.Count; i++)
+        for (var i = 0; i < _scheduled.Count; i++)
         {
-            var connection = _waiting[i];
+            var connection = _scheduled[i];
             if (connection.HasOverflowed)
                 onOverflow(connection);
 
@@ -62,7 +61,7 @@ internal sealed class ClientWriter
             Write(connection);
         }
 
-        _waiting.Clear();
+        _scheduled.Clear();
         _isFlushScheduled = false;
     }
 

@@ -4,10 +4,10 @@ using System.Text;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Writes the content of close frames: a status code and a description.</summary>
+/// <summary>Writes the payload of close frames: a status code and a description.</summary>
 internal static class CloseFramePayload
 {
-    /// <summary>Returns the content for a close that the relay initiates.</summary>
+    /// <summary>Returns the payload for a close that the relay initiates.</summary>
     public static ReadOnlyMemory<byte> Of(CloseReason reason) => reason switch
     {
         CloseReason.RateLimit => Write(WebSocketCloseStatus.PolicyViolation, "Rate limit exceeded"),
@@ -25,17 +25,17 @@ internal static class CloseFramePayload
         _ => default,
     };
 
-    /// <summary>Returns the content of the client's close frame, to echo it.</summary>
+    /// <summary>Returns the payload of the client's close frame, to echo it.</summary>
     public static ReadOnlyMemory<byte> Of(WebSocket closed) =>
         closed.CloseStatus is { } status and not WebSocketCloseStatus.Empty ? Write(status, closed.CloseStatusDescription ?? "") : default;
 
     /// <summary>Whether a close frame means that the client has left for good. <c>EndpointUnavailable</c> is code 1001.</summary>
-    /// <param name="content">The content of its close frame.</param>
+    /// <param name="payload">The payload of its close frame.</param>
     /// <param name="hasModule">
     /// Whether the client uses <c>hypertoken.js</c>. Firefox closes with 1001 before such a page can close with 1000.
     /// </param>
-    public static bool EndsSession(ReadOnlySpan<byte> content, bool hasModule) =>
-        content.IsEmpty || (WebSocketCloseStatus)BinaryPrimitives.ReadUInt16BigEndian(content) switch
+    public static bool EndsSession(ReadOnlySpan<byte> payload, bool hasModule) =>
+        payload.IsEmpty || (WebSocketCloseStatus)BinaryPrimitives.ReadUInt16BigEndian(payload) switch
         {
             WebSocketCloseStatus.NormalClosure => true,
             WebSocketCloseStatus.EndpointUnavailable => hasModule,
@@ -44,9 +44,9 @@ internal static class CloseFramePayload
 
     private static byte[] Write(WebSocketCloseStatus status, string description)
     {
-        var content = new byte[sizeof(ushort) + Encoding.UTF8.GetByteCount(description)];
-        BinaryPrimitives.WriteUInt16BigEndian(content, (ushort)status);
-        Encoding.UTF8.GetBytes(description, content.AsSpan(sizeof(ushort)));
-        return content;
+        var payload = new byte[sizeof(ushort) + Encoding.UTF8.GetByteCount(description)];
+        BinaryPrimitives.WriteUInt16BigEndian(payload, (ushort)status);
+        Encoding.UTF8.GetBytes(description, payload.AsSpan(sizeof(ushort)));
+        return payload;
     }
 }

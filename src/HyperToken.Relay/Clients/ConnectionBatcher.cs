@@ -67,8 +67,8 @@ internal sealed class ConnectionBatcher
         for (var i = 0; i < newcomers.Length; i++)
         {
             newcomers[i].Client = clients[i];
-            if (newcomers[i].SessionSecret is { } session)
-                _relay.Remember(clients[i], session);
+            if (newcomers[i].SessionSecret is { } sessionSecret)
+                _relay.Remember(clients[i], sessionSecret);
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private readonly ConnectionBatcher _batcher;
     private readonly LocalClients _local;
-    private readonly RoomFileStore? _folder;
+    private readonly RoomFileStore? _roomStore;
 
     // Client events that back-pressure has deferred, in order. Their senders get no further read credit meanwhile, so the back-pressure
     // reaches their sockets.
@@ -51,7 +51,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _writer = new ClientWriter(Self);
         _batcher = new ConnectionBatcher(_relay, _writer);
         _local = new LocalClients(_relay, _output);
-        _folder = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay.Rooms, _relay.Snapshots, _log) : null;
+        _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay.Rooms, _relay.Snapshots, _log) : null;
         _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
 
@@ -71,7 +71,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     {
         _timer = new DeadlineTimer(Timers, _shared.Clock);
         _timer.Arm(_maintenanceAt);
-        _folder?.Load(_shared.Clock.Now);
+        _roomStore?.Load(_shared.Clock.Now);
         _relay.IsAlone = !_shared.Peer.HasLinks;
         _relay.Start(_shared.Clock.Now, hasNetwork: !_relay.IsAlone || _shared.Peer.NotReadyReason is not null);
         Context.Watch(_shared.Peer.Actor);
@@ -99,7 +99,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             connection.Abort(CloseReason.Stopping);
         }
 
-        _folder?.SaveNow(_shared.Clock.Now);
+        _roomStore?.SaveNow(_shared.Clock.Now);
         if (!_isRestarting)
             _shared.MarkStopped();
 
@@ -126,9 +126,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _batcher.FlushIfDue(_now);
                 _writer.Flush(_onOverflow);
                 break;
-            case WriteCompleted written:
-                written.Connection.OnWriteCompleted(written.IsLost);
-                _writer.Write(written.Connection);
+            case WriteCompleted completed:
+                completed.Connection.OnWriteCompleted(completed.IsLost);
+                _writer.Write(completed.Connection);
                 break;
             case MessageReceived incoming:
                 _batcher.Flush(_now);
@@ -210,8 +210,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case Received received:
                 OnClientMessage(received);
                 break;
-            case CloseConnection refused:
-                Close(refused.Connection, refused.Reason);
+            case CloseConnection close:
+                Close(close.Connection, close.Reason);
                 break;
             case Disconnected disconnected:
                 Disconnect(disconnected);
@@ -328,7 +328,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             return;
 
         _maintenanceAt = _now + MaintenanceInterval;
-        _folder?.SaveSoon(_now);
+        _roomStore?.SaveSoon(_now);
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
         _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
         {

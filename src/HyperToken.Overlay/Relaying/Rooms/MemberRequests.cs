@@ -12,7 +12,7 @@ internal sealed class MemberRequests(
     Func<ulong> secrets,
     RoomList rooms,
     RoomMoves moves,
-    RelaySequencer stream,
+    RelaySequencer sequencer,
     JsModuleRequests module,
     OverlaySender overlay,
     RelayCounters counters)
@@ -21,35 +21,35 @@ internal sealed class MemberRequests(
     /// <returns>The reason for a rejection, or null.</returns>
     public string? TryEnter(RelayClient client, RoomRequest request, Instant now)
     {
-        var (entry, permit, known) = (request.Entry!, request.Permit, rooms.Find(request.Code));
-        var keepState = permit?.StateRetention ?? (permit?.MayWrite == false ? TimeSpan.Zero : entry.StateRetention);
-        if (CheckIdentity(client, entry, known) is { } identityError)
+        var (enter, permit, known) = (request.Entry!, request.Permit, rooms.Find(request.Code));
+        var retention = permit?.StateRetention ?? (permit?.MayWrite == false ? TimeSpan.Zero : enter.StateRetention);
+        if (CheckIdentity(client, enter, known) is { } identityError)
         {
             counters.Forged++;
             return identityError;
         }
 
-        if (CheckLimits(client, request, known, keepState) is { } limitError)
+        if (CheckLimits(client, request, known, retention) is { } limitError)
         {
             counters.OverLimit++;
             return limitError;
         }
 
-        var isKnown = known?.Members.Find(entry.Id) is not null;
-        var hasLeft = known?.Members.HasLeft(entry.Id) == true;
-        var lastReceived = known?.History.LastNumberOf(entry.Id, entry.Stay) ?? (isKnown ? 0 : null);
+        var isKnown = known?.Members.Find(enter.Id) is not null;
+        var hasLeft = known?.Members.HasLeft(enter.Id) == true;
+        var lastReceived = known?.History.LastNumberOf(enter.Id, enter.Stay) ?? (isKnown ? 0 : null);
         var member = new MemberState
         {
-            Id = entry.Id,
-            Entry = entry.Number,
-            Me = entry.Profile.Json,
+            Id = enter.Id,
+            Entry = enter.Number,
+            Me = enter.Profile.Json,
             User = client.Traits.User,
-            Rank = client.Traits.IsInProcess ? 0 : RankOf(entry, known, hasLeft, now),
+            Rank = client.Traits.IsInProcess ? 0 : RankOf(enter, known, hasLeft, now),
             MayPublish = permit?.MayPublish != false,
-            KeepMs = (ulong)Math.Max(0, keepState.TotalMilliseconds),
+            KeepMs = (ulong)Math.Max(0, retention.TotalMilliseconds),
             FoundState = known?.State.IsEmpty == false,
         };
-        var room = moves.Move(client, request.Code, member, entry.WantsMemberList, now);
+        var room = moves.Move(client, request.Code, member, enter.WantsMemberList, now);
         room.TryExtendRetention(member.KeepMs, isOwn: true);
         (client.Permit, client.ReceivesNews) = (permit, true);
         room.News.NoteNewcomer(client.Audience!);
@@ -96,7 +96,7 @@ internal sealed class MemberRequests(
         Place? place = null;
         if (message.Post is { } numbers)
         {
-            place = stream.Next();
+            place = sequencer.Next();
             var post = new RoomPost(member.Id, member.User, place, numbers, forwarded.In(MessageFormat.Json).Span);
             post.DirectRecipients = message.DirectPeerIds;
             room.History.Add(post, mayWait: false, turn.Now);
@@ -110,22 +110,22 @@ internal sealed class MemberRequests(
         rooms.AdvanceRoom(room, turn.Now);
     }
 
-    private static string? CheckIdentity(RelayClient client, EnterRequest entry, Room? room) =>
-        !ClientId.IsProvenBy(entry.Id, entry.Key) ? "The key does not belong to this id"
-        : room?.Members.Find(entry.Id) is { } member && member.State.User != client.Traits.User ? "This id belongs to another user"
-        : room?.Members.HasReenteredSince(entry.Id, entry.Number) == true ? "This client has entered again since"
+    private static string? CheckIdentity(RelayClient client, EnterRequest enter, Room? room) =>
+        !ClientId.IsProvenBy(enter.Id, enter.Key) ? "The key does not belong to this id"
+        : room?.Members.Find(enter.Id) is { } member && member.State.User != client.Traits.User ? "This id belongs to another user"
+        : room?.Members.HasReenteredSince(enter.Id, enter.Number) == true ? "This client has entered again since"
         : null;
 
     private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastReceived)
     {
-        var entry = request.Entry!;
+        var enter = request.Entry!;
         foreach (var joined in room.LocalPlainClients.Members.Select(other => other.JoinedNotice)
             .Concat(room.RemotePlainClients.Select(other => other.JoinedNotice)))
             client.Send(joined, Urgency.Certain);
         if (!room.State.IsEmpty)
             client.Send(room.State.Snapshot, Urgency.Certain);
 
-        var others = entry.WantsMemberList ? room.Members.All.Where(other => other.Id != entry.Id).ToArray() : [];
+        var others = enter.WantsMemberList ? room.Members.All.Where(other => other.Id != enter.Id).ToArray() : [];
         var response = new JsonWriter(others.Sum(other => other.Json.Length + 1) + (2 * RoomNotices.OverheadBytes));
         response.Raw(request.Response.In(MessageFormat.Json).Span[..^1]);
         response.WriteField(",\"member\":{\"rank\":"u8, client.Member!.Rank);
@@ -139,21 +139,21 @@ internal sealed class MemberRequests(
         response.Raw("}"u8);
         response.WriteList(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
         response.WriteSizeAndHost(room.Size, room.Members.HostPage);
-        if (entry.Positions is null)
+        if (enter.Positions is null)
             response.WritePositions(room.History.Positions);
 
         client.Send(response.ToMessage(), Urgency.Certain);
-        if (entry.Positions is { } places)
-            Replay(client, room, places);
+        if (enter.Positions is { } positions)
+            Replay(client, room, positions);
     }
 
     /// <summary>
     /// Sends a member the broadcasts that it has missed. The new stream positions go last, so that a member loses nothing if its connection
     /// breaks during the replay.
     /// </summary>
-    private static void Replay(RelayClient client, Room room, IReadOnlyDictionary<ulong, ulong> places)
+    private static void Replay(RelayClient client, Room room, IReadOnlyDictionary<ulong, ulong> positions)
     {
-        foreach (var post in room.History.Posts.Where(post => post.IsAfter(places) && post.Author != client.Member!.Id))
+        foreach (var post in room.History.Posts.Where(post => post.IsAfter(positions) && post.Author != client.Member!.Id))
             client.Send(post.ReplayMessage, Urgency.Certain);
 
         var end = RoomNotices.BeginNews([]);
@@ -162,19 +162,19 @@ internal sealed class MemberRequests(
     }
 
     /// <summary>Returns the reason for a rejection, or null. Its last check also extends the room's retention.</summary>
-    private string? CheckLimits(RelayClient client, RoomRequest request, Room? room, TimeSpan keepState)
+    private string? CheckLimits(RelayClient client, RoomRequest request, Room? room, TimeSpan retention)
     {
-        var entry = request.Entry!;
+        var enter = request.Entry!;
         var isRequestedByPage = !client.Traits.IsInProcess && request.Permit?.StateRetention is null;
-        if (entry.Profile.Json.Length > MemberMessage.MaxProfileLength)
+        if (enter.Profile.Json.Length > MemberMessage.MaxProfileLength)
             return $"'me' can have {MemberMessage.MaxProfileLength} characters of JSON";
-        if (isRequestedByPage && keepState > settings.Rooms.MaxKeepState)
+        if (isRequestedByPage && retention > settings.Rooms.MaxKeepState)
             return $"The relay keeps a room's state for at most {(long)settings.Rooms.MaxKeepState.TotalMilliseconds} ms";
-        if (room?.Size >= settings.Rooms.MaxMembers && room.Members.Find(entry.Id) is null)
+        if (room?.Size >= settings.Rooms.MaxMembers && room.Members.Find(enter.Id) is null)
             return "The room is full";
 
-        return rooms.Budget.CheckProfile(room, entry.Id, entry.Profile.Json, isOwn: true)
-            ?? (room is null || room.TryExtendRetention((ulong)Math.Max(0, keepState.TotalMilliseconds), isOwn: true)
+        return rooms.Budget.CheckProfile(room, enter.Id, enter.Profile.Json, isOwn: true)
+            ?? (room is null || room.TryExtendRetention((ulong)Math.Max(0, retention.TotalMilliseconds), isOwn: true)
                 ? null
                 : "The relay has no memory left to keep this room's state");
     }
@@ -183,12 +183,12 @@ internal sealed class MemberRequests(
     /// Returns a member's rank: its seniority, where lowest is oldest. A member keeps its rank unless it was seen to leave. A relay that
     /// has just started has to trust the claimed rank.
     /// </summary>
-    private double RankOf(EnterRequest entry, Room? room, bool hasLeft, Instant now)
+    private double RankOf(EnterRequest enter, Room? room, bool hasLeft, Instant now)
     {
-        var (claimed, last) = (entry.Profile.Rank, room?.Members.LastRank ?? 0);
+        var (claimed, last) = (enter.Profile.Rank, room?.Members.LastRank ?? 0);
         return hasLeft || !RoomState.IsPlausible(claimed, last)
             ? RoomState.StampAfter(last, now.ToDate(module.TimeOrigin), secrets())
-            : Math.Max(claimed, room?.Members.Find(entry.Id)?.State.Rank ?? 0);
+            : Math.Max(claimed, room?.Members.Find(enter.Id)?.State.Rank ?? 0);
     }
 
     /// <summary>
@@ -247,8 +247,14 @@ internal sealed class MemberRequests(
             Refuse(client, room, refused, "The state is too large for the room, or for the relay's memory.");
         if (accepted.Count > 0)
         {
-            var writes =
-                new RoomWrites { Room = room.Code, Author = member.Id, User = member.User, Place = stream.Next(), Entries = { accepted } };
+            var writes = new RoomWrites
+            {
+                Room = room.Code,
+                Author = member.Id,
+                User = member.User,
+                Place = sequencer.Next(),
+                Entries = { accepted },
+            };
             overlay.Publish(client, message, writes, turn);
         }
 

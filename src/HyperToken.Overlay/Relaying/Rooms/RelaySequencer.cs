@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Assigns sequence numbers to the broadcasts and state writes of this relay's room members. Other relays detect gaps by them, and members
-/// resume from them.
+/// Assigns sequence numbers to the broadcasts and state writes of this relay's room members. Together these form the relay's <i>stream</i>.
+/// Other relays detect gaps by the numbers, and members resume from them.
 /// </summary>
 internal sealed class RelaySequencer(Func<ulong> secrets)
 {

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relays, SyncQueue sync, RemotePosts posts)
 {
-    private const int MaxCreated = 10_000;
+    private const int MaxCreatedRooms = 10_000;
 
     /// <summary>A relay whose peer finds no network serves its own clients after this time.</summary>
     private static readonly TimeSpan AloneTimeout = TimeSpan.FromSeconds(4);
@@ -19,7 +19,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly HashSet<string> _created = [];
+    private readonly HashSet<string> _createdRooms = [];
     private bool _hasNetwork;
     private Instant _startedAt;
     private Instant _rediscoveryDeadline;
@@ -72,8 +72,8 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
     public void NoteRoomCreated(string code, Instant now)
     {
-        if (now < _rediscoveryDeadline && _created.Count < MaxCreated)
-            _created.Add(code);
+        if (now < _rediscoveryDeadline && _createdRooms.Count < MaxCreatedRooms)
+            _createdRooms.Add(code);
     }
 
     /// <summary>
@@ -81,5 +81,5 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// its first start until the other relays reconnect. The only hint is a request for a generated code that this relay has not issued.
     /// </summary>
     public Instant UnknownRoomDeadline(string code, Instant now) =>
-        RoomCode.LooksGenerated(code) && !_created.Contains(code) ? _rediscoveryDeadline : now;
+        RoomCode.LooksGenerated(code) && !_createdRooms.Contains(code) ? _rediscoveryDeadline : now;
 }

@@ -13,7 +13,7 @@ internal sealed class Room
     private const int Overhead = 2048;
 
     /// <summary>Caps the retention of state at ten years, so that times cannot overflow.</summary>
-    private const ulong MaxKeepMilliseconds = 3650UL * 24 * 60 * 60 * 1000;
+    private const ulong MaxRetentionMilliseconds = 3650UL * 24 * 60 * 60 * 1000;
 
     private readonly RoomBudget _budget;
     private readonly RelayCounters _counters;
@@ -38,13 +38,11 @@ internal sealed class Room
 
     public RoomNews News { get; }
 
-    /// <summary>The plain clients of this relay.</summary>
     public Audience LocalPlainClients { get; } = new();
 
     /// <summary>The room's clients at other relays, both members and plain clients.</summary>
     public HashSet<RemoteClient> RemoteClients { get; } = [];
 
-    /// <summary>The plain clients of other relays.</summary>
     public HashSet<RemoteClient> RemotePlainClients { get; } = [];
 
     public IEnumerable<RelayClient> OwnClients =>
@@ -80,11 +78,11 @@ internal sealed class Room
         ExpiresAt);
 
     public static TimeSpan RetentionFromMilliseconds(ulong milliseconds) =>
-        TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
+        TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxRetentionMilliseconds));
 
     /// <summary>Maps .NET's infinite time span to the maximum. It is -1 ms, and would otherwise retain nothing.</summary>
     public static TimeSpan ClampInfinite(TimeSpan time) =>
-        time == TimeSpan.FromMilliseconds(-1) ? RetentionFromMilliseconds(MaxKeepMilliseconds) : time;
+        time == TimeSpan.FromMilliseconds(-1) ? RetentionFromMilliseconds(MaxRetentionMilliseconds) : time;
 
     /// <summary>Retains the state for at least this long after the last member has left.</summary>
     /// <returns>False if the memory budget does not allow it.</returns>

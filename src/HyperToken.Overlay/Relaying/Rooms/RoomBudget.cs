@@ -34,13 +34,13 @@ internal sealed class RoomBudget(RoomSettings settings)
     }
 
     /// <summary>Returns the reason to reject a member's profile, or null if it fits.</summary>
-    public string? CheckProfile(Room? room, string id, string me, bool isOwn)
+    public string? CheckProfile(Room? room, string id, string profileJson, bool isOwn)
     {
         var known = room?.Members.Find(id)?.State.Me ?? "";
-        var total = (room?.Members.ProfileLength ?? 0) + me.Length - known.Length;
-        return me.Length > known.Length && total > settings.MaxProfileBytes * LimitFactor(isOwn)
+        var total = (room?.Members.ProfileLength ?? 0) + profileJson.Length - known.Length;
+        return profileJson.Length > known.Length && total > settings.MaxProfileBytes * LimitFactor(isOwn)
             ? "The room has no space left for this 'me'"
-            : HasCapacityFor(RoomMember.ProfileBytesOf(me) - RoomMember.ProfileBytesOf(known), isRetained: false, isOwn)
+            : HasCapacityFor(RoomMember.ProfileBytesOf(profileJson) - RoomMember.ProfileBytesOf(known), isRetained: false, isOwn)
                 ? null
                 : "The relay has no memory left for rooms";
     }

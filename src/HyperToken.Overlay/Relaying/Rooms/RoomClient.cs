@@ -143,8 +143,8 @@ internal sealed class RoomClient
         writer.WriteField(",\"keepState\":"u8, _joinOptions.StateRetention.TotalMilliseconds);
         writer.Raw(",\"me\":"u8);
         writer.Raw(_joinOptions.ProfileJson);
-        if (_view.Positions is { } places)
-            writer.WritePositions(places);
+        if (_view.Positions is { } positions)
+            writer.WritePositions(positions);
 
         writer.Raw("}"u8);
         _output.Send(writer.EndObject());
@@ -180,7 +180,6 @@ internal sealed class RoomClient
 /// <param name="Code">The room.</param>
 internal sealed record RoomJoinOptions(string Code)
 {
-    /// <summary>The member's profile, in JSON.</summary>
     public string ProfileJson { get; init; } = "null";
 
     public bool WantsMemberList { get; init; } = true;
@@ -188,7 +187,7 @@ internal sealed record RoomJoinOptions(string Code)
     public TimeSpan StateRetention { get; init; }
 }
 
-/// <summary>Another client in a room. <c>ProfileJson</c> is its profile in JSON.</summary>
+/// <summary>Another client in a room.</summary>
 internal sealed record KnownPeer(string Id, string? User, string ProfileJson);
 
 /// <summary>

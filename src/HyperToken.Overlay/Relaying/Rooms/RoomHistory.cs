@@ -19,11 +19,11 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     private readonly OrderedDictionary<ulong, ulong> _positions = [];
     private readonly Dictionary<string, PostAuthor> _authors = [];
     private readonly Queue<LinkedListNode<RoomPost>> _posts = [];
-    private readonly List<(RoomPost Post, Instant Until)> _held = [];
+    private readonly List<(RoomPost Post, Instant Until)> _outOfOrder = [];
     private long _bytes;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _held.Count > 0 ? _held[0].Until : Instant.Never;
+    public Instant NextDeadline => _outOfOrder.Count > 0 ? _outOfOrder[0].Until : Instant.Never;
 
     /// <summary>The position in each relay's stream up to which posts have been delivered.</summary>
     public IEnumerable<KeyValuePair<ulong, ulong>> Positions => _positions.Keys.Select(each => KeyValuePair.Create(each, PositionIn(each)));
@@ -32,11 +32,13 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     public IEnumerable<RoomPost> Posts =>
         _authors.Values.Select(author => author.LastEvicted).OfType<RoomPost>().Concat(_posts.Select(node => node.Value));
 
-    /// <summary>Returns the position in a stream. It stays before the first held post, so that a replay includes that post.</summary>
+    /// <summary>
+    /// Returns the position in a stream. It stays before the first buffered out-of-order post, so that a replay includes that post.
+    /// </summary>
     public ulong PositionIn(ulong stream)
     {
         var position = _positions.GetValueOrDefault(stream);
-        foreach (var (post, _) in _held)
+        foreach (var (post, _) in _outOfOrder)
             position = post.Place.Stream == stream ? Math.Min(position, post.Place.Position - 1) : position;
 
         return position;
@@ -49,15 +51,15 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     public ulong? LastNumberOf(string author, ulong stay) =>
         _authors.TryGetValue(author, out var known) ? known.Stay == stay ? known.Last : 0 : null;
 
-    /// <summary>Delivers a post, or holds it back until its predecessor arrives.</summary>
+    /// <summary>Delivers a post, or buffers it until its predecessor arrives.</summary>
     /// <param name="post">The post.</param>
     /// <param name="mayWait">Whether an earlier post that is missing may still come.</param>
     /// <param name="now">The current time.</param>
     public void Add(RoomPost post, bool mayWait, Instant now)
     {
-        if (mayWait && IsEarly(post) && _held.Count < MaxHeld && budget.CanBufferOutOfOrder(post.MemoryBytes))
+        if (mayWait && IsEarly(post) && _outOfOrder.Count < MaxHeld && budget.CanBufferOutOfOrder(post.MemoryBytes))
         {
-            _held.Add((post, now + settings.SilenceLimit));
+            _outOfOrder.Add((post, now + settings.SilenceLimit));
             budget.OutOfOrderBytes += post.MemoryBytes;
         }
         else
@@ -79,7 +81,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     /// <summary>Drops all posts, because no member is left to request a replay.</summary>
     public void Clear()
     {
-        while (_held.Count > 0)
+        while (_outOfOrder.Count > 0)
             Release(0);
         while (_posts.Count > 0)
             DropOldest();
@@ -96,23 +98,23 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         ? author.Stay == post.Numbers.Stay && post.Numbers.Previous > author.Last
         : post.Numbers.Previous > 0;
 
-    /// <summary>Delivers the author's earlier held posts, then this post, and then the held posts that it unblocks.</summary>
+    /// <summary>Delivers the author's earlier buffered posts, then this post, and then the buffered posts that it unblocks.</summary>
     private void DeliverUpTo(RoomPost post)
     {
-        while (FirstHeldOf(post.Author) is >= 0 and var first && IsBefore(_held[first].Post, post))
+        while (FirstOutOfOrderOf(post.Author) is >= 0 and var first && IsBefore(_outOfOrder[first].Post, post))
             Deliver(Release(first));
 
         Deliver(post);
-        while (FirstHeldOf(post.Author) is >= 0 and var next && !IsEarly(_held[next].Post))
+        while (FirstOutOfOrderOf(post.Author) is >= 0 and var next && !IsEarly(_outOfOrder[next].Post))
             Deliver(Release(next));
     }
 
-    private int FirstHeldOf(string author)
+    private int FirstOutOfOrderOf(string author)
     {
         var first = -1;
-        for (var i = 0; i < _held.Count; i++)
+        for (var i = 0; i < _outOfOrder.Count; i++)
         {
-            if (_held[i].Post.Author == author && (first < 0 || IsBefore(_held[i].Post, _held[first].Post)))
+            if (_outOfOrder[i].Post.Author == author && (first < 0 || IsBefore(_outOfOrder[i].Post, _outOfOrder[first].Post)))
                 first = i;
         }
 
@@ -121,8 +123,8 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
 
     private RoomPost Release(int index)
     {
-        var post = _held[index].Post;
-        _held.RemoveAt(index);
+        var post = _outOfOrder[index].Post;
+        _outOfOrder.RemoveAt(index);
         budget.OutOfOrderBytes -= post.MemoryBytes;
         return post;
     }

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Relaying;
 /// room is either a <see cref="RoomMember"/> or <i>plain</i>: without member list, state and history.
 /// </summary>
 internal sealed class RoomMoves(
-    RoomList rooms, ClientList clients, PresencePublisher presence, RelaySequencer stream, RelayCounters counters)
+    RoomList rooms, ClientList clients, PresencePublisher presence, RelaySequencer sequencer, RelayCounters counters)
 {
     /// <summary>
     /// Takes a client of this relay out of its room. The lobby is not notified when a client enters a room or returns from one.
@@ -34,9 +34,9 @@ internal sealed class RoomMoves(
     /// <param name="client">The client.</param>
     /// <param name="code">The room.</param>
     /// <param name="member">Its record there, or null for a plain client.</param>
-    /// <param name="wantsList">Whether a member gets the member list.</param>
+    /// <param name="wantsMemberList">Whether a member gets the member list.</param>
     /// <param name="now">The current time.</param>
-    public Room Move(RelayClient client, string code, MemberState? member, bool wantsList, Instant now)
+    public Room Move(RelayClient client, string code, MemberState? member, bool wantsMemberList, Instant now)
     {
         var stays = client.Room == code && client.Member?.Id == member?.Id;
         if (stays && member is null)
@@ -51,7 +51,8 @@ internal sealed class RoomMoves(
             room.Announce(new MessageBatch([client.JoinedNotice]), areMembers: member is not null);
 
         (client.Room, client.Member, client.ReceivesNews) = (code, member, false);
-        (member is null ? room.LocalPlainClients : wantsList ? room.News.MemberListAudience : room.News.MemberCountAudience).Add(client);
+        (member is null ? room.LocalPlainClients : wantsMemberList ? room.News.MemberListAudience : room.News.MemberCountAudience)
+            .Add(client);
         PublishMember(client, room, now);
         return room;
     }
@@ -156,7 +157,7 @@ internal sealed class RoomMoves(
     {
         var previous = room.Members.Find(member.Id)?.Address;
         room.Members.Put(member);
-        stream.IsInUse = true;
+        sequencer.IsInUse = true;
         if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } left
             && left.Room == room.Code)
         {

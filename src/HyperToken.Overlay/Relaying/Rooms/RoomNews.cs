@@ -29,7 +29,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     private readonly HashSet<ulong> _streams = [];
     private int _bytes;
     private bool _isFull;
-    private IReadOnlySet<string>? _direct;
+    private IReadOnlySet<string>? _directRecipients;
     private Instant _nextAt;
     private Instant _nextCountAt;
     private RoomSummary _listSummary;
@@ -85,7 +85,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
             Flush();
 
         Add(new NewsItem(item, author, urgency, IsMemberChange: false));
-        (_isFull, _direct) = (_isFull || isUnbatched, direct);
+        (_isFull, _directRecipients) = (_isFull || isUnbatched, direct);
         if (stream is not null)
             _streams.Add(stream.Value);
     }
@@ -129,7 +129,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
         _items.Clear();
         _streams.Clear();
-        (_bytes, _isFull, _direct, HasPendingMemberChange) = (0, false, null, false);
+        (_bytes, _isFull, _directRecipients, HasPendingMemberChange) = (0, false, null, false);
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
@@ -165,7 +165,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         List<TreePage>? inTree = audience.Tree?.Sender.Admit(news, items.Count, urgency) == true ? [] : null;
         foreach (var client in audience.Members)
         {
-            if (!isForAll && _direct?.Contains(client.Id) == true)
+            if (!isForAll && _directRecipients?.Contains(client.Id) == true)
                 counters.Direct++;
             else if (!client.ReceivesNews || client.Member!.Id == onlyAuthor)
                 continue;

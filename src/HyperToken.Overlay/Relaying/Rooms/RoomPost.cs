@@ -14,8 +14,8 @@ internal sealed class RoomPost
     public const int Overhead = 512;
 
     private readonly int _messageLength;
-    private ReadOnlyMemory<byte> _item;
-    private ServerMessage? _replay;
+    private ReadOnlyMemory<byte> _newsItem;
+    private ServerMessage? _replayMessage;
 
     /// <param name="author">The id of the member.</param>
     /// <param name="user">Its user, or empty.</param>
@@ -25,7 +25,7 @@ internal sealed class RoomPost
     public RoomPost(string author, string user, Place place, PostNumbers numbers, ReadOnlySpan<byte> message)
     {
         (Author, User, Place, Numbers, _messageLength) = (author, user, place, numbers, message.Length);
-        _item = message.IsEmpty ? default : RoomNotices.BroadcastItem(author, user, numbers, message);
+        _newsItem = message.IsEmpty ? default : RoomNotices.BroadcastItem(author, user, numbers, message);
     }
 
     public string Author { get; }
@@ -42,17 +42,16 @@ internal sealed class RoomPost
     /// <summary>The history that retains the post.</summary>
     public RoomHistory? History { get; set; }
 
-    /// <summary>The post as an item of <see cref="RoomNews"/>.</summary>
     public ReadOnlyMemory<byte> NewsItem =>
-        _item.IsEmpty ? _item = RoomNotices.BroadcastItem(Author, User, Numbers, message: default) : _item;
+        _newsItem.IsEmpty ? _newsItem = RoomNotices.BroadcastItem(Author, User, Numbers, message: default) : _newsItem;
 
     /// <summary>The message, which is the last field of the item.</summary>
-    public ReadOnlyMemory<byte> Message => _messageLength == 0 ? default : _item[^(_messageLength + 1)..^1];
+    public ReadOnlyMemory<byte> Message => _messageLength == 0 ? default : _newsItem[^(_messageLength + 1)..^1];
 
     public int MemoryBytes => _messageLength + Overhead;
 
     /// <summary>The post as a separate news message. It is cached, because thousands of members may reconnect at once.</summary>
-    public ServerMessage ReplayMessage => _replay ??= RoomNotices.BeginNews([NewsItem]).ToMessage();
+    public ServerMessage ReplayMessage => _replayMessage ??= RoomNotices.BeginNews([NewsItem]).ToMessage();
 
     /// <summary>Converts a post from another relay. The message is null if that relay has evicted it.</summary>
     public static RoomPost Of(RoomBroadcast sent, ServerMessage? message, IReadOnlySet<string>? direct) =>
@@ -62,7 +61,7 @@ internal sealed class RoomPost
         };
 
     /// <summary>Whether a member with these positions has not been given the post.</summary>
-    public bool IsAfter(IReadOnlyDictionary<ulong, ulong> places) => Place.Position > places.GetValueOrDefault(Place.Stream);
+    public bool IsAfter(IReadOnlyDictionary<ulong, ulong> positions) => Place.Position > positions.GetValueOrDefault(Place.Stream);
 
     /// <summary>Returns the post for another relay's history.</summary>
     public RoomBroadcast ToSnapshot(string room) => new()

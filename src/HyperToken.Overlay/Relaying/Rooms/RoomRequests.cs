@@ -49,8 +49,7 @@ internal sealed class RoomRequests(
     public void Cancel(RelayClient client) => _waiting.Remove(client);
 
     /// <summary>
-    /// Decides pending requests: admits clients whose room has been announced by another relay, and refuses those that have
-    /// waited too long.
+    /// Admits waiting clients whose room has been announced by another relay, and refuses those that have waited too long.
     /// </summary>
     /// <param name="now">The current time.</param>
     /// <param name="handle">Handles the messages that a client has sent since its request. One of them may be another request.</param>
@@ -59,25 +58,25 @@ internal sealed class RoomRequests(
         if (_waiting.Count == 0 || start.IsSynchronizing)
             return;
 
-        foreach (var client in _waiting.Where(client => IsDecided(client.PendingRoomRequest!, now)).ToArray())
+        foreach (var client in _waiting.Where(client => CanResolve(client.PendingRoomRequest!, now)).ToArray())
         {
-            var wait = client.PendingRoomRequest!;
+            var pending = client.PendingRoomRequest!;
             client.PendingRoomRequest = null;
             _waiting.Remove(client);
-            Respond(client, wait.Request, now);
-            while (wait.QueuedMessages.TryDequeue(out var message))
+            Respond(client, pending.Request, now);
+            while (pending.QueuedMessages.TryDequeue(out var message))
                 handle(client, message);
         }
     }
 
-    private bool IsDecided(PendingRoomRequest wait, Instant now) => wait.Deadline <= now || CanEnter(wait.Request);
+    private bool CanResolve(PendingRoomRequest pending, Instant now) => pending.Deadline <= now || CanEnter(pending.Request);
 
     // A room that is created here may already exist at another relay. The two merge when that relay's presence update arrives.
     private bool CanEnter(RoomRequest request) => request.MayCreate || rooms.Find(request.Code) is not null;
 
     private void OnRequest(RelayClient client, ClientMessage message, string? code, Instant now)
     {
-        EnterRequest? entry = null;
+        EnterRequest? enter = null;
         if (code is null)
         {
             Refuse(client, NoSuchRoom, now);
@@ -87,7 +86,7 @@ internal sealed class RoomRequests(
             counters.Forbidden++;
             Refuse(client, ServerNotices.RoomError("This client may not enter the room"), now);
         }
-        else if (client.Key is not null && !MemberMessage.TryReadEnterRequest(message, out entry))
+        else if (client.Key is not null && !MemberMessage.TryReadEnterRequest(message, out enter))
         {
             counters.Unreadable++;
             Refuse(client, ServerNotices.RoomError("The relay does not understand this request"), now);
@@ -96,25 +95,25 @@ internal sealed class RoomRequests(
         {
             var isNew = message.Type == "room:create";
             var mayCreate = isNew || ((client.UsesJsModule || client.Traits.IsInProcess) && ModuleMessage.WantsRoomCreated(message));
-            RespondOrWait(client, new RoomRequest(code, isNew, mayCreate, entry, message.Permit), now);
+            RespondOrWait(client, new RoomRequest(code, isNew, mayCreate, enter, message.Permit), now);
         }
     }
 
     private void RespondOrWait(RelayClient client, RoomRequest request, Instant now)
     {
-        var until = relays.Count > 0 ? now + settings.RoomPatience
+        var deadline = relays.Count > 0 ? now + settings.RoomPatience
             : client.UsesJsModule ? now
             : start.UnknownRoomDeadline(request.Code, now);
-        var wait = new PendingRoomRequest(request, until);
+        var pending = new PendingRoomRequest(request, deadline);
 
         // A freshly generated code needs nothing from other relays, so only that request is answered during start-up.
-        if (start.IsSynchronizing ? request.IsNew : IsDecided(wait, now))
+        if (start.IsSynchronizing ? request.IsNew : CanResolve(pending, now))
         {
             Respond(client, request, now);
         }
         else
         {
-            client.PendingRoomRequest = wait;
+            client.PendingRoomRequest = pending;
             _waiting.Add(client);
         }
     }
@@ -134,7 +133,7 @@ internal sealed class RoomRequests(
 
     private void EnterPlain(RelayClient client, RoomRequest request, Instant now)
     {
-        var room = moves.Move(client, request.Code, member: null, wantsList: false, now);
+        var room = moves.Move(client, request.Code, member: null, wantsMemberList: false, now);
         client.Permit = request.Permit;
         var others = room.OwnClients.Where(other => other != client).Select(other => other.JoinedNotice);
         foreach (var joined in others.Concat(room.RemoteClients.Select(other => other.JoinedNotice)))
@@ -181,10 +180,10 @@ internal sealed class PendingRoomRequest
 
     private long _bytes;
 
-    public PendingRoomRequest(RoomRequest request, Instant until)
+    public PendingRoomRequest(RoomRequest request, Instant deadline)
     {
         Request = request;
-        Deadline = until;
+        Deadline = deadline;
     }
 
     public RoomRequest Request { get; }
@@ -195,7 +194,7 @@ internal sealed class PendingRoomRequest
     /// <summary>The client's messages since the request, oldest first.</summary>
     public Queue<ClientMessage> QueuedMessages { get; } = [];
 
-    /// <summary>Queues a message until the request is decided. A single message may exceed the total limit.</summary>
+    /// <summary>Queues a message until the request is resolved. A single message may exceed the total limit.</summary>
     /// <returns>False if the queue is full. All further messages are rejected too.</returns>
     public bool TryQueueMessage(ClientMessage message)
     {

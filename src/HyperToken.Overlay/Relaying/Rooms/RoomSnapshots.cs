@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Takes snapshots of room state for other relays and for files, and merges such snapshots into this relay's rooms.</summary>
-internal sealed class RoomSnapshots(RoomList rooms, RelaySequencer stream, RelayCounters counters)
+internal sealed class RoomSnapshots(RoomList rooms, RelaySequencer sequencer, RelayCounters counters)
 {
     /// <summary>Returns a room's state in parts, with its remaining retention time.</summary>
     public static IEnumerable<RoomWrites> Of(Room room, int partBytes, Instant now)
@@ -30,7 +30,7 @@ internal sealed class RoomSnapshots(RoomList rooms, RelaySequencer stream, Relay
             room.ExpiresAt = now + Room.RetentionFromMilliseconds(writes.LeftMs);
         }
 
-        stream.IsInUse = true;
+        sequencer.IsInUse = true;
         room.TryExtendRetention(writes.KeepMs, isOwn: false);
         var valid = writes.Entries.Where(RoomState.IsValid).ToArray();
         counters.Refused += writes.Entries.Count - valid.Length;

@@ -74,10 +74,8 @@ internal sealed class RoomState
     public bool IsNewer(StateEntry entry) => Find(entry.Key) is not { } known
         || entry.Stamp > known.Stamp || (entry.Stamp == known.Stamp && string.CompareOrdinal(entry.Value, known.Value) > 0);
 
-    /// <summary>Returns by how many characters an entry would make the state grow.</summary>
     public long CharactersAddedBy(StateEntry entry) => LengthOf(entry) - LengthOf(Find(entry.Key));
 
-    /// <summary>Returns by how much memory an entry would make the state grow, at most.</summary>
     public long MaxBytesAddedBy(StateEntry entry) => Find(entry.Key) is { } known
         ? sizeof(char) * (long)(entry.Value.Length - known.Value.Length)
         : EntryCost + (sizeof(char) * ((long)entry.Key.Length + entry.Value.Length));

@@ -99,7 +99,6 @@ internal sealed class RoomView(IRoomClientOutput output)
         }
     }
 
-    /// <summary>Replaces an entry of the state.</summary>
     public void SetStateEntry(StateEntry entry, string? from, string? user)
     {
         var before = State.Find(entry.Key)?.Value ?? "";

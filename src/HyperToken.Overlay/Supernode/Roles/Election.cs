@@ -62,22 +62,20 @@ internal sealed class Candidacy
     private int _for;
     private int _against;
 
-    public Candidacy(IEnumerable<Contact> asked, Instant until)
+    public Candidacy(IEnumerable<Contact> asked, Instant deadline)
     {
         _asked = [.. asked.Select(contact => contact.Id)];
-        Deadline = until;
+        Deadline = deadline;
     }
 
-    /// <summary>The time at which the vote ends.</summary>
     public Instant Deadline { get; }
 
-    /// <summary>Whether all supernodes have answered.</summary>
     public bool HasAllVotes => _asked.Count == 0;
 
-    /// <summary>Whether the candidate is confirmed by the responses so far.</summary>
+    /// <summary>Whether the candidate is confirmed by the votes so far.</summary>
     public bool IsConfirmed => _for > _against;
 
-    /// <summary>Records a response. Repeated and unsolicited responses are ignored.</summary>
+    /// <summary>Repeated and unsolicited votes are ignored.</summary>
     public void RecordVote(in PeerId from, bool isConfirmed)
     {
         if (!_asked.Remove(from))

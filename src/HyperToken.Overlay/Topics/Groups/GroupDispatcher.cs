@@ -9,7 +9,12 @@ namespace HyperToken.Overlay.Topics;
 /// never dispatch at once. A silent node keeps its claim until its <see cref="Session"/> ends.
 /// </summary>
 internal sealed class GroupDispatcher(
-    TopicContext context, IRouterOutput output, Registry registry, RegistryExchange exchange, GroupTaskAssigner tasks, SubscriptionKey key)
+    TopicContext context,
+    IRouterOutput output,
+    Registry registry,
+    RegistryExchange exchange,
+    GroupTaskAssigner assigner,
+    SubscriptionKey key)
 {
     /// <summary>The delay before a retry, after the log has rejected or ended the subscription.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
@@ -131,7 +136,7 @@ internal sealed class GroupDispatcher(
                 (_phase, Jobs) = (Phase.Following, null);
                 break;
             case Phase.Claiming when IsUncontested():
-                (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, tasks, this) { IsOrdered = _ordering.Count > 0 });
+                (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, assigner, this) { IsOrdered = _ordering.Count > 0 });
                 _orderedBy = _ordering.Values.FirstOrDefault();
                 context.Signal(
                     new LogRequest(new StartSubscription(Key, HostHandle.None, _joinedAt, _lookback) { Window = DeliveryWindow.MaxOpen }));

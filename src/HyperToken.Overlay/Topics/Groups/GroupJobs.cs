@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Topics;
 /// The messages of a group that this node dispatches. Each waits here until its retry delay is over, the earlier messages with its ordering
 /// key are done, and a member that can read it has capacity.
 /// </summary>
-internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner tasks, GroupDispatcher group)
+internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner, GroupDispatcher group)
 {
     private readonly JobQueue<GroupJob> _queue = new();
     private readonly Dictionary<long, GroupJob> _byDelivery = [];
@@ -127,7 +127,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner tasks, G
     private bool TryDispatch(GroupJob job, Listener[] members)
     {
         if (Choose(job, members) is { } member)
-            tasks.Assign(job, member);
+            assigner.Assign(job, member);
         else if (context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
             && group.Members.All(each => job.UnreadableOn?.Contains(each.Node) == true))
             Settle(job, Outcome.Unreadable);
@@ -171,7 +171,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner tasks, G
     {
         job.IsFinished = true;
         _queue.Finish(job);
-        tasks.RevokeAll(job);
+        assigner.RevokeAll(job);
         Release(job);
     }
 }
@@ -189,7 +189,6 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
 
     public int Failures { get; set; }
 
-    /// <summary>The member on which the job last failed.</summary>
     public Listener? LastFailedMember { get; set; }
 
     public HashSet<TopicNode>? UnreadableOn { get; set; }

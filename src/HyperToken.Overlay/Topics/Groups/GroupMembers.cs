@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
-    private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _open = [];
+    private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _openTasks = [];
     private readonly Dictionary<Registration, (int Room, TopicNode? Dispatcher)> _capacities = [];
 
     /// <summary>The results that are delayed, because their dispatcher would redeliver the message immediately.</summary>
@@ -19,7 +19,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     private Instant _nextExpiryCheckAt;
 
     /// <summary>The messages that members hold and have yet to confirm, unless their dispatcher has revoked them.</summary>
-    public IEnumerable<OpenTask> OpenTasks => _open.Values.Where(task => !IsExpired(task));
+    public IEnumerable<OpenTask> OpenTasks => _openTasks.Values.Where(task => !IsExpired(task));
 
     /// <param name="dispatcher">The node that sent the task.</param>
     /// <param name="task">The task.</param>
@@ -42,7 +42,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
         }
 
-        _open[(dispatcher, task.Number)] = open;
+        _openTasks[(dispatcher, task.Number)] = open;
         var (capacity, notified) = _capacities.GetValueOrDefault(open.Member, (1, null));
         _capacities[open.Member] = (capacity, dispatcher);
         if (task.AsksRoom || notified != dispatcher)
@@ -96,7 +96,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void OnRenewal(TopicNode dispatcher, LeaseRenewal renewal)
     {
-        foreach (var task in _open.Values.Where(each => each.Dispatcher == dispatcher && each.LeaseUntil != Instant.Zero))
+        foreach (var task in _openTasks.Values.Where(each => each.Dispatcher == dispatcher && each.LeaseUntil != Instant.Zero))
         {
             if ((task.Member.Name, task.Member.Label) == (renewal.Topic, renewal.Group))
                 task.LeaseUntil = Instant.Max(task.LeaseUntil, new Instant(renewal.Until));
@@ -109,7 +109,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// </summary>
     public void OnRevoked(TopicNode dispatcher, ulong number)
     {
-        if (!_open.Remove((dispatcher, number), out var task))
+        if (!_openTasks.Remove((dispatcher, number), out var task))
             return;
 
         task.LeaseUntil = Instant.Zero;
@@ -122,7 +122,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// </summary>
     public void OnDispatcherGone(TopicNode dispatcher)
     {
-        foreach (var task in _open.Values.Where(each => each.Dispatcher == dispatcher))
+        foreach (var task in _openTasks.Values.Where(each => each.Dispatcher == dispatcher))
             GiveBack(task);
     }
 
@@ -130,7 +130,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     public void OnMemberStopped(Registration member)
     {
         _capacities.Remove(member);
-        foreach (var task in _open.Values.Where(each => each.Member == member))
+        foreach (var task in _openTasks.Values.Where(each => each.Member == member))
             GiveBack(task);
     }
 
@@ -152,7 +152,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
 
         _nextExpiryCheckAt = context.Now + context.LogSettings.ConfirmTimeout;
-        foreach (var task in _open.Values.Where(each =>
+        foreach (var task in _openTasks.Values.Where(each =>
             IsExpired(each) && context.Now - each.ReceivedAt >= 4 * context.LogSettings.ConfirmTimeout))
             GiveBack(task);
     }
@@ -167,12 +167,12 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             sessions.Send(task.Dispatcher, new SessionItem { Result = TaskResultCodec.Of(task.Number, outcome) });
 
         task.IsReported = true;
-        _open.Remove((task.Dispatcher, task.Number));
+        _openTasks.Remove((task.Dispatcher, task.Number));
     }
 }
 
 /// <summary>A message that a member of a group on this node has to confirm.</summary>
-internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration member, Instant at)
+internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration member, Instant receivedAt)
 {
     public TopicNode Dispatcher => dispatcher;
 
@@ -182,7 +182,7 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
 
     public SubscriptionKey Group => new(member.Name, member.Label) { IsGroup = true };
 
-    public Instant ReceivedAt => at;
+    public Instant ReceivedAt => receivedAt;
 
     /// <summary>The number of attempts that have failed, with this member or with others.</summary>
     public int Failures { get; init; }

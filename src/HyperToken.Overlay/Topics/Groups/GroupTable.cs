@@ -7,7 +7,7 @@ internal sealed class GroupTable(
     TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry, RegistryExchange exchange)
 {
     private readonly Dictionary<(string Topic, string Name), GroupDispatcher> _groups = [];
-    private readonly GroupTaskAssigner _tasks = new(context, sessions);
+    private readonly GroupTaskAssigner _assigner = new(context, sessions);
     private long _version;
 
     public int Count => _groups.Count;
@@ -18,10 +18,10 @@ internal sealed class GroupTable(
     {
         if (!_groups.ContainsKey((topic, name)))
             _groups.Add(
-                (topic, name), new GroupDispatcher(context, output, registry, exchange, _tasks, new(topic, name) { IsGroup = true }));
+                (topic, name), new GroupDispatcher(context, output, registry, exchange, _assigner, new(topic, name) { IsGroup = true }));
     }
 
-    public void OnResult(TopicNode from, GroupTaskResult result) => _tasks.OnResult(from, result);
+    public void OnResult(TopicNode from, GroupTaskResult result) => _assigner.OnResult(from, result);
 
     public void OnCapacityChanged(TopicNode from, MemberRoom update)
     {
@@ -33,7 +33,7 @@ internal sealed class GroupTable(
     {
         var hasChanged = registry.GroupsVersion != _version;
         _version = registry.GroupsVersion;
-        _tasks.CheckAssignments(hasChanged);
+        _assigner.CheckAssignments(hasChanged);
         foreach (var (key, group) in _groups)
         {
             if ((hasChanged || group.IsChanging) && !group.Advance())
@@ -43,6 +43,6 @@ internal sealed class GroupTable(
         }
 
         // A step that has claimed or released a dispatcher's role may allow the next step.
-        context.WakeAt(registry.GroupsVersion != _version ? context.Now : _tasks.NextDeadline);
+        context.WakeAt(registry.GroupsVersion != _version ? context.Now : _assigner.NextDeadline);
     }
 }

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Hands broadcast objects to the subscribers of this node: at once, in their publisher's order, or from the recent past.
+/// Hands broadcast objects to the subscribers of this node: unordered, in their publisher's order, or from the recent past.
 /// </summary>
 internal sealed class BroadcastReceiver
 {
@@ -30,7 +30,7 @@ internal sealed class BroadcastReceiver
             StartedAt = context.Now,
             Memory = context.PeerSettings.MemoryShare,
         };
-        _deliverInOrder = message => Deliver(message, isAtOnce: false);
+        _deliverInOrder = message => Deliver(message, isUnordered: false);
     }
 
     public Instant NextDeadline => _inbox.NextDeadline;
@@ -41,7 +41,7 @@ internal sealed class BroadcastReceiver
         // A deserializer may return the buffer itself, and a subscriber may change it. Unordered subscribers come first, so they get a
         // copy, and the original stays intact for the ordered ones.
         if (_subscribers.HasUnorderedSubscribers && message is not null)
-            Deliver(message with { Content = message.Content.ToArray() }, isAtOnce: true);
+            Deliver(message with { Content = message.Content.ToArray() }, isUnordered: true);
 
         _inbox.Hear(broadcast, message, _context.Now, _deliverInOrder);
     }
@@ -63,9 +63,9 @@ internal sealed class BroadcastReceiver
             _output.Deliver(message, receiver);
     }
 
-    private void Deliver(TopicMessage message, bool isAtOnce)
+    private void Deliver(TopicMessage message, bool isUnordered)
     {
-        if (_subscribers.Of(message.Topic, isAtOnce) is { IsEmpty: false } receivers)
+        if (_subscribers.Of(message.Topic, isUnordered) is { IsEmpty: false } receivers)
             _output.Deliver(message, receivers);
     }
 }

@@ -17,9 +17,9 @@ internal sealed class LocalSubscribers(TopicRouter router)
     private readonly HashSet<HostHandle> _foundByPattern = [];
 
     /// <summary>The search whose result <see cref="_found"/> still holds. Objects of one topic mostly come in a row.</summary>
-    private (string Topic, bool? IsAtOnce)? _lastSearch;
+    private (string Topic, bool? IsUnordered)? _lastSearch;
 
-    private ulong _lastMember;
+    private ulong _lastMemberNumber;
     private int _unorderedCount;
 
     /// <summary>Whether any subscriber wants objects without waiting for earlier ones.</summary>
@@ -34,11 +34,12 @@ internal sealed class LocalSubscribers(TopicRouter router)
     public HostHandle MemberOf(SubscriptionKey group) =>
         Members.FirstOrDefault(each => (each.Member.Name, each.Member.Label) == (group.Topic, group.Name)).Subscriber;
 
-    /// <summary>Adds a subscriber, or changes when it gets objects. Returns its registration.</summary>
+    /// <summary>Adds a subscriber, or changes whether it is unordered. Returns its registration.</summary>
     public Registration Add(Registration wanted, HostHandle subscriber, bool isUnordered)
     {
         var registration =
-            Find(wanted, subscriber) ?? (wanted.Kind == RegistrationKind.Member ? wanted with { MemberNumber = ++_lastMember } : wanted);
+            Find(wanted, subscriber)
+            ?? (wanted.Kind == RegistrationKind.Member ? wanted with { MemberNumber = ++_lastMemberNumber } : wanted);
         if (!_byRegistration.TryGetValue(registration, out var subscriberSet))
         {
             _byRegistration.Add(registration, subscriberSet = new SubscriberSet());
@@ -60,8 +61,8 @@ internal sealed class LocalSubscribers(TopicRouter router)
             return null;
 
         var subscriberSet = _byRegistration[registration];
-        subscriberSet.Subscribers.Remove(subscriber, out var wasAtOnce);
-        _unorderedCount -= wasAtOnce ? 1 : 0;
+        subscriberSet.Subscribers.Remove(subscriber, out var wasUnordered);
+        _unorderedCount -= wasUnordered ? 1 : 0;
         if (_bySubscriber[subscriber].Remove(registration) && _bySubscriber[subscriber].Count == 0)
             _bySubscriber.Remove(subscriber);
         if (subscriberSet.Subscribers.Count == 0 && _byRegistration.Remove(registration) && registration.Kind == RegistrationKind.Pattern)
@@ -159,7 +160,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
     {
         private int _turn;
 
-        /// <summary>The subscribers under one registration, and whether each wants objects at once.</summary>
+        /// <summary>The subscribers under one registration, and whether each is unordered.</summary>
         public OrderedDictionary<HostHandle, bool> Subscribers { get; } = [];
 
         public HostHandle Next() => Subscribers.GetAt(_turn = (_turn + 1) % Subscribers.Count).Key;

@@ -12,10 +12,10 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
 
     private readonly Dictionary<PeerId, NeighbourLinked> _links = [];
     private readonly HashSet<PeerId> _dialled = [];
-    private IReadOnlyList<string>? _members;
+    private IReadOnlyList<string>? _clusterMembers;
     private bool _isJoining;
     private long _sessionsEnded;
-    private Instant _greetAt;
+    private Instant _ensureSessionsAt;
     private Instant _dialAgainAt;
 
     /// <summary>Handles a signal about links or the cluster. Returns false for any other signal.</summary>
@@ -35,7 +35,7 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
                 router.ForgetLegacyPeer(gone.Id);
                 return true;
             case ClusterMembersChanged changed:
-                router.OnClusterMembers(_members = changed.Others);
+                router.OnClusterMembers(_clusterMembers = changed.Others);
                 return true;
             case JoiningChanged changed:
                 _isJoining = changed.IsJoining;
@@ -70,20 +70,20 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
     {
         if (!router.IsStarted)
             return;
-        if (!router.IsReady && (context.Self.ClusterAddress.Length == 0 || (_members is not null && !_isJoining)))
-            router.OnJoined(expectsOthers: _members?.Count > 0);
+        if (!router.IsReady && (context.Self.ClusterAddress.Length == 0 || (_clusterMembers is not null && !_isJoining)))
+            router.OnJoined(expectsOthers: _clusterMembers?.Count > 0);
 
         // A session may end while its link stays open, and the neighbour may be back later.
         if (_sessionsEnded != router.SessionsEnded)
-            (_sessionsEnded, _greetAt) = (router.SessionsEnded, Instant.Min(_greetAt, context.Now + RetryInterval));
-        if (!context.IsDueElseSchedule(_greetAt))
+            (_sessionsEnded, _ensureSessionsAt) = (router.SessionsEnded, Instant.Min(_ensureSessionsAt, context.Now + RetryInterval));
+        if (!context.IsDueElseSchedule(_ensureSessionsAt))
             return;
 
         foreach (var linked in _links.Values)
             Introduce(linked, isNewLink: false);
 
         var lacksSession = _links.Values.Any(linked => SupportsSessions(linked) && !router.HasSessionWith(linked.Contact.Id));
-        context.WakeAt(_greetAt = lacksSession ? context.Now + RetryInterval : Instant.Never);
+        context.WakeAt(_ensureSessionsAt = lacksSession ? context.Now + RetryInterval : Instant.Never);
     }
 
     private static bool SupportsSessions(NeighbourLinked linked) => linked.Abilities.HasFlag(LinkAbilities.Sessions);

@@ -17,7 +17,7 @@ internal sealed class Registry(TopicContext context)
     private readonly Dictionary<TopicNode, Dictionary<Registration, Listener>> _byNode = [];
     private readonly Dictionary<string, List<Listener>> _byName = [];
     private readonly PatternIndex<Listener> _patterns = new();
-    private readonly Dictionary<string, Instant> _absentLogs = [];
+    private readonly Dictionary<string, Instant> _offlineLogTopics = [];
     private readonly HashSet<TopicNode> _found = [];
     private int _count;
 
@@ -33,7 +33,7 @@ internal sealed class Registry(TopicContext context)
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
     /// <summary>The topics that are broadcast for a log or a peer of an earlier version that is offline, and until when.</summary>
-    public IEnumerable<KeyValuePair<string, Instant>> OfflineLogTopics => _absentLogs.Where(each => each.Value > context.Now);
+    public IEnumerable<KeyValuePair<string, Instant>> OfflineLogTopics => _offlineLogTopics.Where(each => each.Value > context.Now);
 
     public IEnumerable<Listener> Of(TopicNode node) => _byNode.GetValueOrDefault(node)?.Values ?? Enumerable.Empty<Listener>();
 
@@ -51,7 +51,8 @@ internal sealed class Registry(TopicContext context)
     /// <summary>Returns the other nodes that get a topic through their sessions, and whether any listener needs its broadcast.</summary>
     public (TopicNode[] Nodes, bool NeedsBroadcast) ReceiversOf(string topic)
     {
-        var needsBroadcast = _byName.ContainsKey(AllTopics) || (_absentLogs.Count > 0 && (HasAbsentLog(topic) || HasAbsentLog(AllTopics)));
+        var needsBroadcast = _byName.ContainsKey(AllTopics)
+            || (_offlineLogTopics.Count > 0 && (HasOfflineLog(topic) || HasOfflineLog(AllTopics)));
         _found.Clear();
         Search(CollectionsMarshal.AsSpan(_byName.GetValueOrDefault(topic)));
         Search(_patterns.Matching(topic));
@@ -72,7 +73,7 @@ internal sealed class Registry(TopicContext context)
 
     /// <summary>Whether a log wants a topic, or did before it went offline.</summary>
     public bool IsLogged(string topic) =>
-        HasAbsentLog(topic) || HasAbsentLog(AllTopics) || Named(topic).Exists(IsOfLog) || Named(AllTopics).Exists(IsOfLog);
+        HasOfflineLog(topic) || HasOfflineLog(AllTopics) || Named(topic).Exists(IsOfLog) || Named(AllTopics).Exists(IsOfLog);
 
     /// <summary>Adds, changes or ends a registration. Returns true if it is new.</summary>
     public bool Set(TopicNode node, Registration registration, int count)
@@ -98,22 +99,22 @@ internal sealed class Registry(TopicContext context)
 
     public void AddOfflineLogTopic(string topic, TimeSpan stillFor)
     {
-        if (_absentLogs.Count >= MaxAbsentLogs)
+        if (_offlineLogTopics.Count >= MaxAbsentLogs)
         {
-            foreach (var expired in _absentLogs.Keys.Where(each => !HasAbsentLog(each)).ToArray())
-                _absentLogs.Remove(expired);
+            foreach (var expired in _offlineLogTopics.Keys.Where(each => !HasOfflineLog(each)).ToArray())
+                _offlineLogTopics.Remove(expired);
         }
 
         // If the table is full, all topics are broadcast, so that the log still misses nothing.
-        topic = _absentLogs.Count < MaxAbsentLogs || _absentLogs.ContainsKey(topic) ? topic : AllTopics;
-        LogsVersion += HasAbsentLog(topic) ? 0 : 1;
-        _absentLogs[topic] = Instant.Max(_absentLogs.GetValueOrDefault(topic), context.Now + stillFor);
+        topic = _offlineLogTopics.Count < MaxAbsentLogs || _offlineLogTopics.ContainsKey(topic) ? topic : AllTopics;
+        LogsVersion += HasOfflineLog(topic) ? 0 : 1;
+        _offlineLogTopics[topic] = Instant.Max(_offlineLogTopics.GetValueOrDefault(topic), context.Now + stillFor);
     }
 
     private static bool IsOfLog(Listener listener) =>
         listener.Registration is { NeedsBroadcast: true, Kind: not RegistrationKind.OlderPeer };
 
-    private bool HasAbsentLog(string topic) => _absentLogs.GetValueOrDefault(topic) > context.Now;
+    private bool HasOfflineLog(string topic) => _offlineLogTopics.GetValueOrDefault(topic) > context.Now;
 
     private List<Listener> Named(string name) => _byName.GetValueOrDefault(name) ?? [];
 
@@ -173,9 +174,8 @@ internal sealed class Listener(TopicNode node, Registration registration, Instan
     /// <summary>The time at which this node learned of the registration.</summary>
     public Instant Since => since;
 
-    /// <summary>The number of actors under the registration.</summary>
     public int ActorCount { get; set; }
 
-    /// <summary>The turn in which this listener was last chosen, for round robin.</summary>
+    /// <summary>The round in which this listener was last chosen, for round robin.</summary>
     public long LastChosenRound { get; set; }
 }

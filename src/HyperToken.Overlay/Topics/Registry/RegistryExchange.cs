@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class RegistryExchange(TopicContext context, SessionTable sessions, Registry registry)
 {
     private const int MaxNameLength = 256;
-    private static readonly TimeSpan MaxAbsence = TimeSpan.FromDays(3650);
+    private static readonly TimeSpan MaxOfflineTime = TimeSpan.FromDays(3650);
 
     private readonly HashSet<Registration> _changed = [];
     private ulong _lastSync = 1;
@@ -95,7 +95,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
         foreach (var id in hello.Nodes.Where(each => each.Length == PeerId.Size))
             sessions.EnsureSession(new PeerId(id.Span));
         foreach (var (topic, milliseconds) in hello.AbsentLogs)
-            registry.AddOfflineLogTopic(topic, TimeSpan.FromMilliseconds(Math.Min(milliseconds, MaxAbsence.TotalMilliseconds)));
+            registry.AddOfflineLogTopic(topic, TimeSpan.FromMilliseconds(Math.Min(milliseconds, MaxOfflineTime.TotalMilliseconds)));
     }
 
     /// <summary>Applies the changes of another node. Returns the registrations that are new, and when they began.</summary>

@@ -76,7 +76,6 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
 
     public TimeSpan SilentFor => context.Now - Instant.Min(_probePendingSince, context.Now);
 
-    /// <summary>Whether the other side has acknowledged everything.</summary>
     public bool IsAllAcknowledged => _unsent.Count + _unacknowledged.Count == 0;
 
     public Instant NextDeadline =>
@@ -109,8 +108,9 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     public void Flush()
     {
         // Send nothing new to a silent node: if this session ended, the next session would send the items again.
-        var isPaused = BatchDeadline is not null;
-        while (!isPaused && _unsent.Count > 0 && _unacknowledged.Count < WindowSegments && _unacknowledgedBytes < WindowBytes && !IsSilent)
+        var isBatching = BatchDeadline is not null;
+        while (!isBatching && _unsent.Count > 0 && _unacknowledged.Count < WindowSegments
+            && _unacknowledgedBytes < WindowBytes && !IsSilent)
         {
             if (_unacknowledged.Count == 0 && _probePendingSince == Instant.Never)
                 _probeAt = context.Now + ProbeInterval;

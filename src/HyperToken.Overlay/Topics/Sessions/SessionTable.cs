@@ -5,9 +5,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Keeps a <see cref="Session"/> with every other node. It greets (opens a session with) the peer's neighbours, and each node introduces
-/// the nodes that it knows. A session ends when its node leaves, restarts, is removed from the cluster, or has been silent for as long as
-/// messages are retained.
+/// Keeps a <see cref="Session"/> with every other node. It opens sessions with the peer's neighbours, and each node introduces the nodes
+/// that it knows. A session ends when its node leaves, restarts, is removed from the cluster, or has been silent for as long as messages
+/// are retained.
 /// </summary>
 internal sealed class SessionTable(TopicContext context, IRouterOutput output, ISessionHandler handler)
 {
@@ -32,9 +32,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     private readonly Dictionary<string, PeerId> _removedMembers = [];
     private readonly HashSet<TopicNode> _touched = [];
     private readonly HashSet<TopicNode> _full = [];
-    private readonly PriorityQueue<TopicNode, Instant> _paused = new();
-    private readonly Queue<byte[]> _toSelf = [];
-    private IReadOnlyCollection<string> _members = [];
+    private readonly PriorityQueue<TopicNode, Instant> _batching = new();
+    private readonly Queue<byte[]> _loopbackItems = [];
+    private IReadOnlyCollection<string> _clusterMembers = [];
     private ulong _lastNumber = context.Self.Incarnation;
     private Instant _advanceAt = Instant.Never;
 
@@ -46,22 +46,22 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>The number of sessions that have ended.</summary>
     public long EndedCount { get; private set; }
 
-    public Instant NextDeadline => _paused.TryPeek(out _, out var until) ? Instant.Min(until, _advanceAt) : _advanceAt;
+    public Instant NextDeadline => _batching.TryPeek(out _, out var until) ? Instant.Min(until, _advanceAt) : _advanceAt;
 
     /// <summary>Whether items were added since the last <see cref="Flush"/>.</summary>
-    public bool HasUnflushed => _touched.Count + _toSelf.Count > 0;
+    public bool HasUnflushed => _touched.Count + _loopbackItems.Count > 0;
 
     /// <summary>Whether publishers may send more.</summary>
     public bool HasCapacity => _full.Count == 0;
 
-    /// <summary>Whether a node that was greeted has yet to send its registrations, and may be a member of the cluster.</summary>
+    /// <summary>Whether a node with a new session has yet to send its registrations, and may be a member of the cluster.</summary>
     public bool AwaitsClusterMember =>
         Nodes.Any(node => node.LastAnsweredSync == 0)
-        && _members.Except(Nodes.Where(node => node.LastAnsweredSync > 0).Select(node => node.ClusterAddress)).Any();
+        && _clusterMembers.Except(Nodes.Where(node => node.LastAnsweredSync > 0).Select(node => node.ClusterAddress)).Any();
 
     public bool Contains(PeerId id) => _nodes.ContainsKey(id);
 
-    /// <summary>Begins a session with a node, unless there is one.</summary>
+    /// <summary>Begins a session with a node, unless there is one, or an incarnation of the node has recently ended.</summary>
     public void EnsureSession(PeerId id)
     {
         if (!_nodes.ContainsKey(id) && _ended.GetValueOrDefault(id).Until <= context.Now)
@@ -77,7 +77,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
     public void OnClusterMembers(IReadOnlyCollection<string> members)
     {
-        _members = members;
+        _clusterMembers = members;
         foreach (var node in Nodes.Where(each => each.ClusterAddress.Length > 0).ToArray())
         {
             if (members.Contains(node.ClusterAddress))
@@ -94,7 +94,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>Ends the session of the process that a node has replaced at its address.</summary>
     public void OnHello(TopicNode from)
     {
-        from.WasClusterMember |= _members.Contains(from.ClusterAddress);
+        from.WasClusterMember |= _clusterMembers.Contains(from.ClusterAddress);
         foreach (var earlier in Nodes.Where(each =>
             each.ClusterAddress.Length > 0 && each.ClusterAddress == from.ClusterAddress && each.Incarnation < from.Incarnation).ToArray())
             RemoveIncarnation(earlier, hasLeft: false);
@@ -158,8 +158,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>Hands over the items that this node has sent to itself. Returns false if there were none.</summary>
     public bool DeliverLoopbackItems()
     {
-        var hadAny = _toSelf.Count > 0;
-        while (_toSelf.TryDequeue(out var item))
+        var hadAny = _loopbackItems.Count > 0;
+        while (_loopbackItems.TryDequeue(out var item))
             handler.OnItem(context.Self, item);
 
         return hadAny;
@@ -168,9 +168,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>Sends the items added since the last call, and the items whose batching delay is over.</summary>
     public void Flush()
     {
-        while (_paused.TryPeek(out var node, out var until) && until <= context.Now)
+        while (_batching.TryPeek(out var node, out var until) && until <= context.Now)
         {
-            _paused.Dequeue().IsBatching = false;
+            _batching.Dequeue().IsBatching = false;
             _touched.Add(node);
         }
 
@@ -186,7 +186,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             if (!node.IsBatching && node.Session.BatchDeadline is { } until)
             {
                 node.IsBatching = true;
-                _paused.Enqueue(node, until);
+                _batching.Enqueue(node, until);
             }
         }
 
@@ -200,7 +200,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         if (context.Now < _advanceAt)
             return;
 
-        // Also end a session whose queue keeps growing: Offer limits the messages that wait for a node, but not the registrations.
+        // Also end a session whose queue keeps growing: SendOrDrop limits the messages that wait for a node, but not the registrations.
         foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.RepairSettings.Window + Session.SilenceThreshold
             || each.Session.UnsentBytes > 4L * (context.RepairSettings.MaxBytes + (64L << 20))).ToArray())
             Remove(node, hasLeft: false);
@@ -224,7 +224,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     {
         if (to.Session is not { } session)
         {
-            _toSelf.Enqueue(item);
+            _loopbackItems.Enqueue(item);
             return;
         }
 
