@@ -21,7 +21,7 @@ public sealed class ServiceDirectory : IExtension
     private readonly DiscoveryPeer _peer;
     private readonly HyperTokenExtension _extension;
     private readonly ILoggingAdapter _log;
-    private readonly ShutdownTask _leaving;
+    private readonly ShutdownTask _shutdownTask;
 
     private ServiceDirectory(ExtendedActorSystem system)
     {
@@ -32,10 +32,10 @@ public sealed class ServiceDirectory : IExtension
         _peer = new DiscoveryPeer(system, Settings);
 
         // Unregister instances before anything closes, while the peer still runs.
-        _leaving = new ShutdownTask(system, CoordinatedShutdown.PhaseBeforeServiceUnbind, "hypertoken-unregister");
+        _shutdownTask = new ShutdownTask(system, CoordinatedShutdown.PhaseBeforeServiceUnbind, "hypertoken-unregister");
 
         // A host closes its web server before it shuts the actor system down.
-        HostedShutdown.HostOf(system)?.ApplicationStopping.Register(() => _ = _leaving.StopAllAsync());
+        HostedShutdown.HostOf(system)?.ApplicationStopping.Register(() => _ = _shutdownTask.StopAllAsync());
     }
 
     internal DiscoverySettings Settings { get; }
@@ -69,7 +69,7 @@ public sealed class ServiceDirectory : IExtension
         ArgumentNullException.ThrowIfNull(instance);
         ServiceKeys.ValidateInstance(instance);
         var registration = new ServiceRegistration(this, service, instance, _log);
-        _leaving.Add(registration, () => registration.DisposeAsync().AsTask(), registration.Stopped);
+        _shutdownTask.Add(registration, () => registration.DisposeAsync().AsTask(), registration.Stopped);
         return registration;
     }
 
@@ -158,9 +158,9 @@ public sealed class ServiceDirectory : IExtension
     }
 
     /// <summary>Finds the instances in a slot that have not left. Returns null if no peer responds in time.</summary>
-    private async Task<ServiceDiscovery.ResolvedTarget[]?> FindInSlotAsync(byte[] slot, CancellationToken stop)
+    private async Task<ServiceDiscovery.ResolvedTarget[]?> FindInSlotAsync(byte[] slotKey, CancellationToken stop)
     {
-        if (await TryFindAsync(slot, stop).ConfigureAwait(false) is not { Answers: > 0 } answer)
+        if (await TryFindAsync(slotKey, stop).ConfigureAwait(false) is not { Answers: > 0 } answer)
             return null;
 
         CheckClockSkew(answer);

@@ -79,10 +79,10 @@ internal sealed class ServiceKeys
     /// Creates the key pair that signs a mark. All instances derive the same pair, so that their marks renew each other instead of
     /// contradicting.
     /// </summary>
-    public KeyPair CreateMarkSigner(byte[] mark)
+    public KeyPair CreateMarkSigner(byte[] markKey)
     {
         // Clear the highest bit, because a private key must be below the order of the curve.
-        var number = HMACSHA256.HashData(_hmacKey, mark);
+        var number = HMACSHA256.HashData(_hmacKey, markKey);
         number[0] &= 0x7f;
         using var key = ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = number });
         return KeyPair.Import(key.ExportPkcs8PrivateKey());
@@ -141,7 +141,6 @@ internal sealed class ServiceKeys
         return IsHost(host) && port is >= 0 and <= IPEndPoint.MaxPort ? Target(host, port) : null;
     }
 
-    /// <summary>Validates the host and port of an instance.</summary>
     /// <exception cref="ArgumentException">The host is neither a name nor an IP address, or the port is out of range.</exception>
     public static void ValidateInstance(ServiceDiscovery.ResolvedTarget instance)
     {

@@ -156,10 +156,10 @@ public sealed class ServiceRegistration : IAsyncDisposable
         if (page == 0)
             return null;
 
-        var mark = _directory.Keys.PageMarkKeyOf(_service, page);
-        using var author = _directory.Keys.CreateMarkSigner(mark);
+        var markKey = _directory.Keys.PageMarkKeyOf(_service, page);
+        using var signer = _directory.Keys.CreateMarkSigner(markKey);
         return ProblemOf(
-            await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop)
+            await _directory.AskAsync(peer => peer.ClaimAsync(markKey, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, signer), stop)
                 .ConfigureAwait(false));
     }
 

@@ -83,7 +83,7 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
             _applying[key] = applying;
     }
 
-    /// <summary>Drops the local entries. The second level and the other nodes keep theirs.</summary>
+    /// <summary>Leaves the second-level cache and the other nodes untouched.</summary>
     public void DropLocalEntries(string cause, Exception? failure)
     {
         memory.Drop();

@@ -31,7 +31,7 @@ internal static class Batch
         return record;
     }
 
-    /// <summary>Returns the records, or null for a <see cref="LossKind"/>. Throws if the batch is malformed.</summary>
+    /// <summary>Returns the records, or null if the kind is <see cref="LossKind"/>. Throws if the batch is malformed.</summary>
     public static List<(string Channel, BackplaneMessage Message)>? Read(ReadOnlySpan<byte> batch)
     {
         if (batch is [LossKind])

@@ -33,7 +33,7 @@ internal sealed class CacheNode : IDisposable
         }
 
         (_log, Clock) = (log, services.GetService<TimeProvider>() ?? TimeProvider.System);
-        (Outbox, _isolation) = (new Outbox(Clock, log), new Isolation(Clock, Drop));
+        (Outbox, _isolation) = (new Outbox(Clock, log), new Isolation(Clock, DropLocalEntries));
 
         // Subscribe in the background, as of now: resolving the topics starts the actor system, whose set-up may itself need a cache.
         var start = SubscriptionStart.At(DateTimeOffset.UtcNow);
@@ -70,7 +70,7 @@ internal sealed class CacheNode : IDisposable
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(ClusterPeer.Of(system).Peer.Stopped, _disposed.Token);
             Outbox.Open(topics);
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterLeave, "publish-invalidations", FlushAsync);
-            system.ActorOf(Props.Create(() => new MemberWatcher(_isolation, Drop, _log)).WithDeploy(Deploy.Local));
+            system.ActorOf(Props.Create(() => new MemberWatcher(_isolation, DropLocalEntries, _log)).WithDeploy(Deploy.Local));
 
             await using var subscription = (await SubscribeAsync(topics, start, stop.Token).ConfigureAwait(false)).ConfigureAwait(false);
             _isolation.End(NotSubscribed);
@@ -117,7 +117,7 @@ internal sealed class CacheNode : IDisposable
         {
             if (Batch.Read(batch as byte[] ?? throw new FormatException($"The message is a {batch.GetType()}.")) is not { } records)
             {
-                Drop("a node could not publish all its invalidations");
+                DropLocalEntries("a node could not publish all its invalidations");
                 return;
             }
 
@@ -132,11 +132,11 @@ internal sealed class CacheNode : IDisposable
         }
         catch (Exception failure)
         {
-            Drop($"a message on {Batch.Topic} is unreadable", failure);
+            DropLocalEntries($"a message on {Batch.Topic} is unreadable", failure);
         }
     }
 
-    private void OnGap(SubscriptionGap gap) => Drop($"invalidations may be lost: {gap}");
+    private void OnGap(SubscriptionGap gap) => DropLocalEntries($"invalidations may be lost: {gap}");
 
     private async Task<Done> FlushAsync()
     {
@@ -144,9 +144,9 @@ internal sealed class CacheNode : IDisposable
         return Done.Instance;
     }
 
-    private void Drop(string cause) => Drop(cause, failure: null);
+    private void DropLocalEntries(string cause) => DropLocalEntries(cause, failure: null);
 
-    private void Drop(string cause, Exception? failure)
+    private void DropLocalEntries(string cause, Exception? failure)
     {
         foreach (var cache in _caches)
             cache.DropLocalEntries(cause, failure);

@@ -34,7 +34,7 @@ internal sealed class TagTimestamps
     private readonly string _expireAllKey;
     private volatile bool _hasStopped;
     private long _removedAllAt;
-    private int _pendingReads;
+    private int _pendingReloads;
 
     public TagTimestamps(
         IFusionCache cache,
@@ -103,8 +103,8 @@ internal sealed class TagTimestamps
     /// </summary>
     public void ReloadClearTimestamps()
     {
-        if (_cache.HasDistributedCache && Interlocked.Increment(ref _pendingReads) == 1)
-            _ = Task.Run(ReadWhilePendingAsync);
+        if (_cache.HasDistributedCache && Interlocked.Increment(ref _pendingReloads) == 1)
+            _ = Task.Run(ReloadWhilePendingAsync);
     }
 
     public void Stop() => _hasStopped = true;
@@ -112,9 +112,9 @@ internal sealed class TagTimestamps
     private ValueTask<long> ReadTimestampAsync(string key, FusionCacheEntryOptions from) =>
         _cache.GetOrDefaultAsync(key[_keyPrefix.Length..], 0L, from);
 
-    private async Task ReadWhilePendingAsync()
+    private async Task ReloadWhilePendingAsync()
     {
-        for (var pendingReads = Volatile.Read(ref _pendingReads); pendingReads > 0 && !_hasStopped;)
+        for (var pendingReloads = Volatile.Read(ref _pendingReloads); pendingReloads > 0 && !_hasStopped;)
         {
             try
             {
@@ -124,7 +124,7 @@ internal sealed class TagTimestamps
                         await ApplyAsync(BackplaneMessage.CreateForEntrySet(nameof(HyperToken), key, time)).ConfigureAwait(false);
                 }
 
-                pendingReads = Interlocked.Add(ref _pendingReads, -pendingReads);
+                pendingReloads = Interlocked.Add(ref _pendingReloads, -pendingReloads);
             }
             catch (Exception failure) when (!_hasStopped)
             {

@@ -22,16 +22,16 @@ internal sealed partial class StableNameWriter(Type type, string name, ValueSeri
     /// <summary>Returns the name in Hyperion's form, or null if no part of the type has a stable name.</summary>
     public static string? NameOf(Type type, StableNames names)
     {
-        var own = AssemblyDetails().Replace(type.AssemblyQualifiedName!, "");
-        var stable = names.ToStableName(own);
-        return stable == own ? null : stable.Replace(Core, $"{Core},%core%", StringComparison.Ordinal);
+        var clrName = AssemblyDetails().Replace(type.AssemblyQualifiedName!, "");
+        var stable = names.ToStableName(clrName);
+        return stable == clrName ? null : stable.Replace(Core, $"{Core},%core%", StringComparison.Ordinal);
     }
 
     /// <summary>Returns the .NET name for a name that Hyperion has read. The allow-list then checks the result.</summary>
     public static string CurrentNameOf(string name, StableNames names)
     {
         var plain = name.Replace(",%core%", "", StringComparison.Ordinal);
-        return names.ToClrName(plain) is var current && current != plain ? current : name;
+        return names.ToClrName(plain) is var clrName && clrName != plain ? clrName : name;
     }
 
     /// <summary>

@@ -66,11 +66,11 @@ internal sealed class SqliteClaims : IClaimDatabase
                 ("$key", null),
                 ("$until", null),
                 ("$claim", null));
-            foreach (var stored in keys)
+            foreach (var keyClaims in keys)
             {
-                var (peer, key) = (stored.Peer.ToByteArray(), stored.Key.ToByteArray());
+                var (peer, key) = (keyClaims.Peer.ToByteArray(), keyClaims.Key.ToByteArray());
                 Run(delete, peer, key);
-                foreach (var claim in stored.Claims)
+                foreach (var claim in keyClaims.Claims)
                     Run(insert, peer, key, claim.Until.ToUnixTimeSeconds(), claim.ToByteArray());
             }
 

@@ -36,8 +36,8 @@ namespace HyperToken;
 /// </code></example>
 public sealed class HyperTokenExtension : IExtension
 {
-    private readonly ShutdownTask _subscriptions;
-    private readonly ShutdownTask _members;
+    private readonly ShutdownTask _subscriptionShutdownTask;
+    private readonly ShutdownTask _memberShutdownTask;
 
     internal HyperTokenExtension(ExtendedActorSystem system)
     {
@@ -63,9 +63,9 @@ public sealed class HyperTokenExtension : IExtension
 
         // Relays close first: they need a running peer to publish that their clients have disconnected.
         RelayShutdownTask = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
-        _subscriptions = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
+        _subscriptionShutdownTask = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
         PeerShutdownTask = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
-        _members = new ShutdownTask(system, LeavePhase.OfMembers.Name, "hypertoken-leave-cluster");
+        _memberShutdownTask = new ShutdownTask(system, LeavePhase.OfMembers.Name, "hypertoken-leave-cluster");
         CoordinatedShutdown.Get(system).AddTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate,
             "hypertoken-close-claims",
@@ -92,7 +92,6 @@ public sealed class HyperTokenExtension : IExtension
     /// <summary>The parent of all peers.</summary>
     internal IActorRef Guardian { get; }
 
-    /// <summary>Closes the relays when the actor system shuts down.</summary>
     internal ShutdownTask RelayShutdownTask { get; }
 
     /// <summary>
@@ -176,9 +175,9 @@ public sealed class HyperTokenExtension : IExtension
         var phase = options.Cluster is null ? LeavePhase.OfPeers : LeavePhase.ForMember(peer);
         PeerShutdownTask.Add(peer, () => phase == LeavePhase.OfPeers ? peer.LeaveAtShutdownAsync(phase) : Task.CompletedTask, peer.Stopped);
         if (phase == LeavePhase.OfMembers)
-            _members.Add(peer, () => peer.LeaveAtShutdownAsync(phase), peer.Stopped);
+            _memberShutdownTask.Add(peer, () => peer.LeaveAtShutdownAsync(phase), peer.Stopped);
 
-        _subscriptions.Add(peer, peer.StopSubscriptionsAsync, peer.Stopped);
+        _subscriptionShutdownTask.Add(peer, peer.StopSubscriptionsAsync, peer.Stopped);
         return peer;
     }
 

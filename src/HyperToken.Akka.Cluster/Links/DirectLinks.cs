@@ -88,7 +88,7 @@ internal sealed class DirectLinks(ActorSystem system)
                 .ConfigureAwait(false) is { } failure; attempts++)
             {
                 if (attempts > UnloggedAttempts)
-                    Report(remote.Node, LogLevel.WarningLevel, $"its port {port} cannot be used: {failure}");
+                    LogFallback(remote.Node, LogLevel.WarningLevel, $"its port {port} cannot be used: {failure}");
 
                 await Task.Delay(backoff, remote.Ended).ConfigureAwait(false);
                 backoff = 2 * backoff < MaxBackoff ? 2 * backoff : MaxBackoff;
@@ -100,7 +100,8 @@ internal sealed class DirectLinks(ActorSystem system)
         }
     }
 
-    public void LogNoDirectPort(Address address) => Report(address, LogLevel.InfoLevel, "it has no hypertoken.link.cluster-port open.");
+    public void LogNoDirectPort(Address address) =>
+        LogFallback(address, LogLevel.InfoLevel, "it has no hypertoken.link.cluster-port open.");
 
     /// <summary>
     /// Forgets the key of a removed member, and closes its direct links and its incoming Akka.Remote link after a grace period.
@@ -192,7 +193,7 @@ internal sealed class DirectLinks(ActorSystem system)
         return false;
     }
 
-    private void Report(Address address, LogLevel level, string reason)
+    private void LogFallback(Address address, LogLevel level, string reason)
     {
         lock (_lock)
         {

@@ -120,7 +120,7 @@ internal sealed class RemoteChannel : IByteChannel
     }
 
     /// <summary>Frees the acknowledged bytes in the send window.</summary>
-    public void OnSegmentAck(SegmentAck consumed) => _sendWindow?.Release(consumed.Bytes, consumed.Segments);
+    public void OnSegmentAck(SegmentAck ack) => _sendWindow?.Release(ack.Bytes, ack.Segments);
 
     public void SendHeartbeat() => _remoteActor.Tell(new LinkHeartbeat(Volatile.Read(ref _sent)), _localActor);
 
@@ -154,7 +154,7 @@ internal sealed class RemoteChannel : IByteChannel
         _localActor.Tell(PoisonPill.Instance, ActorRefs.NoSender);
     }
 
-    public void ReleaseConnection() => _ = FinishAsync();
+    public void ReleaseConnection() => _ = FlushAndAbortAsync();
 
     /// <summary>Closes a channel that no link uses yet.</summary>
     public void Close(LinkCloseReason reason)
@@ -164,7 +164,7 @@ internal sealed class RemoteChannel : IByteChannel
         ReleaseConnection();
     }
 
-    private async Task FinishAsync()
+    private async Task FlushAndAbortAsync()
     {
         await Task.WhenAny(_sending, Task.Delay(FlushTimeout)).ConfigureAwait(false);
         Abort();

@@ -58,22 +58,22 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
             case Segment segment:
                 _channel.OnSegment(segment);
                 break;
-            case SegmentAck consumed:
-                _channel.OnSegmentAck(consumed);
+            case SegmentAck ack:
+                _channel.OnSegmentAck(ack);
                 break;
-            case LinkAccepted opened:
-                _channel.Open(Sender, opened.AcceptsBatchedAcks, LimitsWith(opened.AcceptsWideSegments));
-                if (!opened.LinksDirectly)
+            case LinkAccepted accepted:
+                _channel.Open(Sender, accepted.AcceptsBatchedAcks, LimitsWith(accepted.AcceptsWideSegments));
+                if (!accepted.LinksDirectly)
                     _channel.OnDirectPort(null);
                 break;
             case DirectPort port:
                 _channel.OnDirectPort(port.Number);
                 break;
-            case LinkHeartbeat beat:
-                _channel.CheckForLoss(beat.Sent);
+            case LinkHeartbeat heartbeat:
+                _channel.CheckForLoss(heartbeat.Sent);
                 break;
-            case EndOfStream ended:
-                _channel.OnEndOfStream(ended.Sent);
+            case EndOfStream end:
+                _channel.OnEndOfStream(end.Sent);
                 break;
             case AbortLink:
                 _channel.Abort();

@@ -36,13 +36,13 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
     public override byte[] ToBinary(object obj) => obj switch
     {
         OpenLink open => Write(open.AcceptsBatchedAcks, open.LinksDirectly, open.AcceptsWideSegments),
-        LinkAccepted opened => Write(opened.AcceptsBatchedAcks, opened.LinksDirectly, opened.AcceptsWideSegments),
+        LinkAccepted accepted => Write(accepted.AcceptsBatchedAcks, accepted.LinksDirectly, accepted.AcceptsWideSegments),
         DirectPort port => Write(port.Number),
         Segment segment => segment.Encoded,
-        SegmentAck { Segments: 1 } consumed => Write(consumed.Bytes),
-        SegmentAck consumed => Write(consumed.Bytes, BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(consumed.Segments))),
-        LinkHeartbeat beat => Write(beat.Sent),
-        EndOfStream ended => Write(ended.Sent),
+        SegmentAck { Segments: 1 } ack => Write(ack.Bytes),
+        SegmentAck ack => Write(ack.Bytes, BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(ack.Segments))),
+        LinkHeartbeat heartbeat => Write(heartbeat.Sent),
+        EndOfStream end => Write(end.Sent),
         _ => [],
     };
 

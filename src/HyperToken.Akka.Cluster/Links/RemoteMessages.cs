@@ -54,7 +54,6 @@ internal sealed record Segment(byte[] Encoded) : IRemoteLinkMessage
 /// <summary>Acknowledges bytes and segments as read, which frees them in the other side's send window.</summary>
 internal sealed record SegmentAck(int Bytes, int Segments) : IRemoteLinkMessage;
 
-/// <summary>A heartbeat.</summary>
 /// <param name="Sent">How many segments the sender has sent, so that the loss of the last one is noticed, too.</param>
 internal sealed record LinkHeartbeat(long Sent) : IRemoteLinkMessage;
 

@@ -33,7 +33,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     public Task<SendOutcome> TrySendAsync(MediatorCommand command) =>
         string.IsNullOrEmpty(command.Name) || command.Original.Message is null ? Task.FromResult(SendOutcome.NoSubscribers)
         : IsJoining ? SendWhileJoiningAsync(command)
-        : OutcomeOfAsync(command, RouteAsync(command, part: null));
+        : OutcomeOfAsync(command, RouteAsync(command, scope: null));
 
     public void ReportIfUndelivered(MediatorCommand command, SendOutcome outcome)
     {
@@ -44,8 +44,8 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     /// <summary>Delivers to local receivers now, and to remote receivers once they are known.</summary>
     private async Task<SendOutcome> SendWhileJoiningAsync(MediatorCommand command)
     {
-        var part = new RouteScope(IsThisNode: true);
-        var publication = ForThisNode(command, part);
+        var scope = new RouteScope(IsThisNode: true);
+        var publication = ForThisNode(command, scope);
         topics.Actor.Tell(publication, ActorRefs.NoSender);
         var localOutcome = await OutcomeOfAsync(command, publication.Task.WaitAsync(topics.Peer.Stopped)).ConfigureAwait(false);
 
@@ -55,11 +55,11 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
         // The outcome is final after a local delivery, or if the node may never join because it has no seed nodes, as in a test.
         var isOutcomeFinal = localOutcome == SendOutcome.Sent || (IsOutsideCluster && Cluster.Get(_system).Settings.SeedNodes.IsEmpty);
-        var rest = SendToOtherNodesAsync(command, part with { IsThisNode = false }, isOutcomeFinal);
+        var rest = SendToOtherNodesAsync(command, scope with { IsThisNode = false }, isOutcomeFinal);
         if (topics.Handle.Queue.Count >= MaxQueuedWhileJoining)
             await rest.ConfigureAwait(false);
 
-        // An open outcome counts as sent here, because SendToOtherNodesAsync reports the real one later.
+        // An outcome that is not final counts as sent here, because SendToOtherNodesAsync reports the real one later.
         return isOutcomeFinal ? localOutcome : SendOutcome.Sent;
     }
 
@@ -70,17 +70,17 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
             ReportIfUndelivered(command, outcome);
     }
 
-    private async Task<int> RouteAsync(MediatorCommand command, RouteScope? part)
+    private async Task<int> RouteAsync(MediatorCommand command, RouteScope? scope)
     {
         try
         {
-            return await topics.RouteAsync(command.Route, command.Name, command.Original.Message, SenderOf(command), part: part)
+            return await topics.RouteAsync(command.Route, command.Name, command.Original.Message, SenderOf(command), scope)
                 .ConfigureAwait(false);
         }
         catch (Exception unsendable) when (unsendable is not (PeerBusyException or PeerUnavailableException or LogFileException))
         {
             var cause = $"A {command.Original.Message.GetType()} for '{command.Name}' cannot leave this node: {unsendable.Message}";
-            var publication = ForThisNode(command, (part ?? new RouteScope(IsThisNode: true)) with { LocalOnlyReason = cause });
+            var publication = ForThisNode(command, (scope ?? new RouteScope(IsThisNode: true)) with { LocalOnlyReason = cause });
             topics.Handle.Queue.Add(publication);
             return await publication.Task.ConfigureAwait(false);
         }
@@ -108,10 +108,10 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     /// <summary>
     /// Creates a publication for local receivers. Its payload has no content, because they read only the topic and the id from it.
     /// </summary>
-    private RoutedPublication ForThisNode(MediatorCommand command, RouteScope part)
+    private RoutedPublication ForThisNode(MediatorCommand command, RouteScope scope)
     {
         var payload = topics.Handle.Writer.Write(command.Name, Array.Empty<byte>(), sender: null, isSelective: true);
-        return new RoutedPublication(command.Route, command.Name, command.Original.Message, SenderOf(command), payload) { Part = part };
+        return new RoutedPublication(command.Route, command.Name, command.Original.Message, SenderOf(command), payload) { Part = scope };
     }
 
     private IActorRef? SenderOf(MediatorCommand command) => command.Sender.Equals(_system.DeadLetters) ? null : command.Sender;

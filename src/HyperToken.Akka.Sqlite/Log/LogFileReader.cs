@@ -43,7 +43,7 @@ internal sealed class LogFileReader(string path, DateTimeOffset since, Action<En
             using var sql = new Statements(connection);
             Open(connection, follows);
             var entries = new EntryTable(sql, row => warn($"The log file {_path} has a damaged row ({row}), which is left out."));
-            var lastId = ShowRetained(entries, stop);
+            var lastId = EmitRetained(entries, stop);
             while (follows)
             {
                 await Task.Delay(PollInterval, stop).ConfigureAwait(false);
@@ -51,7 +51,7 @@ internal sealed class LogFileReader(string path, DateTimeOffset since, Action<En
                     throw FileKind.Log.UnusableError(_path, "it was deleted, moved or replaced. Run the command again.");
 
                 for (long id; (id = entries.ReadIdAfter(lastId)) > lastId; lastId = id)
-                    Show(entries.Read(id), stop);
+                    Emit(entries.Read(id), stop);
             }
         }
         catch (SqliteException failure)
@@ -84,16 +84,16 @@ internal sealed class LogFileReader(string path, DateTimeOffset since, Action<En
     /// Passes on the rows that exist now, and returns the id of the last one. Skips later rows, or a busy peer could keep this call from
     /// returning.
     /// </summary>
-    private long ShowRetained(EntryTable entries, CancellationToken stop)
+    private long EmitRetained(EntryTable entries, CancellationToken stop)
     {
         var lastId = entries.ReadLastId();
         foreach (var row in entries.OldestFirst(stream => entries.LastBefore(stream, _since).Number).Where(row => row.Id <= lastId))
-            Show(entries.Read(row.Id), stop);
+            Emit(entries.Read(row.Id), stop);
 
         return lastId;
     }
 
-    private void Show(LogEntry? entry, CancellationToken stop)
+    private void Emit(LogEntry? entry, CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
         if (entry is null || entry.At < _since)

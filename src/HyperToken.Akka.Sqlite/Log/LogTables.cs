@@ -21,7 +21,7 @@ internal sealed class LogTables
     private readonly StreamHeadTable _heads;
     private readonly StreamEndTable _ends;
     private readonly MemberCursorTable _memberCursors;
-    private readonly MetadataTable _facts;
+    private readonly MetadataTable _metadata;
     private readonly EntryAges _ages;
     private readonly Retention _retention;
 
@@ -42,7 +42,7 @@ internal sealed class LogTables
         (_connection, _sql, _space, _warn) = (connection, sql, space, warn);
         (Entries, _heads, _ends) = (new EntryTable(sql, OnDamage), new StreamHeadTable(sql, OnDamage), new StreamEndTable(sql, OnDamage));
         (Cursors, _memberCursors) = (new CursorTable(sql, OnDamage), new MemberCursorTable(sql, OnDamage));
-        _facts = new MetadataTable(sql, OnDamage);
+        _metadata = new MetadataTable(sql, OnDamage);
         _ages = new EntryAges(new RunningTimeTable(sql, OnDamage), Entries, settings.KeepFor);
         _retention = new Retention(Entries, _ages, settings);
 
@@ -54,7 +54,7 @@ internal sealed class LogTables
         Bytes = space.ReadSize().Used;
 
         // An earlier version evicts cursors from a full table without recording that.
-        MayHaveDroppedCursors = Cursors.IsFull() || (_hasAddedTables && _facts.Read(MetadataTable.DroppedCursor) != 0);
+        MayHaveDroppedCursors = Cursors.IsFull() || (_hasAddedTables && _metadata.Read(MetadataTable.DroppedCursor) != 0);
     }
 
     public EntryTable Entries { get; }
@@ -168,7 +168,7 @@ internal sealed class LogTables
         }
 
         if (limits.Count > 0)
-            _facts.Save(MetadataTable.DroppedCursor, 1);
+            _metadata.Save(MetadataTable.DroppedCursor, 1);
 
         return limits;
     }

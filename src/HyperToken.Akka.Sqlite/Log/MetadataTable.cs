@@ -7,7 +7,7 @@ namespace HyperToken.Sqlite;
 /// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class MetadataTable(Statements sql, Action<string> onDamage)
 {
-    /// <summary>The name of the fact that is 1 once a cursor has been evicted from a full table.</summary>
+    /// <summary>The name of the value that is 1 once a cursor has been evicted from a full table.</summary>
     public const string DroppedCursor = "dropped_cursor";
 
     public const string Schema = """
@@ -18,7 +18,7 @@ internal sealed class MetadataTable(Statements sql, Action<string> onDamage)
         ) WITHOUT ROWID;
         """;
 
-    /// <summary>Returns 0 for a fact that was never saved, and null for one that is damaged.</summary>
+    /// <summary>Returns 0 for a value that was never saved, and null for one that is damaged.</summary>
     public long? Read(string name)
     {
         using var rows = sql["SELECT value, checksum FROM facts WHERE name = ?"].Bind(name).Read();

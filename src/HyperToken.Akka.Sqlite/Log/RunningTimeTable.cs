@@ -22,7 +22,7 @@ internal sealed class RunningTimeTable(Statements sql, Action<string> onDamage)
     /// Returns how long peers have had the file open, and each <see cref="AgeMark"/>. Returns zero and no marks if the row is missing or
     /// damaged.
     /// </summary>
-    public (TimeSpan Running, List<AgeMark> Marks) Read()
+    public (TimeSpan RunningTime, List<AgeMark> Marks) Read()
     {
         using var rows = sql["SELECT micros, marks, checksum FROM running_time"].Read();
         if (!rows.Next())
@@ -42,13 +42,13 @@ internal sealed class RunningTimeTable(Statements sql, Action<string> onDamage)
         static long Field(ReadOnlySpan<byte> mark, int index) => BinaryPrimitives.ReadInt64LittleEndian(mark[(index * sizeof(long))..]);
     }
 
-    public void Save(TimeSpan running, List<AgeMark> marks)
+    public void Save(TimeSpan runningTime, List<AgeMark> marks)
     {
         var bytes = new byte[marks.Count * MarkBytes];
         foreach (var (index, field) in marks.SelectMany(mark => new[] { MicrosOf(mark.RunningTime), mark.LastId, mark.Checksum }).Index())
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(index * sizeof(long)), field);
 
-        var micros = MicrosOf(running);
+        var micros = MicrosOf(runningTime);
         sql["REPLACE INTO running_time VALUES (1, ?, ?, ?)"].Bind(micros).Bind(bytes).Bind(Checksum.Of(bytes, (ulong)micros)).Run();
     }
 

@@ -19,7 +19,7 @@ internal sealed class SqliteLog : ILogStore
     private readonly Statements _sql;
     private readonly LogTables _tables;
     private readonly BatchWriter _writer;
-    private readonly bool _hadCursors;
+    private readonly bool _hadLocalCursor;
     private WriterLock? _lock;
 
     /// <summary>Opens a file, which is created if it does not exist.</summary>
@@ -46,7 +46,7 @@ internal sealed class SqliteLog : ILogStore
             var space = new DiskSpace(Connection, _sql, _walBytes);
             _tables = new LogTables(Connection, _sql, space, settings, Warn);
             _writer = new BatchWriter(_tables, space, Warn);
-            _hadCursors = _tables.Cursors.HasLocalCursor();
+            _hadLocalCursor = _tables.Cursors.HasLocalCursor();
         }
         catch (Exception failure)
         {
@@ -57,7 +57,7 @@ internal sealed class SqliteLog : ILogStore
 
     public long Bytes => _tables.Bytes;
 
-    public bool KnowsAllCursors => _hadCursors && !_tables.MayHaveDroppedCursors;
+    public bool KnowsAllCursors => _hadLocalCursor && !_tables.MayHaveDroppedCursors;
 
     internal SqliteConnection Connection { get; }
 

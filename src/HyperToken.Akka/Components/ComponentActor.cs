@@ -55,8 +55,8 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
             case SignalBatch batch:
                 batch.HandleAll(signal => host.Handle(signal, now));
                 break;
-            case ExternalSignal single:
-                host.Handle(single.SignalWithSender(Sender), now);
+            case ExternalSignal external:
+                host.Handle(external.SignalWithSender(Sender), now);
                 break;
             case Turn:
                 _isTurnQueued = false;

@@ -65,7 +65,7 @@ internal sealed class NodeParts
     /// <summary>Fails the publishers that wait for log files, because their messages may never be sent.</summary>
     public void OnPeerCrashed(Exception cause)
     {
-        Flush(sentTo: 0);
+        Flush(recipientCount: 0);
         _outbox.Signal(new PeerCrashed(cause));
         _outbox.Flush();
     }
@@ -157,10 +157,10 @@ internal sealed class NodeParts
     }
 
     /// <summary>Sends both parts the signals that the peer's actor produced while it handled its last message.</summary>
-    /// <param name="sentTo">The number of contacts that got the peer's last pack.</param>
-    public void Flush(int sentTo)
+    /// <param name="recipientCount">The number of contacts that got the peer's last pack.</param>
+    public void Flush(int recipientCount)
     {
-        Log?.Flush(sentTo);
+        Log?.Flush(recipientCount);
         if (Topics is not null && _isJoining != _blueprint.Memory.Publications.IsPaused)
             _outbox.Signal(new JoiningChanged(_isJoining = !_isJoining));
 

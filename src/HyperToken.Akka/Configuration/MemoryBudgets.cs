@@ -7,8 +7,8 @@ namespace HyperToken.Configuration;
 /// <summary>Scales large memory budgets down to the available memory, unless the user has set them.</summary>
 /// <param name="config">The user's configuration, with or without the defaults as a fallback.</param>
 /// <param name="defaults">The defaults.</param>
-/// <param name="available">The heap limit in bytes.</param>
-internal sealed class MemoryBudgets(Config config, Config defaults, long available)
+/// <param name="availableBytes">The heap limit in bytes.</param>
+internal sealed class MemoryBudgets(Config config, Config defaults, long availableBytes)
 {
     public const string RepairPath = "hypertoken.broadcast.repair.max-bytes";
 
@@ -20,7 +20,7 @@ internal sealed class MemoryBudgets(Config config, Config defaults, long availab
     /// <summary>The fraction of each default budget that applies in this process.</summary>
     public static MemoryShare ProcessShare => MemoryShare.For(AvailableBytes);
 
-    public MemoryShare Share => MemoryShare.For(available);
+    public MemoryShare Share => MemoryShare.For(availableBytes);
 
     /// <summary>Returns a budget unchanged if the user has set it, and otherwise scaled to the available memory.</summary>
     public int Fit(string path, int configured, int minimum = 0) =>

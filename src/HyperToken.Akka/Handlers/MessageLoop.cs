@@ -69,7 +69,7 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
                 return true;
 
             _stop.Token.ThrowIfCancellationRequested();
-            return _subscriber.StartFailure is { } refusal ? throw refusal : false;
+            return _subscriber.StartFailure is { } failure ? throw failure : false;
         }
 
         private void EndSpan()

@@ -13,37 +13,39 @@ namespace HyperToken.Handlers;
 /// A subscriber that receives the objects published from now on. It cannot apply back-pressure to the network, so it drops objects while
 /// its buffer is full.
 /// </summary>
-internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, Registration to, SubscriberSetup setup)
-    : Subscriber(peer, new SubscriptionKey(to.Name, Name: ""), setup)
+internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, Registration registration, SubscriberSetup setup)
+    : Subscriber(peer, new SubscriptionKey(registration.Name, Name: ""), setup)
 {
-    private OverflowCounter? _overflow;
+    private OverflowCounter? _overflowCounter;
 
     /// <summary>Accepts an object. Runs in the topics' actor.</summary>
     public void Deliver(TopicMessage message, (object Content, IActorRef? Sender) read)
     {
         if (Count < Setup.Window)
         {
-            _overflow = null;
+            _overflowCounter = null;
             Add(Incoming.Of(message, read) with { Stamp = topics.Writer.StampOf(message) }, isNotice: false);
             return;
         }
 
-        topics.SlowSubscribers.OnDropped(to.Name, Setup.Window);
-        if (_overflow?.TryIncrement() != true)
-            Add(new Incoming(_overflow = new OverflowCounter(to.Name)), isNotice: true);
+        topics.SlowSubscribers.OnDropped(registration.Name, Setup.Window);
+        if (_overflowCounter?.TryIncrement() != true)
+            Add(new Incoming(_overflowCounter = new OverflowCounter(registration.Name)), isNotice: true);
     }
 
     /// <summary>Drops a parked message, because only a named subscription or a group can store it.</summary>
     public override void Settle(Job job, Outcome outcome)
     {
         if (outcome.Kind == OutcomeKind.Parked)
-            topics.SlowSubscribers.OnGivenUp(to.Name, outcome.Cause);
+            topics.SlowSubscribers.OnGivenUp(registration.Name, outcome.Cause);
     }
 
     protected override void Subscribe() =>
-        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new ExternalSignal(topics.PrepareSubscribeRequest(to, this))));
+        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(
+            topics.Actor, new ExternalSignal(topics.PrepareSubscribeRequest(registration, this))));
 
-    protected override Task UnsubscribeAsync() => Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(to, new HostHandle(this)));
+    protected override Task UnsubscribeAsync() =>
+        Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(registration, new HostHandle(this)));
 
     protected override void OnAbandoned() => topics.Tell(new RemoveStoppedSubscriber(new HostHandle(this)));
 

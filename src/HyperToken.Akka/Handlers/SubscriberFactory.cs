@@ -90,7 +90,7 @@ internal sealed class SubscriberFactory<T>
         return new SubscriberSetup(rules, window)
         {
             Start = _options.Start,
-            OrderBy = _options.OrderBy is null ? null : KeyOf,
+            OrderBy = _options.OrderBy is null ? null : OrderingKeyOf,
             IsStrictlyOrdered = _options is { Concurrency: 1, OrderBy: null, Group: null },
         };
     }
@@ -99,7 +99,7 @@ internal sealed class SubscriberFactory<T>
     /// Returns the hash of a message's ordering key, because a handler might mutate the key. A collision only makes two keys share one
     /// order.
     /// </summary>
-    private object? KeyOf(object content)
+    private object? OrderingKeyOf(object content)
     {
         try
         {

@@ -48,8 +48,8 @@ internal sealed class SubscriberSource<T>(Func<NamedSubscriber> create, Action<S
         {
             if (message is not null)
                 Push(_out, message);
-            else if (_subscriber.StartFailure is { } refusal)
-                FailStage(refusal);
+            else if (_subscriber.StartFailure is { } failure)
+                FailStage(failure);
             else
                 CompleteStage();
         }

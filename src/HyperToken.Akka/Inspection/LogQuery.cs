@@ -36,7 +36,7 @@ internal sealed record LogView(
 
     public long? KeepBytes { get; init; }
 
-    public static LogView Of(PeerReport report, LogSettings settings, string? whyStuck)
+    public static LogView Of(PeerReport report, LogSettings settings, string? stallReason)
     {
         var (log, nodeName) = (report.Log, settings.NodeName);
         return new LogView(
@@ -44,7 +44,7 @@ internal sealed record LogView(
             [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters)
         {
             Unattended = [.. log.Unattended.Select(UnattendedView.Of)],
-            Troubles = SubscriptionTroubles.Of(log, whyStuck),
+            Troubles = SubscriptionTroubles.Of(log, stallReason),
             KeepForMs = settings.Path is null ? null : ViewFormat.Milliseconds(settings.KeepFor),
             KeepBytes = settings.Path is null ? null : settings.KeepBytes,
         };

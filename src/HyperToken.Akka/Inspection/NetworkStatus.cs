@@ -136,14 +136,14 @@ public sealed class NetworkStatus
             var (missing, left) = isSample
                 ? ([], [])
                 : FindMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
-            var whyAlone = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
+            var isolationReason = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
             var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
             return new NetworkView(
-                _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && whyAlone is null, isSample,
+                _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && isolationReason is null, isSample,
                 [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)],
                 missing)
             {
-                WhyAlone = whyAlone,
+                WhyAlone = isolationReason,
                 Left = left,
                 Region = report.Region,
             };

@@ -13,7 +13,7 @@ internal sealed class StatusActor : UntypedActor
     private readonly HyperTokenPeer _peer;
     private readonly Func<Task<NodeStatus>> _describe;
     private readonly Action<IPeerEvent> _onPeerEvent;
-    private readonly Dictionary<ulong, Action<Answer>> _pendingRequests = [];
+    private readonly Dictionary<ulong, Action<Answer>> _responseHandlers = [];
     private int _responsesInFlight;
 
     /// <param name="peer">The peer.</param>
@@ -40,8 +40,8 @@ internal sealed class StatusActor : UntypedActor
 
                 break;
             case MessageReceived { Body: { Target: not null } body } when NodeStatus.TryRead(body, out var number) is { } status:
-                if (_pendingRequests.TryGetValue(number, out var onAnswer))
-                    onAnswer(new Answer(body.Origin, status));
+                if (_responseHandlers.TryGetValue(number, out var handler))
+                    handler(new Answer(body.Origin, status));
 
                 break;
             case MembershipChanged or LinkBroken or NeighbourLeft:
@@ -53,11 +53,11 @@ internal sealed class StatusActor : UntypedActor
             case Answered:
                 _responsesInFlight--;
                 break;
-            case AddResponseHandler listen:
-                _pendingRequests[listen.Question] = listen.OnAnswer;
+            case AddResponseHandler add:
+                _responseHandlers[add.Question] = add.OnAnswer;
                 break;
-            case RemoveResponseHandler forget:
-                _pendingRequests.Remove(forget.Question);
+            case RemoveResponseHandler remove:
+                _responseHandlers.Remove(remove.Question);
                 break;
             case Terminated:
                 Context.Stop(Self);
@@ -89,10 +89,8 @@ internal sealed class StatusActor : UntypedActor
         await _peer.SendAsync(from, StatusQuestion.MessageType, status.ToPayload(question.Number)).ConfigureAwait(false);
     }
 
-    /// <summary>Registers a callback for the responses to a request.</summary>
     internal sealed record AddResponseHandler(ulong Question, Action<Answer> OnAnswer) : IInternalMessage;
 
-    /// <summary>Removes the callback for a request.</summary>
     internal sealed record RemoveResponseHandler(ulong Question) : IInternalMessage;
 
     internal sealed record Answer(PeerId From, NodeStatus Status);

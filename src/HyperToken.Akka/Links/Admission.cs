@@ -7,8 +7,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Links;
 
 /// <summary>
-/// Decides which peers may link to this peer. It records the id and secret of each connection, because the rules can be reloaded.
-/// Thread-safe.
+/// Decides which peers may link to this peer. It records the id and the secret's fingerprint for each connection, because the rules can be
+/// reloaded. Thread-safe.
 /// </summary>
 internal sealed class Admission(HyperTokenSettings settings)
 {
@@ -54,9 +54,10 @@ internal sealed class Admission(HyperTokenSettings settings)
         return [.. _admitted.Where(each => !Accepts(each.Value)).Select(each => each.Key)];
     }
 
-    private bool Accepts(Credentials credentials) => Allows(credentials.Id) && (Secret?.Fingerprints.Contains(credentials.Secret) ?? true);
+    private bool Accepts(Credentials credentials) =>
+        Allows(credentials.Id) && (Secret?.Fingerprints.Contains(credentials.SecretFingerprint) ?? true);
 
-    private sealed record Credentials(PeerId Id, string? Secret);
+    private sealed record Credentials(PeerId Id, string? SecretFingerprint);
 
     private sealed record Mismatch(string RemoteName, long At);
 }

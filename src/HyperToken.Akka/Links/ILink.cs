@@ -58,7 +58,7 @@ internal interface ILink : IPeerConnection
     /// <summary>Called when the peer has taken a frame from its mailbox, so that the link may deliver another.</summary>
     void OnConsumed(in EncodedFrame frame, Instant now);
 
-    /// <summary>Updates the other side's contact record.</summary>
+    /// <summary>Updates <see cref="Remote"/>.</summary>
     void OnRemoteContactChanged(Contact contact);
 
     /// <summary>Returns the link's traffic and queue length.</summary>

@@ -14,7 +14,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
 {
     private const string TimeoutTimer = "late";
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly LimitLog _limits = HyperTokenExtension.For(Context.System).LimitLog;
+    private readonly LimitLog _limitLog = HyperTokenExtension.For(Context.System).LimitLog;
     private readonly StreamLink _link;
     private readonly LinkSettings _settings;
     private readonly IActorRef _peer;
@@ -64,7 +64,8 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
             case Closed closed:
                 StartCloseTimer();
                 if (closed.Reason == LinkCloseReason.Overflow)
-                    _limits.WarnOfLimit("hypertoken.link.control-frames or link.control", "links to peers that do not keep up are closed");
+                    _limitLog.WarnOfLimit(
+                        "hypertoken.link.control-frames or link.control", "links to peers that do not keep up are closed");
                 break;
             case TimedOut { IsForHello: true } when _link.HasReceivedHello:
                 break;
@@ -139,7 +140,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     private void OnCloseFrame(LinkCloseReason reason)
     {
         if (reason == LinkCloseReason.Twin && _link.IsRemoteKnown)
-            _limits.WarnOfDuplicateKey(
+            _limitLog.WarnOfDuplicateKey(
                 $"{_link.Remote} is connected to another peer that runs with this peer's key, and refuses this one. "
                 + "Give each peer a key file of its own.");
 

@@ -50,7 +50,7 @@ internal sealed class LinkBook : ILinkedContacts
         return true;
     }
 
-    /// <summary>The number of links in use. The dictionary would lock to count them.</summary>
+    /// <summary>The number of links in use. It is tracked here because the dictionary's own count takes a lock.</summary>
     public int Count { get; private set; }
 
     /// <summary>When each link was last used.</summary>

@@ -23,7 +23,7 @@ namespace HyperToken.Links;
 /// <param name="self">The peer's side of direct links.</param>
 /// <param name="transport">The transport's actor.</param>
 /// <param name="output">Is notified of opened and closed links, and of frames that could not be sent.</param>
-/// <param name="limits">Warns of two peers with one key, and of links without encryption.</param>
+/// <param name="limitLog">Warns of two peers with one key, and of links without encryption.</param>
 /// <param name="log">The peer's logger.</param>
 internal sealed class PeerLinks(
     PeerBlueprint blueprint,
@@ -31,7 +31,7 @@ internal sealed class PeerLinks(
     InProcessEndpoint self,
     IActorRef transport,
     IPeerOutput output,
-    LimitLog limits,
+    LimitLog limitLog,
     ILoggingAdapter log)
 {
     /// <summary>Whether the peer has left: it opens no more links.</summary>
@@ -136,7 +136,7 @@ internal sealed class PeerLinks(
         log.Debug("The link to {Peer} is open: {Carrier}", link.Remote, stream.Carrier?.ToString() ?? "pipe");
         if (stream is { Carrier.Encryption: Carrier.NoEncryption, Trust: LinkTrust.None }
             && blueprint.Settings.Link.Encryption == EncryptionPolicy.On)
-            limits.WarnOf(
+            limitLog.WarnOf(
                 nameof(Carrier.NoEncryption),
                 $"The link to {link.Remote} is not encrypted: that peer is older, or has hypertoken.link.encryption = off.");
     }
@@ -157,7 +157,7 @@ internal sealed class PeerLinks(
                 next.Close(LinkCloseReason.Surplus);
                 break;
             case DuplicateLink.Verdict.DuplicateIdentity:
-                limits.WarnOfDuplicateKey(
+                limitLog.WarnOfDuplicateKey(
                     $"{current.Remote} and {next.Remote} run with the same key. The second is refused; "
                     + "give each peer a key file of its own.");
                 next.Close(LinkCloseReason.Twin);

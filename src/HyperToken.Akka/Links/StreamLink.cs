@@ -17,7 +17,7 @@ namespace HyperToken.Links;
 /// </summary>
 internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 {
-    private const int ByChoice = 1, ByOtherCause = 2;
+    private const int ClosedAsUnneeded = 1, ClosedOtherwise = 2;
 
     private readonly IByteChannel _channel;
     private readonly LinkQueue _queue;
@@ -86,7 +86,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public bool IsOpen => Volatile.Read(ref _closed) == 0;
 
     /// <summary>Whether this side closed the link gracefully because it did not need it.</summary>
-    public bool IsClosedAsUnneeded => Volatile.Read(ref _closed) == ByChoice;
+    public bool IsClosedAsUnneeded => Volatile.Read(ref _closed) == ClosedAsUnneeded;
 
     public bool IsEnded => _isEnded;
 
@@ -197,8 +197,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Closes the link, and optionally reports a different reason to the local peer than to the other side.</summary>
     public void Close(LinkCloseReason reason, LinkCloseReason? reported)
     {
-        var isByChoice = reported is null && reason is LinkCloseReason.Excess or LinkCloseReason.Surplus or LinkCloseReason.Leaving;
-        if (Interlocked.CompareExchange(ref _closed, isByChoice ? ByChoice : ByOtherCause, 0) != 0)
+        var isUnneeded = reported is null && reason is LinkCloseReason.Excess or LinkCloseReason.Surplus or LinkCloseReason.Leaving;
+        if (Interlocked.CompareExchange(ref _closed, isUnneeded ? ClosedAsUnneeded : ClosedOtherwise, 0) != 0)
         {
             if (reason is LinkCloseReason.Gone)
                 Abort();

@@ -42,12 +42,11 @@ internal sealed class PeerLog
         publication.RequiredDiskCopies is not null
         || (hasFile && !publication.WaitsIndefinitely && publication.Type != StatusQuestion.MessageType);
 
-    /// <summary>Defers the reply to a publisher until the message is on disk.</summary>
     public void DeferReplyUntilCommit(Publication publication, EnvelopeBody message)
     {
-        var (stream, wanted) = (StreamId.Of(message.Origin, message.Incarnation), publication.RequiredDiskCopies);
+        var (stream, diskCopies) = (StreamId.Of(message.Origin, message.Incarnation), publication.RequiredDiskCopies);
         _addedThisTurn.Add(_waiting[(stream, message.Sequence)] = new PendingPublication(publication, message));
-        Gateway.AwaitDisk(new DiskWait(stream, message.Sequence, wanted?.Copies ?? 1, wanted?.Limit));
+        Gateway.AwaitDisk(new DiskWait(stream, message.Sequence, diskCopies?.Copies ?? 1, diskCopies?.Limit));
     }
 
     public void Handle(NodeSignal signal)
@@ -59,11 +58,11 @@ internal sealed class PeerLog
             waiting.End(ended.Failure);
     }
 
-    /// <param name="sentTo">The number of contacts that got the peer's last pack.</param>
-    public void Flush(int sentTo)
+    /// <param name="recipientCount">The number of contacts that got the peer's last pack.</param>
+    public void Flush(int recipientCount)
     {
         foreach (var waiting in _addedThisTurn)
-            waiting.SentTo = sentTo;
+            waiting.RecipientCount = recipientCount;
 
         _addedThisTurn.Clear();
         Gateway.Flush();
@@ -80,12 +79,12 @@ internal sealed class PeerLog
 
     private sealed record PendingPublication(Publication Publication, EnvelopeBody Message)
     {
-        public int SentTo { get; set; }
+        public int RecipientCount { get; set; }
 
         public void End(Exception? failure)
         {
             if (failure is null)
-                Publication.Succeed(Message, SentTo);
+                Publication.Succeed(Message, RecipientCount);
             else if (failure is IOException)
                 Publication.Fail(new LogFileException($"The message was sent, but would not survive a crash. {failure.Message}", failure));
             else

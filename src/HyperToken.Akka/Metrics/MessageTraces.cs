@@ -21,15 +21,14 @@ internal static class MessageTraces
     /// <summary>Whether any listener is attached. If not, callers need not even compute the message's id.</summary>
     public static bool IsEnabled => Source.HasListeners();
 
-    /// <summary>Records the span for a published broadcast.</summary>
     public static void RecordPublish(in MessageId id, string type, string peer) =>
-        Add("publish", ActivityKind.Producer, id, type, peer, hops: 0);
+        RecordSpan("publish", ActivityKind.Producer, id, type, peer, hops: 0);
 
     /// <summary>Records the span for a received broadcast. Direct messages get none.</summary>
     public static void RecordReceive(EnvelopeBody body, int hops, string peer)
     {
         if (body.Target is null)
-            Add("receive", ActivityKind.Consumer, body.Id, body.Type, peer, hops);
+            RecordSpan("receive", ActivityKind.Consumer, body.Id, body.Type, peer, hops);
     }
 
     /// <summary>Begins the span in which the caller publishes an object. Returns null if no listener samples it.</summary>
@@ -83,7 +82,7 @@ internal static class MessageTraces
             .SetTag("messaging.message.type", TopicMessage.MessageType).SetTag(PeerMetrics.PeerTag, peer.ShortId);
     }
 
-    private static void Add(string name, ActivityKind kind, in MessageId id, string type, string peer, int hops)
+    private static void RecordSpan(string name, ActivityKind kind, in MessageId id, string type, string peer, int hops)
     {
         // Topic messages get their spans from StartPublish and StartReceive.
         if (type == TopicMessage.MessageType)

@@ -67,7 +67,7 @@ internal static class PeerMeter
 
     private static IEnumerable<(string Peer, PeerReport Report)> Reports() => Hosts().Select(each => (each.Peer, each.Host.Report));
 
-    /// <summary>Returns one state for each peer, the newest if the peer is registered twice.</summary>
+    /// <summary>Returns one <see cref="HostHealth"/> for each peer, the newest if the peer is registered twice.</summary>
     private static IEnumerable<(string Peer, HostHealth Host)> Hosts() =>
         from peer in _peers.OrderByDescending(peer => peer.ReportRequestedAt).DistinctBy(peer => peer.Peer)
         let report = peer.LastReport()

@@ -12,7 +12,6 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
 {
     public const int IdLength = 16;
 
-    /// <summary>Whether the command applies to all parked messages.</summary>
     public bool IsForAllParked => Verb.IsChange && Value.Equals("all", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Its arguments under the names that they have in a URL.</summary>

@@ -8,13 +8,13 @@ namespace HyperToken.Inspection;
 internal static class SubscriptionSelector
 {
     private const int MaxCandidates = 10;
-    private const int KeyBytes = 4;
+    private const int ShortHashBytes = 4;
 
     /// <summary>Returns a short hash that distinguishes subscriptions of the same name. It never changes, and needs no quotes.</summary>
     public static string ShortHashOf(SubscriptionId id)
     {
         var parts = JsonSerializer.SerializeToUtf8Bytes<object?[]>([id.Name, id.Topic, id.IsPattern, id.IsGroup, id.Node]);
-        return Convert.ToHexStringLower(SHA256.HashData(parts), 0, KeyBytes);
+        return Convert.ToHexStringLower(SHA256.HashData(parts), 0, ShortHashBytes);
     }
 
     public static string Describe(SubscriptionId id) =>

@@ -23,12 +23,12 @@ internal static partial class SubscriptionTroubles
 
     /// <summary>Returns a sentence for each problem, the worst first.</summary>
     /// <param name="log">The log's report.</param>
-    /// <param name="whyStuck">The cause and the remedy for a stuck subscription, if the program knows them.</param>
-    public static IReadOnlyList<string> Of(LogReport log, string? whyStuck = null)
+    /// <param name="stallReason">The cause and the remedy for a stuck subscription, if the program knows them.</param>
+    public static IReadOnlyList<string> Of(LogReport log, string? stallReason = null)
     {
         var all = log.Subscriptions.Concat(log.Unattended)
             .OrderByDescending(each => (each.IsStalled || each.IsStuck, IsUnattended(each), each.Failing > 0));
-        string[] sentences = [.. all.SelectMany(each => Of(each, whyStuck))];
+        string[] sentences = [.. all.SelectMany(each => Of(each, stallReason))];
         return sentences.Length <= MaxSentences ? sentences :
         [
             .. sentences[..(MaxSentences - 1)],
@@ -42,7 +42,7 @@ internal static partial class SubscriptionTroubles
 
     private static bool IsUnattended(SubscriptionReport report) => report is { State: SubscriptionState.NoSubscriber, Behind: > 0 };
 
-    private static IEnumerable<string> Of(SubscriptionReport report, string? whyStuck)
+    private static IEnumerable<string> Of(SubscriptionReport report, string? stallReason)
     {
         var subject = $"Subscription '{Truncate(report.Name)}'{(report.Topic.Length == 0 ? "" : $" of '{Truncate(report.Topic)}'")}";
         var name = ShellSafeName(report.Name);
@@ -54,7 +54,7 @@ internal static partial class SubscriptionTroubles
         else if (report.StuckAt is { } stuck)
         {
             var id = ObjectStamp.FormatId(stuck.Id);
-            yield return $"{subject} has been stuck at message {id} for {Span(stuck.For)}. " + (whyStuck ??
+            yield return $"{subject} has been stuck at message {id} for {Span(stuck.For)}. " + (stallReason ??
                 "Its handler has not returned, or its actor or stream has not confirmed. Unless it is still working, fix it and restart.");
         }
         else if (report.OldestFailure is { IsParked: false } failure && (report.IsStalled || failure.Attempts >= AttemptsThreshold))

@@ -5,7 +5,7 @@ namespace HyperToken.Inspection;
 /// <param name="Description">Describes it in a help text.</param>
 internal sealed record SubscriptionVerb(string Name, string Description)
 {
-    /// <summary>The names of the values that follow a subscription's name.</summary>
+    /// <summary>The names of the arguments that follow a subscription's name.</summary>
     public const string IdArgument = "id", SinceArgument = "since";
 
     public static readonly SubscriptionVerb List = new("list", "Lists the named subscriptions and groups of all nodes.");

@@ -47,8 +47,8 @@ internal sealed class FrameReader
                 return new FrameReadResult(default, StreamEnd.Aborted);
             if (_holdsBuffer)
             {
-                if (TryTake(out var read))
-                    return read;
+                if (TryTake(out var result))
+                    return result;
 
                 // The frame is not complete yet: the next read waits for more bytes.
                 _input.AdvanceTo(_buffer.Start, _buffer.End);
@@ -74,9 +74,9 @@ internal sealed class FrameReader
     /// <summary>Stops reading permanently, which the writer on the other side notices.</summary>
     public void Complete() => _input.Complete();
 
-    private bool TryTake(out FrameReadResult read)
+    private bool TryTake(out FrameReadResult result)
     {
-        read = default;
+        result = default;
         Span<byte> start = stackalloc byte[FrameWriter.LengthBytes];
         if (_buffer.Length < FrameWriter.LengthBytes)
             return false;
@@ -84,11 +84,11 @@ internal sealed class FrameReader
         _buffer.Slice(0, FrameWriter.LengthBytes).CopyTo(start);
         var length = BinaryPrimitives.ReadInt32BigEndian(start);
         if (length == 0)
-            return TryTakeCloseFrame(out read);
+            return TryTakeCloseFrame(out result);
 
         if (length < 0 || length > _maxFrameBytes)
         {
-            read = new FrameReadResult(default, StreamEnd.Faulty(FrameError.Oversized));
+            result = new FrameReadResult(default, StreamEnd.Faulty(FrameError.Oversized));
             return true;
         }
 
@@ -100,18 +100,18 @@ internal sealed class FrameReader
         _buffer = _buffer.Slice(FrameWriter.LengthBytes + length);
         Volatile.Write(ref _frames, _frames + 1);
         Volatile.Write(ref _bytes, _bytes + length);
-        read = new FrameReadResult(new EncodedFrame(frame, default), null);
+        result = new FrameReadResult(new EncodedFrame(frame, default), null);
         return true;
     }
 
-    private bool TryTakeCloseFrame(out FrameReadResult read)
+    private bool TryTakeCloseFrame(out FrameReadResult result)
     {
-        read = default;
+        result = default;
         if (_buffer.Length < CloseFrameBytes)
             return false;
 
         var reason = (LinkCloseReason)_buffer.Slice(FrameWriter.LengthBytes, 1).FirstSpan[0];
-        read = new FrameReadResult(default, Enum.IsDefined(reason) ? new StreamEnd(reason) : StreamEnd.Faulty(FrameError.Malformed));
+        result = new FrameReadResult(default, Enum.IsDefined(reason) ? new StreamEnd(reason) : StreamEnd.Faulty(FrameError.Malformed));
         return true;
     }
 }

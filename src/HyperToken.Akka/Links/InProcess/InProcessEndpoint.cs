@@ -10,7 +10,7 @@ namespace HyperToken.Links;
 /// </summary>
 internal sealed class InProcessEndpoint
 {
-    private readonly HashSet<IPeerConnection> _links = [];
+    private readonly HashSet<IPeerConnection> _connections = [];
     private volatile Contact _contact;
     private volatile bool _isClosed;
     private volatile bool _isRestarting;
@@ -35,8 +35,8 @@ internal sealed class InProcessEndpoint
     {
         get
         {
-            lock (_links)
-                return [.. _links];
+            lock (_connections)
+                return [.. _connections];
         }
     }
 
@@ -44,15 +44,15 @@ internal sealed class InProcessEndpoint
     public void OnOwnContactChanged(Contact contact)
     {
         _contact = contact;
-        foreach (var link in OpenConnections)
-            link.OnOwnContactChanged();
+        foreach (var connection in OpenConnections)
+            connection.OnOwnContactChanged();
     }
 
     /// <summary>Registers an open connection. Returns false if the peer has stopped.</summary>
-    public bool TryAttach(IPeerConnection link)
+    public bool TryAttach(IPeerConnection connection)
     {
-        lock (_links)
-            return !_isClosed && _links.Add(link);
+        lock (_connections)
+            return !_isClosed && _connections.Add(connection);
     }
 
     /// <summary>
@@ -60,14 +60,14 @@ internal sealed class InProcessEndpoint
     /// </summary>
     public bool TryReplace(IPeerConnection channel, IPeerConnection link)
     {
-        lock (_links)
-            return !_isClosed && _links.Remove(channel) && _links.Add(link);
+        lock (_connections)
+            return !_isClosed && _connections.Remove(channel) && _connections.Add(link);
     }
 
-    public void Detach(IPeerConnection link)
+    public void Detach(IPeerConnection connection)
     {
-        lock (_links)
-            _links.Remove(link);
+        lock (_connections)
+            _connections.Remove(connection);
     }
 
     /// <summary>Whether the peer has stopped.</summary>
@@ -77,7 +77,7 @@ internal sealed class InProcessEndpoint
     public void BeginRestart()
     {
         _isRestarting = true;
-        CloseLinks();
+        CloseConnections();
     }
 
     public void EndRestart() => _isRestarting = false;
@@ -86,7 +86,7 @@ internal sealed class InProcessEndpoint
     public void OwnerStopped()
     {
         if (_isRestarting)
-            CloseLinks();
+            CloseConnections();
         else
             Close();
     }
@@ -94,18 +94,18 @@ internal sealed class InProcessEndpoint
     /// <summary>Closes every link, and rejects new links.</summary>
     public void Close()
     {
-        lock (_links)
+        lock (_connections)
             _isClosed = true;
 
-        CloseLinks();
+        CloseConnections();
     }
 
-    private void CloseLinks()
+    private void CloseConnections()
     {
-        foreach (var link in OpenConnections)
+        foreach (var connection in OpenConnections)
         {
-            link.Close(LinkCloseReason.Gone);
-            Detach(link);
+            connection.Close(LinkCloseReason.Gone);
+            Detach(connection);
         }
     }
 }

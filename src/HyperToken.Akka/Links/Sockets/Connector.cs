@@ -11,7 +11,7 @@ namespace HyperToken.Links.Sockets;
 /// Opens a peer's network connections asynchronously. Frames are queued meanwhile, and the <see cref="TransportActor"/> receives the
 /// outcome as <see cref="Dialled"/> or <see cref="DialFailed"/>.
 /// </summary>
-internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, IActorRef transport, LimitLog limits)
+internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, IActorRef transport, LimitLog limitLog)
 {
     private readonly CancellationTokenSource _stop = new();
 
@@ -26,7 +26,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
         if (verdict == Dials.Verdict.Begin)
             Begin(contact);
         else if (verdict == Dials.Verdict.Refuse && dials.IsFull)
-            limits.WarnOfLimit("hypertoken.link.max-waiting-dials", "frames for peers without a link are not sent");
+            limitLog.WarnOfLimit("hypertoken.link.max-waiting-dials", "frames for peers without a link are not sent");
 
         return verdict != Dials.Verdict.Refuse;
     }
@@ -80,7 +80,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
     {
         // Unreachable contacts are routine, but an invalid certificate needs an operator.
         if (failure is DialException { NeedsOperator: true })
-            limits.WarnOf(nameof(DialException.NeedsOperator), failure.Message);
+            limitLog.WarnOf(nameof(DialException.NeedsOperator), failure.Message);
 
         return new DialFailed(contact, failure.Message);
     }

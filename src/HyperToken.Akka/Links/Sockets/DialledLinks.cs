@@ -28,7 +28,7 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
 
         _latest.Remove(peer);
 
-        // A short life is no reason to back off if this side ended the link, or if another link to the peer is open.
+        // A short life is no reason to back off if this side closed the link as unneeded, or if another link to the peer is open.
         if (latest.Link.IsClosedAsUnneeded || now - latest.At >= MinUsefulLifetime || isLinked(peer))
             dials.OnUsefulLink(latest.Address);
         else

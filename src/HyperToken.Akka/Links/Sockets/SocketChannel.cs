@@ -17,7 +17,7 @@ internal abstract class SocketChannel : IByteChannel
     private readonly int _pieceBytes;
     private readonly CancellationTokenSource _stop = new();
     private long _received;
-    private volatile bool _isFinished;
+    private volatile bool _isReleaseRequested;
     private volatile bool _isSent;
 
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
@@ -48,7 +48,7 @@ internal abstract class SocketChannel : IByteChannel
 
     public void ReleaseConnection()
     {
-        _isFinished = true;
+        _isReleaseRequested = true;
         _stop.CancelAfter(_isSent ? TimeSpan.Zero : FlushTimeout);
     }
 
@@ -93,7 +93,7 @@ internal abstract class SocketChannel : IByteChannel
         {
             await SendAllAsync().ConfigureAwait(false);
             _isSent = true;
-            if (_isFinished)
+            if (_isReleaseRequested)
                 await _stop.CancelAsync().ConfigureAwait(false);
         }
         finally
