@@ -81,7 +81,7 @@ public sealed class TrackedBroadcastTests
     {
         var broadcast = new TrackedBroadcast(peers: 5);
         broadcast.RecordDelivery(4);
-        broadcast.Exclude(publisher: 0, peers: 3);
+        broadcast.ExcludePublisherAndLaterPeers(publisher: 0, firstLaterIndex: 3);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
         Assert.False(broadcast.RecordDelivery(1));

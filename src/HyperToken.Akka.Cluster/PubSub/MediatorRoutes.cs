@@ -111,7 +111,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     private RoutedPublication ForThisNode(MediatorCommand command, RouteScope scope)
     {
         var payload = topics.Handle.Writer.Write(command.Name, Array.Empty<byte>(), sender: null, isSelective: true);
-        return new RoutedPublication(command.Route, command.Name, command.Original.Message, SenderOf(command), payload) { Part = scope };
+        return new RoutedPublication(command.Route, command.Name, command.Original.Message, SenderOf(command), payload) { Scope = scope };
     }
 
     private IActorRef? SenderOf(MediatorCommand command) => command.Sender.Equals(_system.DeadLetters) ? null : command.Sender;

@@ -83,7 +83,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         if (_hasMailbox)
             actor.Tell(ProbeRequest, new Probe(this, receipt, isLast: true));
         else
-            receipt.MoveOn();
+            receipt.OnSubscriberMovedOn();
     }
 
     private void OnProbeReply(Receipt receipt, bool isLast, bool isAlive)
@@ -95,7 +95,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         else if (isLast)
         {
             Interlocked.CompareExchange(ref _inProgress, null, receipt);
-            receipt.MoveOn();
+            receipt.OnSubscriberMovedOn();
         }
         else
         {

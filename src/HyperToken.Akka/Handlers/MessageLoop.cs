@@ -56,7 +56,7 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
             else if (!_stop.IsCancellationRequested && _subscriber.Setup.Rules.MaxUnconfirmed == 1)
                 _current?.Receipt!.Fail("The loop has ended without confirming the message.", pause: null);
 
-            _current?.Receipt!.MoveOn();
+            _current?.Receipt!.OnSubscriberMovedOn();
             EndSpan();
             _stop.Dispose();
             return new ValueTask(_stopped.Value);

@@ -28,7 +28,8 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
     public void Confirm() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.Confirm(attempt, now), attempt);
 
     /// <inheritdoc cref="Worker.OnSubscriberMovedOn"/>
-    public void MoveOn() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.OnSubscriberMovedOn(attempt, now), attempt);
+    public void OnSubscriberMovedOn() =>
+        subscriber.UpdateWorker(static (worker, attempt, now) => worker.OnSubscriberMovedOn(attempt, now), attempt);
 
     public void RestartTimeout() => subscriber.UpdateWorker(static (_, attempt, now) => Worker.RestartTimeout(attempt, now), attempt);
 

@@ -46,7 +46,7 @@ internal sealed class PeerLog
     {
         var (stream, diskCopies) = (StreamId.Of(message.Origin, message.Incarnation), publication.RequiredDiskCopies);
         _addedThisTurn.Add(_waiting[(stream, message.Sequence)] = new PendingPublication(publication, message));
-        Gateway.AwaitDisk(new DiskWait(stream, message.Sequence, diskCopies?.Copies ?? 1, diskCopies?.Limit));
+        Gateway.DeferReplyUntilCommit(new DiskWait(stream, message.Sequence, diskCopies?.Copies ?? 1, diskCopies?.Limit));
     }
 
     public void Handle(NodeSignal signal)

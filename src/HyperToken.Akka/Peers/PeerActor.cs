@@ -162,7 +162,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         var reason = $"Peer {_blueprint.Self.Id.ShortId} has stopped.";
         _blueprint.Memory.Publications.Close(reason);
         _publisher.Stop(new PeerUnavailableException(reason));
-        if (_blueprint.Memory.Publications.Count + _peer.Unsent is > 0 and var unsent)
+        if (_blueprint.Memory.Publications.Count + _peer.UnsentCount is > 0 and var unsent)
             _log.Warning("Peer {0} has stopped without leaving, and {1} of its messages were not sent", _peer.Self.Id.ShortId, unsent);
 
         Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));

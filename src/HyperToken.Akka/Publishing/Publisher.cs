@@ -44,7 +44,7 @@ internal sealed class Publisher(
     public bool IsFlowing => _stream is not null && (_lastNotice is null || _hasMore);
 
     /// <summary>Whether all of this peer's messages have been sent.</summary>
-    public bool IsAllSent => _queue.Count == 0 && peer.Unsent == 0;
+    public bool IsAllSent => _queue.Count == 0 && peer.UnsentCount == 0;
 
     /// <summary>Whether the queue is empty, and all receivers have acknowledged.</summary>
     public bool IsAllAcknowledged => _queue.Count == 0 && peer.IsAllAcknowledged;

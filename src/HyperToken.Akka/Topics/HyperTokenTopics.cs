@@ -283,8 +283,8 @@ public sealed class HyperTokenTopics : ITopics
     public Task<bool> SendToAllAsync(string name, object message, SendOptions options) =>
         _publisher.SendAsync(options.SkipsThisNode ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, name, message, options);
 
-    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, RouteScope? part = null) =>
-        _publisher.RouteAsync(route, name, message, sender, scope: part);
+    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, RouteScope? scope = null) =>
+        _publisher.RouteAsync(route, name, message, sender, scope: scope);
 
     internal void WarnIfPattern(string topic, string call) => _durable.WarnIfPattern(topic, call);
 

@@ -24,10 +24,10 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     public Publication? Broadcast { get; init; }
 
     /// <inheritdoc cref="RoutedObject.Scope"/>
-    public RouteScope? Part { get; init; }
+    public RouteScope? Scope { get; init; }
 
     public RoutedObject RoutedObject =>
-        new(route, name, Payload, _isDeliveredHere ? HostHandle.None : Own, IsBroadcastAnyway: Broadcast is not null) { Scope = Part };
+        new(route, name, Payload, _isDeliveredHere ? HostHandle.None : Own, IsBroadcastAnyway: Broadcast is not null) { Scope = Scope };
 
     private HostHandle Own => new(new OwnObject(name, message, sender, Payload));
 

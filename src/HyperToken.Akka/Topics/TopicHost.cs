@@ -122,7 +122,7 @@ internal sealed class TopicHost : ComponentHost
                 _feeders.OnStopped(stopped);
                 _slowSubscribers.OnStopped(stopped);
                 return true;
-            case RoutedPublication { Part.IsThisNode: true } forThisNode:
+            case RoutedPublication { Scope.IsThisNode: true } forThisNode:
                 Route(forThisNode, now);
                 return true;
             case AddSubscriberWithAck withAck:

@@ -66,7 +66,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         return QueueAsync(new RoutedPublication(route, name, message, sender, payload)
         {
             MayCompleteBeforeRouting = mayCompleteBeforeRouting,
-            Part = scope,
+            Scope = scope,
         });
 
         async Task<int> PublishToAllAsync()

@@ -11,14 +11,14 @@ internal static class FlakyLinks
     private const int DelayMillis = 100;
     private const int MaxLifetimeMillis = 60_000;
 
-    /// <inheritdoc cref="PipeChannel.Pair"/>
-    public static (PipeChannel AtNear, PipeChannel AtFar) Pair(string near, string far, int bytes)
+    /// <inheritdoc cref="PipeChannel.CreatePair"/>
+    public static (PipeChannel AtNear, PipeChannel AtFar) CreatePair(string near, string far, int bytes)
     {
         if (Random.Shared.Next(FlakyOneIn) > 0)
-            return PipeChannel.Pair(near, far, bytes);
+            return PipeChannel.CreatePair(near, far, bytes);
 
-        var (atNear, nearHalf) = PipeChannel.Pair(near, far, bytes);
-        var (farHalf, atFar) = PipeChannel.Pair(near, far, bytes);
+        var (atNear, nearHalf) = PipeChannel.CreatePair(near, far, bytes);
+        var (farHalf, atFar) = PipeChannel.CreatePair(near, far, bytes);
         _ = RunUntilBrokenAsync(nearHalf, farHalf);
         return (atNear, atFar);
     }

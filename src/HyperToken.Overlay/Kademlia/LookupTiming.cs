@@ -24,11 +24,11 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
     /// <summary>The number of contacts to query beyond the closest ones, because as many will probably fail.</summary>
     public int Spares { get; init; }
 
-    /// <summary>Whether every silent contact gets its query again, and not only the first <see cref="TrialRepeats"/>.</summary>
-    public bool RepeatsAll { get; init; }
+    /// <summary>Whether every silent contact gets its query again, and not only the first <see cref="TrialRetries"/>.</summary>
+    public bool RetriesAll { get; init; }
 
     /// <summary>The number of retried queries with which a lookup tests whether silence means a lost frame or a dead contact.</summary>
-    public const int TrialRepeats = 3;
+    public const int TrialRetries = 3;
 
     /// <summary>
     /// The factor from a measured time to a time-out, because responses take a little longer than the average round trip.

@@ -284,7 +284,7 @@ public sealed class NodeLookup
     /// </summary>
     private bool IsRetryDue(in LookupCandidate candidate) =>
         candidate is { State: CandidateState.Late, WasRetried: false } && Timing is not null && !IsAtQueryLimit
-        && (Timing.RepeatsAll || _retriedQueries < LookupTiming.TrialRepeats || _lateResponseAt != Instant.Never);
+        && (Timing.RetriesAll || _retriedQueries < LookupTiming.TrialRetries || _lateResponseAt != Instant.Never);
 
     private void SetState(int index, CandidateState state)
     {

@@ -58,7 +58,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     /// Registers a publisher that waits until its message is on disk. Call it in the <see cref="Overlay.Peer.Turn"/> in which the message
     /// gets its sequence number.
     /// </summary>
-    public void AwaitDisk(DiskWait wait)
+    public void DeferReplyUntilCommit(DiskWait wait)
     {
         _waits.Add(wait);
         _pendingDiskWaits++;

@@ -134,10 +134,10 @@ public sealed class PeerComponent
     internal MessageFactory MessageFactory => _features.MessageFactory;
 
     /// <inheritdoc cref="BroadcastPublisher.UnsentCount"/>
-    internal int Unsent => _memory.SendBuffer?.Count ?? 0;
+    internal int UnsentCount => _memory.SendBuffer?.Count ?? 0;
 
     /// <inheritdoc cref="BroadcastPublisher.PackDueAt"/>
-    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _features.Outbox.PackDueAt;
+    internal Instant PackDueAt => UnsentCount == 0 ? Instant.Never : _features.Outbox.PackDueAt;
 
     /// <inheritdoc cref="BroadcastOutbox.LastRecipientCount"/>
     internal int LastRecipientCount => _features.Outbox.LastRecipientCount;

@@ -63,13 +63,13 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     public void ReportConflict(Claim first, Claim second)
     {
         ServerMessage? notice = null;
-        foreach (var client in clients.All.Where(client => client.ClaimAccount?.WantsContradictions == true))
+        foreach (var client in clients.All.Where(client => client.ClaimState?.WantsContradictions == true))
             client.Send(notice ??= ClaimMessage.Contradiction(first, second), Urgency.Certain);
     }
 
     private void Handle(Request request, ClientMessage message, RelayTurn turn)
     {
-        var state = request.Client.ClaimAccount ??= new ClientClaimState();
+        var state = request.Client.ClaimState ??= new ClientClaimState();
         if (request.Type == "relay:contradictions")
         {
             state.WantsContradictions = true;
@@ -98,7 +98,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     private void Start(Request request, PeerId key, Claim? claim, IRelayOutput output)
     {
         _running.Add(++_lastNumber, request);
-        request.Client.ClaimAccount!.Running++;
+        request.Client.ClaimState!.Running++;
         if (!output.TryAskKeepers(_lastNumber, key, claim))
             OnFailure(_lastNumber, "This relay knows no claims.");
     }
@@ -114,7 +114,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         if (!_running.Remove(number, out var request))
             return null;
 
-        request.Client.ClaimAccount!.Running--;
+        request.Client.ClaimState!.Running--;
         return request;
     }
 

@@ -35,7 +35,7 @@ internal sealed class ClientRouter(
     }
 
     /// <summary>Resolves pending room requests, and then handles the messages that were queued behind them.</summary>
-    public void DecideRoomRequests(RelayTurn turn) =>
+    public void ResolveRoomRequests(RelayTurn turn) =>
         requests.ResolvePending(turn.Now, (client, message) => HandleOrQueue(client, message, turn));
 
     /// <summary>

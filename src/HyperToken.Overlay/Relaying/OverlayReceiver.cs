@@ -99,11 +99,11 @@ internal sealed class OverlayReceiver(
                 if (message.Presence.Version > relay.RosterVersion)
                     letterSender.RequestRoster(relay, turn);
 
-                router.DecideRoomRequests(turn);
+                router.ResolveRoomRequests(turn);
                 break;
             case RelayMessage.SaysOneofCase.Roster:
                 relays.Receive(message.Roster, relay, turn.Now);
-                router.DecideRoomRequests(turn);
+                router.ResolveRoomRequests(turn);
                 break;
             case RelayMessage.SaysOneofCase.Farewell:
                 relays.Remove(relay, Departure.ConnectionLost, turn.Now);

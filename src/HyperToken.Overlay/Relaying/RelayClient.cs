@@ -66,7 +66,7 @@ public sealed class RelayClient
     internal Audience? Audience { get; set; }
 
     /// <summary>The client's subscription and rate limit for claims, or null before its first request.</summary>
-    internal ClientClaimState? ClaimAccount { get; set; }
+    internal ClientClaimState? ClaimState { get; set; }
 
     /// <summary>How the client reaches its peers, or null before its first report.</summary>
     internal ClientPaths? Paths { get; set; }

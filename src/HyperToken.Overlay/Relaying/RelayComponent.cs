@@ -306,7 +306,7 @@ public sealed class RelayComponent
         _overlay.Advance(turn);
         _rooms.Advance(now);
         Synchronize(turn);
-        _router.DecideRoomRequests(turn);
+        _router.ResolveRoomRequests(turn);
         _letterSender.Advance(turn);
         _letterReceiver.Advance(now);
         _presence.Advance(turn, IsAlone);
@@ -340,6 +340,6 @@ public sealed class RelayComponent
     {
         _sync.Advance(turn);
         if (_start.Advance(turn.Now, IsAlone))
-            _router.DecideRoomRequests(turn);
+            _router.ResolveRoomRequests(turn);
     }
 }

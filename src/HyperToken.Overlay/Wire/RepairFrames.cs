@@ -31,8 +31,8 @@ public readonly record struct StreamRanges(StreamId Stream, uint AgeMillis, IRea
 /// <param name="WantsReply">Whether the sender asks for the receiver's own digest, because the two have been out of contact.</param>
 /// <param name="HasMore">Whether further parts follow. A digest of everything that the sender has may come in several parts.</param>
 /// <param name="SpanMillis">
-/// The digest is complete for messages that the sender received within this many milliseconds, except the very latest. The
-/// sender lacks whatever the digest leaves out. 0 if it lists only some messages.
+/// How far back the digest is complete, in milliseconds. It lists every message that the sender received in that period, except the very
+/// latest, so the receiver can tell which ones the sender lacks. 0 if the digest makes no such promise.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DigestFrame(IReadOnlyList<StreamRanges> Streams, bool WantsReply, bool HasMore = false, uint SpanMillis = 0) : Frame

@@ -180,8 +180,8 @@ internal static class JoinedNetwork
         // Claims affect joining only through the hostile keepers, whose ids lie next to their keys.
         Claims = run.HostileKeepers > 0 ? run.Claims : 0,
         Plan = run.EffectivePlan,
-        ChosenK = run.ChosenK,
-        ChosenAlpha = run.ChosenAlpha,
+        ExplicitK = run.ExplicitK,
+        ExplicitAlpha = run.ExplicitAlpha,
         Seed = run.Seed,
         Threads = run.Threads,
     };

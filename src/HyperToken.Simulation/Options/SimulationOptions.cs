@@ -180,19 +180,19 @@ public sealed record SimulationOptions
     public int HostileKeepers { get; init; }
 
     /// <summary>The size of a bucket and of a lookup's result, 1 to 255. Unless it is set, lookups adapt it to failures.</summary>
-    public int K { get => ChosenK ?? 20; init => ChosenK = value; }
+    public int K { get => ExplicitK ?? 20; init => ExplicitK = value; }
 
     /// <summary>The user's <see cref="K"/>, or null.</summary>
-    internal int? ChosenK { get; init; }
+    internal int? ExplicitK { get; init; }
 
     /// <summary>The number of contacts that an epidemic broadcast is forwarded to, 1 to 255, or null for <see cref="K"/>.</summary>
     public int? FanOut { get; init; }
 
     /// <summary>The number of queries that a lookup keeps in flight, 1 to 32. Unless it is set, lookups adapt it to failures.</summary>
-    public int Alpha { get => ChosenAlpha ?? 3; init => ChosenAlpha = value; }
+    public int Alpha { get => ExplicitAlpha ?? 3; init => ExplicitAlpha = value; }
 
     /// <summary>The user's <see cref="Alpha"/>, or null.</summary>
-    internal int? ChosenAlpha { get; init; }
+    internal int? ExplicitAlpha { get; init; }
 
     /// <summary>The maximum number of hops of a broadcast, 1 to 255. The tree plan has its own limit.</summary>
     public int TimeToLive { get; init; } = 10;

@@ -174,7 +174,7 @@ internal static class PeerSettingsOfRun
         {
             Strategy = Topologies.StrategyOf(options.Topology),
             Supernode = SupernodePreset.Quick.Settings,
-            Kademlia = Undefended(KademliaSettings.Of(options.ChosenK, options.ChosenAlpha), options.Undefended) with
+            Kademlia = Undefended(KademliaSettings.Of(options.ExplicitK, options.ExplicitAlpha), options.Undefended) with
             {
                 ProbeInterval = settings.Kademlia.ProbeInterval * options.MaintenancePause,
                 BucketRefresh = settings.Kademlia.BucketRefresh * options.MaintenancePause,

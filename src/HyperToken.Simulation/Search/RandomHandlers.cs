@@ -54,7 +54,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
     {
         foreach (var (node, key) in service.Nodes.SelectMany(node => node.Subscribers.Select(each => (node, each.Key))))
         {
-            var asked = (node.IsMember ? dice.OneOf([.. service.Nodes]) : node).Process;
+            var asked = (node.IsClusterMember ? dice.OneOf([.. service.Nodes]) : node).Process;
             var name = new CursorName { Node = key.IsGroup ? "" : node.Name, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
             SteeringRequest request = !HaveStoppedFailing && dice.Chance(_rewindPercent)
                 ? new RewindSubscription(name, Lookback: TimeSpan.FromDays(10))

@@ -83,7 +83,7 @@ internal sealed class RandomService
     {
         var nodes = Service.Nodes.Select(node => node.Store is null ? $"{node}" : $"{node} with a file");
         var way = _topic.Length == 0 ? "broadcasts" : Service.IsSelective ? "a selective topic" : "a topic";
-        return $"{(Service.Nodes[0].IsMember ? "cluster" : "free peers")} with {way}: {string.Join(", ", nodes)}; {_faults}";
+        return $"{(Service.Nodes[0].IsClusterMember ? "cluster" : "free peers")} with {way}: {string.Join(", ", nodes)}; {_faults}";
     }
 
     private void Subscribe()

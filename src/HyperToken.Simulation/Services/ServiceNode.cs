@@ -20,7 +20,7 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     /// <summary>The node name under which its cursors are saved.</summary>
     public string Name { get; set; } = isMember ? label : "";
 
-    public bool IsMember { get; } = isMember;
+    public bool IsClusterMember { get; } = isMember;
 
     public MemoryStore? Store { get; private set; } = hasFile ? new MemoryStore() : null;
 

@@ -88,7 +88,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
 
         Components.Topics?.HasPendingObjects = _selective.Count > 0;
         var peer = process.Peer.Peer;
-        if (_departure.TryBeginHandOver(hasLog: Components.Log is not null, isAllSent: peer.Unsent == 0, process.LocalNow))
+        if (_departure.TryBeginHandOver(hasLog: Components.Log is not null, isAllSent: peer.UnsentCount == 0, process.LocalNow))
             Components.Signal(new LogRequest(new HandOverLog()));
         if (!_departure.TryFinish(peer.IsAllAcknowledged, process.LocalNow))
             return;
@@ -200,7 +200,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
 
         (_broadcasts[sequence], message.Sequence) = (message, sequence);
         if (copies > 0 || process.History.File is not null)
-            Components.StartLog().AwaitDisk(new DiskWait(process.Stream, sequence, Math.Max(1, copies), DiskTimeout));
+            Components.StartLog().DeferReplyUntilCommit(new DiskWait(process.Stream, sequence, Math.Max(1, copies), DiskTimeout));
         else
             message.IsAccepted = true;
     }

@@ -43,7 +43,7 @@ internal sealed class SimulatedCluster(SimulatedService service)
 
         _joining.RemoveAll(process => process.HasEnded || TryAdmit(process));
         foreach (var member in _members.Where(IsReachable))
-            member.OnMembers([.. _members.Where(other => other != member).Select(other => other.Address)]);
+            member.OnClusterMembers([.. _members.Where(other => other != member).Select(other => other.Address)]);
     }
 
     /// <summary>

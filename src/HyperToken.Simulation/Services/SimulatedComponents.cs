@@ -43,7 +43,7 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
 
         var context = new LogContext(
             process.Contact,
-            Node.IsMember ? process.Address : "",
+            Node.IsClusterMember ? process.Address : "",
             service.LogSettings with { NodeName = Node.Name },
             service.PeerSettings,
             this)
@@ -69,7 +69,7 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
         {
             Incarnation = (ulong)LogTime.Micros,
             Name = $"{process.History}",
-            ClusterAddress = Node.IsMember ? process.Address : "",
+            ClusterAddress = Node.IsClusterMember ? process.Address : "",
         };
         var context = new TopicContext(process.Contact, self, service.PeerSettings, service.LogSettings, this) { Now = process.LocalNow };
         var topics = new TopicComponent(context, process.Application, hasFile: _store is not null);
@@ -200,6 +200,6 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
     }
 
     private NeighbourLinked Describe(SimulatedProcess other) =>
-        new(other.Contact, Node.IsMember && other.Node.IsMember ? other.Address : null,
+        new(other.Contact, Node.IsClusterMember && other.Node.IsClusterMember ? other.Address : null,
             other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs);
 }

@@ -31,7 +31,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         var keys = service.UsesSignatures ? KeyPair.Generate() : null;
         Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
         Stream = StreamId.Of(Contact.Id, Incarnation);
-        var settings = service.PeerSettings with { DelaysAcks = node.IsMember, HasLogFile = node.Store is not null };
+        var settings = service.PeerSettings with { DelaysAcks = node.IsClusterMember, HasLogFile = node.Store is not null };
         var memory = new MessageMemory(settings.Broadcast.Repair);
         memory.Begin(LocalNow);
         Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), LocalNow, this, memory: memory, keys: keys);
@@ -70,7 +70,7 @@ internal sealed class SimulatedProcess : IPeerOutput
 
     public void Start()
     {
-        if (Node.IsMember)
+        if (Node.IsClusterMember)
         {
             _joiningOutageIndex = History.Outages.Count;
             History.Outages.Add((_service.Now, Instant.Never));
@@ -122,7 +122,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         });
     }
 
-    public void OnMembers(string[] others)
+    public void OnClusterMembers(string[] others)
     {
         if (_members is null)
             History.Outages[_joiningOutageIndex] = (History.StartedAt, _service.Now);

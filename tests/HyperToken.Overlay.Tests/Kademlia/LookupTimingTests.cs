@@ -78,7 +78,7 @@ public sealed class LookupTimingTests
     [InlineData(true, 4)]
     public void Only_a_few_queries_should_be_repeated_until_there_is_a_sign_of_loss(bool isLossKnown, int atFirst)
     {
-        var lookup = Lookup(Pace with { Radius = 1, RepeatsAll = isLossKnown }, 1, 2, 3, 4);
+        var lookup = Lookup(Pace with { Radius = 1, RetriesAll = isLossKnown }, 1, 2, 3, 4);
         AssertAsks(lookup, 0, 1, 2, 3, 4);
         Advance(lookup, 100);
         Assert.Equal(atFirst, _repeated.Count);

@@ -22,7 +22,7 @@ internal sealed class PipeChannel : IByteChannel
     /// <param name="near">The name of the near side, as the far side sees it.</param>
     /// <param name="far">The name of the far side, as the near side sees it.</param>
     /// <param name="bytes">How many bytes a pipe holds before its writer waits.</param>
-    public static (PipeChannel AtNear, PipeChannel AtFar) Pair(string near, string far, int bytes)
+    public static (PipeChannel AtNear, PipeChannel AtFar) CreatePair(string near, string far, int bytes)
     {
         var options = new PipeOptions(
             // The reader only hands frames on, which takes less time than a switch to another thread.

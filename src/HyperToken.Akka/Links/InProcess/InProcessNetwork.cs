@@ -16,7 +16,7 @@ internal sealed class InProcessNetwork
     private readonly ConcurrentDictionary<PeerId, InProcessEndpoint?> _endpoints = new();
 
     /// <summary>Creates both sides of a connection over byte pipes.</summary>
-    public Func<string, string, int, (PipeChannel AtNear, PipeChannel AtFar)> CreateChannelPair { get; set; } = PipeChannel.Pair;
+    public Func<string, string, int, (PipeChannel AtNear, PipeChannel AtFar)> CreateChannelPair { get; set; } = PipeChannel.CreatePair;
 
     /// <summary>The number of ids in use.</summary>
     public int Count => _endpoints.Count;

@@ -99,7 +99,7 @@ internal sealed class BroadcastTracker
     public TrackedBroadcast OnPublished(MessageId id, long startedAt, int publisher, IReadOnlyList<UpPeer> live, int killedBefore)
     {
         var broadcast = FindOrAdd(id);
-        broadcast.Exclude(publisher, live[^1].Index + 1);
+        broadcast.ExcludePublisherAndLaterPeers(publisher, live[^1].Index + 1);
         int[] killed;
         lock (_killed)
             killed = [.. _killed.Skip(killedBefore)];

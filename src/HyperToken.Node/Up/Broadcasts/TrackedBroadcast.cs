@@ -67,11 +67,11 @@ internal sealed class TrackedBroadcast
     /// <see cref="OnPublished"/>.
     /// </summary>
     /// <param name="publisher">The publisher's index.</param>
-    /// <param name="peers">The index of the first peer that was started later.</param>
-    public void Exclude(int publisher, int peers)
+    /// <param name="firstLaterIndex">The index of the first peer that was started later.</param>
+    public void ExcludePublisherAndLaterPeers(int publisher, int firstLaterIndex)
     {
         Exclude(publisher, marker: Publisher);
-        for (var index = peers; index < _deliveredAt.Length; index++)
+        for (var index = firstLaterIndex; index < _deliveredAt.Length; index++)
             Exclude(index, marker: NotExpected);
     }
 

@@ -57,7 +57,7 @@ internal sealed class LookupStarter
                 ReplacesSilent = range is null,
                 WaitsForAll = range?.WaitsForAll ?? true,
                 Spares = range is null ? Conditions.SparesFor(width) : 0,
-                RepeatsAll = range is not null || Conditions.IsLossy,
+                RetriesAll = range is not null || Conditions.IsLossy,
             };
         return Start(purpose, target, width, seeds, output, range, timing);
     }

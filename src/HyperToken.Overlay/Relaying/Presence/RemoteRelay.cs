@@ -35,7 +35,7 @@ internal sealed class RemoteRelay
     public Instant NextRosterRequestAt { get; set; }
 
     /// <summary>The pages received so far of an incomplete roster, or null.</summary>
-    public PartialRoster? Draft { get; set; }
+    public PartialRoster? PartialRoster { get; set; }
 
     /// <summary>Direct messages that wait for a presence update about their senders.</summary>
     public EarlyLetters EarlyLetters { get; } = new();

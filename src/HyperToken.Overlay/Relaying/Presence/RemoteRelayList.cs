@@ -113,21 +113,21 @@ internal sealed class RemoteRelayList(
             return;
 
         if (page.Page == 0)
-            relay.Draft = new PartialRoster(page.Version, relay.Clients, settings.MaxRemoteClients);
+            relay.PartialRoster = new PartialRoster(page.Version, relay.Clients, settings.MaxRemoteClients);
 
-        if (relay.Draft?.TryBeginPage(page) != true)
+        if (relay.PartialRoster?.TryBeginPage(page) != true)
         {
-            relay.Draft = null;
+            relay.PartialRoster = null;
             return;
         }
 
         foreach (var client in page.Clients.Where(client => IsClientOf(relay, client)))
-            relay.Draft.Add(client);
+            relay.PartialRoster.Add(client);
         if (!page.IsLast)
             return;
 
-        var present = relay.Draft.Clients;
-        relay.Draft = null;
+        var present = relay.PartialRoster.Clients;
+        relay.PartialRoster = null;
         var gone = relay.Clients.Keys.Where(id => !present.ContainsKey(id))
             .Select(id => new ClientState { Id = id, HasLeft = true, IsLost = true });
         Update(relay, page.Version, [.. gone, .. present.Values], now);

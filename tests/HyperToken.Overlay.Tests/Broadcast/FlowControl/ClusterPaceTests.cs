@@ -70,7 +70,7 @@ public sealed class ClusterPaceTests : IDisposable
 
         _now += TimeSpan.FromMilliseconds(lateMillis);
         _alice.Peer.BroadcastPacked("line", default, _now);
-        Assert.Equal(0, _alice.Peer.Peer.Unsent);
+        Assert.Equal(0, _alice.Peer.Peer.UnsentCount);
         _alice.Peer.BroadcastPacked("line", default, _now);
         Assert.Equal(waits ? _now + TimeSpan.FromMilliseconds(lateMillis) : Instant.Never, _alice.Peer.Peer.PackDueAt);
     }

@@ -19,7 +19,7 @@ public sealed class RegionTests
         Assert.Equal(0, network.Nodes.Sum(node => node.Counters.Duplicates));
     }
 
-    /// <summary>The first two peers are alone in their regions, so their own trees need couriers everywhere.</summary>
+    /// <summary>The first two peers are alone in their regions, so their own trees need delegates from other regions everywhere.</summary>
     [Property(Replay = FixedSeed.Replay, MaxTest = 3)]
     public void Regions_of_any_size_should_be_reached_without_repair(ulong seed)
     {
@@ -47,7 +47,7 @@ public sealed class RegionTests
 
         AssertReachedWithoutRepair(network, publishers: 10);
 
-        // Less than one duplicate for each broadcast and peer without a region, and a few for couriers.
+        // Less than one duplicate for each broadcast and peer without a region, and a few for delegates from other regions.
         Assert.InRange(network.Nodes.Sum(node => node.Counters.Duplicates), 0, 10 * ((150 / oneIn) + 2));
     }
 

@@ -14,9 +14,6 @@ internal sealed class StreamTable(RepairSettings settings)
 
     // Positions of records plus 1, or 0 for a free slot. The table is at least 1.5 times as large as the array.
     private int[] _table = [];
-
-    // The length of the table, less one. With this copy, the CPU can fetch a slot without waiting for the start of the table.
-    private int _mask;
     private CoarseTime _sweptAt;
 
     public int Count { get; private set; }
@@ -117,7 +114,7 @@ internal sealed class StreamTable(RepairSettings settings)
             slots *= 2;
 
         if (slots != _table.Length)
-            (_table, _mask) = (new int[slots], slots - 1);
+            _table = new int[slots];
 
         RebuildIndex();
     }
@@ -138,9 +135,9 @@ internal sealed class StreamTable(RepairSettings settings)
         _table[slot] = position + 1;
     }
 
-    private int SlotOf(in StreamId id) => id.GetHashCode() & _mask;
+    private int SlotOf(in StreamId id) => id.GetHashCode() & (_table.Length - 1);
 
-    private int Next(int slot) => (slot + 1) & _mask;
+    private int Next(int slot) => (slot + 1) & (_table.Length - 1);
 }
 
 /// <summary>The state of one stream. This is a mutable struct of 48 bytes: keep it in the array of a <see cref="StreamTable"/>.</summary>

@@ -47,15 +47,15 @@ internal static class NetworkSettings
             "Kademlia bucket size; also the number of closest peers that a lookup returns",
             new(1, 255),
             "20, and lookups ask more peers while queries fail",
-            o => o.ChosenK,
-            (o, n) => o with { ChosenK = (int?)n }),
+            o => o.ExplicitK,
+            (o, n) => o with { ExplicitK = (int?)n }),
         make.WholeOrDefault(
             "alpha",
             "Number of queries that a Kademlia lookup keeps in flight",
             new(1, 32),
             "3, and more while queries fail",
-            o => o.ChosenAlpha,
-            (o, n) => o with { ChosenAlpha = (int?)n }),
+            o => o.ExplicitAlpha,
+            (o, n) => o with { ExplicitAlpha = (int?)n }),
     ];
 }
 
