@@ -31,12 +31,13 @@ internal sealed class EdgeServer : IAsyncDisposable
     /// <summary>Opens the port.</summary>
     /// <param name="endpoint">Where to listen. With port 0 the system chooses a free port.</param>
     /// <param name="handler">Handles every request.</param>
-    /// <param name="peers">Accepts the connections of peers that begin with their own TLS.</param>
+    /// <param name="peerHandler">Accepts the connections of peers that begin with their own TLS.</param>
     /// <param name="onRejected">Called for every connection that is closed because of the <see cref="FileDescriptorLimit"/>.</param>
     /// <param name="certificate">The certificate for HTTPS; null for HTTP.</param>
     /// <exception cref="IOException">The port is in use, or the address does not belong to this machine.</exception>
     public static async Task<EdgeServer> StartAsync(
-        IPEndPoint endpoint, RequestDelegate handler, ConnectionDelegate peers, Action onRejected, CertificateFiles? certificate = null)
+        IPEndPoint endpoint, RequestDelegate handler, ConnectionDelegate peerHandler, Action onRejected,
+        CertificateFiles? certificate = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout);
@@ -52,7 +53,8 @@ internal sealed class EdgeServer : IAsyncDisposable
             {
                 listen.Protocols = HttpProtocols.Http1;
                 listen.Use(web =>
-                    new PeerTlsFilter(peers, web, certificate is null ? kestrel.Limits.KeepAliveTimeout : HttpsTimeout).OnConnectionAsync);
+                    new PeerTlsFilter(peerHandler, web, certificate is null ? kestrel.Limits.KeepAliveTimeout : HttpsTimeout)
+                        .OnConnectionAsync);
                 if (certificate is not null)
                     listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(certificate.TlsOptions) });
             });

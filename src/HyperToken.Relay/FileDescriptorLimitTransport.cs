@@ -7,12 +7,12 @@ namespace HyperToken.Relay;
 /// Closes a connection beyond the <see cref="FileDescriptorLimit"/> before it accepts the next. Kestrel's own limits act later, on other
 /// threads, so a rush of connections would take the last descriptors first.
 /// </summary>
-/// <param name="sockets">Kestrel's transport.</param>
+/// <param name="transport">Kestrel's transport.</param>
 /// <param name="onRejected">Called for every connection that was closed.</param>
-internal sealed class FileDescriptorLimitTransport(IConnectionListenerFactory sockets, Action onRejected) : IConnectionListenerFactory
+internal sealed class FileDescriptorLimitTransport(IConnectionListenerFactory transport, Action onRejected) : IConnectionListenerFactory
 {
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await sockets.BindAsync(endpoint, cancellationToken).ConfigureAwait(false), onRejected);
+        new Listener(await transport.BindAsync(endpoint, cancellationToken).ConfigureAwait(false), onRejected);
 
     private sealed class Listener(IConnectionListener socket, Action onRejected) : IConnectionListener
     {

@@ -22,15 +22,15 @@ internal sealed class HealthProbes
     /// <param name="context">The request.</param>
     /// <param name="peer">The peer; null until everything has started.</param>
     /// <param name="stopped">Cancelled when the relay or the peer has stopped.</param>
-    /// <param name="health">Creates the body of a successful <c>/health</c> response.</param>
-    public Task HandleAsync(HttpContext context, HyperTokenPeer? peer, CancellationToken stopped, Func<object> health)
+    /// <param name="createHealthBody">Creates the body of a successful <c>/health</c> response.</param>
+    public Task HandleAsync(HttpContext context, HyperTokenPeer? peer, CancellationToken stopped, Func<object> createHealthBody)
     {
         if (peer is null)
             return RefuseAsync(context, $"The {_name} is starting.");
         if (stopped.IsCancellationRequested)
             return RefuseAsync(context, $"The {_name} has stopped.");
         if (context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))
-            return WriteAsync(context, health());
+            return WriteAsync(context, createHealthBody());
 
         return peer.NotReadyReason is { } reason
             ? RefuseAsync(context, $"The {_name} is alone. {reason}")

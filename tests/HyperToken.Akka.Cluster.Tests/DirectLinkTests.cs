@@ -98,7 +98,7 @@ public sealed class DirectLinkTests
         await using var node = await ClusterNode.StartAsync();
         var direct = new DirectLinks(node.System);
         await direct.StartAsync(node.Peer.Peer, port: 0);
-        RemoteChannel[] links = [new(node.Address, bytes: 1024), new(node.Address, bytes: 1024)];
+        RemoteChannel[] links = [new(node.Address, bufferBytes: 1024), new(node.Address, bufferBytes: 1024)];
         var moves = Array.ConvertAll(links, link =>
         {
             link.OnHelloReceived();

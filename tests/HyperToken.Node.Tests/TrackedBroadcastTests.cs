@@ -8,7 +8,7 @@ public sealed class TrackedBroadcastTests
     [Fact]
     public void It_should_not_be_quiet_before_the_publishers_call_has_returned()
     {
-        var broadcast = new TrackedBroadcast(peers: 3);
+        var broadcast = new TrackedBroadcast(startedPeerCount: 3);
         broadcast.OnSent();
         broadcast.OnReceived();
         Assert.False(broadcast.IsQuiet);
@@ -22,7 +22,7 @@ public sealed class TrackedBroadcastTests
     [Fact]
     public void It_should_not_be_quiet_while_a_frame_is_under_way()
     {
-        var broadcast = new TrackedBroadcast(peers: 3);
+        var broadcast = new TrackedBroadcast(startedPeerCount: 3);
         broadcast.OnSent();
         broadcast.OnSent();
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
@@ -38,7 +38,7 @@ public sealed class TrackedBroadcastTests
     [Fact]
     public void AllDelivered_should_complete_when_every_expected_peer_has_the_message()
     {
-        var broadcast = new TrackedBroadcast(peers: 3);
+        var broadcast = new TrackedBroadcast(startedPeerCount: 3);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
         broadcast.RecordDelivery(1);
         Assert.False(broadcast.AllDelivered.IsCompleted);
@@ -52,7 +52,7 @@ public sealed class TrackedBroadcastTests
     [Fact]
     public void AllDelivered_should_complete_even_if_deliveries_precede_the_return_of_the_publish_call()
     {
-        var broadcast = new TrackedBroadcast(peers: 3);
+        var broadcast = new TrackedBroadcast(startedPeerCount: 3);
         broadcast.RecordDelivery(1);
         broadcast.RecordDelivery(2);
         Assert.False(broadcast.AllDelivered.IsCompleted);
@@ -65,7 +65,7 @@ public sealed class TrackedBroadcastTests
     [Fact]
     public void A_peer_should_count_once_and_one_started_later_not_at_all()
     {
-        var broadcast = new TrackedBroadcast(peers: 3);
+        var broadcast = new TrackedBroadcast(startedPeerCount: 3);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
         Assert.False(broadcast.RecordDelivery(1));
@@ -79,7 +79,7 @@ public sealed class TrackedBroadcastTests
     [Fact]
     public void Deliveries_to_the_publisher_and_to_late_joiners_should_not_count()
     {
-        var broadcast = new TrackedBroadcast(peers: 5);
+        var broadcast = new TrackedBroadcast(startedPeerCount: 5);
         broadcast.RecordDelivery(4);
         broadcast.ExcludePublisherAndLaterPeers(publisher: 0, firstLaterIndex: 3);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
@@ -95,7 +95,7 @@ public sealed class TrackedBroadcastTests
     [Fact]
     public void A_peer_killed_before_delivery_should_not_be_expected_to_get_the_message()
     {
-        var broadcast = new TrackedBroadcast(peers: 5);
+        var broadcast = new TrackedBroadcast(startedPeerCount: 5);
         broadcast.OnKilled([1]);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 4);
         broadcast.RecordDelivery(2);
@@ -114,7 +114,7 @@ public sealed class TrackedBroadcastTests
     [Fact]
     public void Latencies_should_be_counted_from_the_publishers_call_and_sorted()
     {
-        var broadcast = new TrackedBroadcast(peers: 4);
+        var broadcast = new TrackedBroadcast(startedPeerCount: 4);
         var since = Stopwatch.GetTimestamp() - Stopwatch.Frequency;
         broadcast.RecordDelivery(3);
         broadcast.RecordDelivery(1);

@@ -39,15 +39,15 @@ internal sealed class RemoteChannel : IByteChannel
     private volatile bool _isAborted;
 
     /// <param name="node">The other side.</param>
-    /// <param name="bytes">The approximate buffer size for each direction, and the minimum size of the send window.</param>
-    public RemoteChannel(Address node, int bytes)
+    /// <param name="bufferBytes">The approximate buffer size for each direction, and the minimum size of the send window.</param>
+    public RemoteChannel(Address node, int bufferBytes)
     {
-        (Node, _bufferBytes) = (node, bytes);
+        (Node, _bufferBytes) = (node, bufferBytes);
 
         // Run the reader inline on the writing thread: its work costs less than waking another thread.
         var options = new PipeOptions(
             readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline,
-            pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, useSynchronizationContext: false);
+            pauseWriterThreshold: bufferBytes, resumeWriterThreshold: bufferBytes / 2, useSynchronizationContext: false);
         (_in, _out) = (new Pipe(options), new Pipe(options));
         _sending = SendAsync();
         _ = ConsumeSegmentsAsync();

@@ -146,13 +146,13 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// <summary>
     /// Enumerates the entries of all streams, oldest first and in order within each stream. No read stays open between two steps.
     /// </summary>
-    /// <param name="start">Returns the sequence number after which to start in a stream.</param>
-    /// <param name="periodOf">Maps a row id to a rank. Rows are sorted by rank first, then by date.</param>
-    public IEnumerable<EntryRow> OldestFirst(Func<StreamId, ulong> start, Func<long, int>? periodOf = null)
+    /// <param name="startAfter">Returns the sequence number after which to start in a stream.</param>
+    /// <param name="rankOf">Maps a row id to a rank. Rows are sorted by rank first, then by date.</param>
+    public IEnumerable<EntryRow> OldestFirst(Func<StreamId, ulong> startAfter, Func<long, int>? rankOf = null)
     {
         var fronts = new PriorityQueue<EntryRow, (int, Instant, long)>();
         foreach (var stream in Streams())
-            EnqueueAfter(stream, start(stream));
+            EnqueueAfter(stream, startAfter(stream));
 
         while (fronts.TryDequeue(out var row, out _))
         {
@@ -170,7 +170,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
             if (rows.Next() && rows.UnsignedInteger(1) > number)
             {
                 var row = new EntryRow(rows.Integer(0), stream, rows.UnsignedInteger(1), rows.Integer(3));
-                fronts.Enqueue(row, (periodOf?.Invoke(row.Id) ?? 0, rows.Time(2), row.Id));
+                fronts.Enqueue(row, (rankOf?.Invoke(row.Id) ?? 0, rows.Time(2), row.Id));
             }
         }
     }

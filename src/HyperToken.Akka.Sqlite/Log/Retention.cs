@@ -30,7 +30,7 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
             return;
 
         var (wanted, freed) = (excess > 0 ? excess + _spareBytes : 0, 0L);
-        foreach (var row in entries.OldestFirst(start: _ => 0, ages.PeriodOf))
+        foreach (var row in entries.OldestFirst(startAfter: _ => 0, ages.PeriodOf))
         {
             if (freed >= wanted && !ages.HasExpired(ages.PeriodOf(row.Id)))
                 break;
@@ -52,7 +52,7 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
     public bool RemoveOldest(long bytes)
     {
         var freed = 0L;
-        foreach (var row in entries.OldestFirst(start: _ => 0, ages.PeriodOf))
+        foreach (var row in entries.OldestFirst(startAfter: _ => 0, ages.PeriodOf))
         {
             entries.Remove(row);
             freed += row.Bytes + RowBytes;

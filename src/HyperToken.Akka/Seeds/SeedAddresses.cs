@@ -25,11 +25,11 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     /// <summary>Returns every address once, in random order. For a source that does not answer, its last answer counts.</summary>
     /// <param name="isUrgent">Whether the peer knows nobody.</param>
     /// <param name="now">The time.</param>
-    /// <param name="failed">Called with the reason when a source does not answer.</param>
+    /// <param name="onFailure">Called with the reason when a source does not answer.</param>
     /// <param name="warn">Called when a source has skipped a part of its input.</param>
     /// <param name="stop">Ends the search early.</param>
     public async Task<IReadOnlyList<string>> FindAsync(
-        bool isUrgent, Instant now, Action<string> failed, Action<string> warn, CancellationToken stop)
+        bool isUrgent, Instant now, Action<string> onFailure, Action<string> warn, CancellationToken stop)
     {
         var areAllDue = isUrgent || now >= _due;
         if (areAllDue)
@@ -38,7 +38,7 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
         for (var i = 0; i < sources.Count; i++)
         {
             var isDue = areAllDue || (sources[i] is IMemberSource && _addressesBySource[i] is not null);
-            if (!isDue || await AskAsync(sources[i], failed, stop).ConfigureAwait(false) is not { } named)
+            if (!isDue || await AskAsync(sources[i], onFailure, stop).ConfigureAwait(false) is not { } named)
                 continue;
 
             _addressesBySource[i] = named;
@@ -51,7 +51,7 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
         return all;
     }
 
-    private static async Task<IReadOnlyList<string>?> AskAsync(ISeedSource source, Action<string> failed, CancellationToken stop)
+    private static async Task<IReadOnlyList<string>?> AskAsync(ISeedSource source, Action<string> onFailure, CancellationToken stop)
     {
         try
         {
@@ -63,7 +63,7 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
             stop.ThrowIfCancellationRequested();
 
             // Applications bring their own sources, which may throw anything. The search goes on with the others.
-            failed(noAnswer.Message);
+            onFailure(noAnswer.Message);
             return null;
         }
     }

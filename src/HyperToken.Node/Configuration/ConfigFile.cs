@@ -12,10 +12,10 @@ internal static partial class ConfigFile
 {
     /// <summary>Reads a HOCON file.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="variable">Returns the value of an environment variable, or null.</param>
+    /// <param name="readVariable">Returns the value of an environment variable, or null.</param>
     /// <param name="error">Receives warnings about non-fatal mistakes.</param>
     /// <exception cref="UsageException">The file cannot be read, is not HOCON, or has a setting outside its section.</exception>
-    public static Config Read(string path, Func<string, string?> variable, TextWriter error)
+    public static Config Read(string path, Func<string, string?> readVariable, TextWriter error)
     {
         var hocon = ReadText(path);
         if (UserTextFile.FindUndecodableLine(HoconSyntax.WithoutComments(hocon)) is { } wrongLine)
@@ -28,7 +28,7 @@ internal static partial class ConfigFile
 
         try
         {
-            var config = Parse(HoconVariables.Substitute(hocon, Parse, variable));
+            var config = Parse(HoconVariables.Substitute(hocon, Parse, readVariable));
             if (IsCyclic(config.Root, new HashSet<HoconValue>(ReferenceEqualityComparer.Instance)))
                 throw NotHocon("a ${…} in it refers to itself");
             if (config.Root?.GetObject()?.Items.FirstOrDefault(item => item.Value.Values.Count == 0) is { Key: { } name })

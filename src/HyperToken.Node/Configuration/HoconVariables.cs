@@ -12,9 +12,9 @@ internal static class HoconVariables
     /// <summary>Substitutes the variables. Names that the file itself defines are left to the parser.</summary>
     /// <param name="hocon">The text, with line feeds as line ends.</param>
     /// <param name="parse">Parses HOCON.</param>
-    /// <param name="variable">Returns the value of an environment variable, or null.</param>
+    /// <param name="readVariable">Returns the value of an environment variable, or null.</param>
     /// <exception cref="ConfigurationException">A <c>${NAME}</c> is undefined.</exception>
-    public static string Substitute(string hocon, Func<string, Config> parse, Func<string, string?> variable)
+    public static string Substitute(string hocon, Func<string, Config> parse, Func<string, string?> readVariable)
     {
         while (true)
         {
@@ -31,7 +31,7 @@ internal static class HoconVariables
 
             string? ValueOf(string name, bool isOptional) =>
                 Has(defined, name) ? $"${{{(isOptional ? "?" : "")}{name}}}"
-                : variable(name) is { } value ? Quote(value)
+                : readVariable(name) is { } value ? Quote(value)
                 : isOptional ? null
                 : throw new ConfigurationException(
                     $"${{{name}}} is neither in the file nor in the environment; write ${{?{name}}} if it may be missing");

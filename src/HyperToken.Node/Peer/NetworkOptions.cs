@@ -65,12 +65,12 @@ internal sealed class NetworkOptions
     private readonly PbmOption _pbm = new();
     private readonly ClusterOptions _cluster = new();
 
-    /// <param name="listen">The description of <c>--listen</c>.</param>
+    /// <param name="listenDescription">The description of <c>--listen</c>.</param>
     /// <param name="defaultListen">The default of <c>--listen</c>.</param>
     /// <param name="defaultLogLevel">The default of <c>--log-level</c>.</param>
-    public NetworkOptions(string listen, string defaultListen, string defaultLogLevel)
+    public NetworkOptions(string listenDescription, string defaultListen, string defaultLogLevel)
     {
-        _listen = EndpointOption.Create("--listen", listen, defaultListen);
+        _listen = EndpointOption.Create("--listen", listenDescription, defaultListen);
         _logLevel = new LogLevelOption(defaultLogLevel);
     }
 

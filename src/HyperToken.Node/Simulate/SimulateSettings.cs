@@ -29,10 +29,10 @@ internal sealed record SimulateSettings
     /// <param name="scenario">The name or path of a scenario; null to run what the command line describes.</param>
     /// <param name="given">The settings of the command line.</param>
     /// <param name="format">How results are printed.</param>
-    /// <param name="plots">The folder for plots; null for no plots.</param>
+    /// <param name="plotFolder">The folder for plots; null for no plots.</param>
     /// <exception cref="UsageException">A value or the scenario is invalid, or values conflict.</exception>
     public static SimulateSettings Compose(
-        string? scenario, IEnumerable<KeyValuePair<SimulationSetting, string>> given, OutputFormat format, ResultFolder? plots)
+        string? scenario, IEnumerable<KeyValuePair<SimulationSetting, string>> given, OutputFormat format, ResultFolder? plotFolder)
     {
         try
         {
@@ -42,7 +42,7 @@ internal sealed record SimulateSettings
                 {
                     Runs = [.. run.ToOptions().Select(options => new PlannedRun(options, null, Expectations.None))],
                     Format = format,
-                    Plots = plots,
+                    Plots = plotFolder,
                 };
 
             var loaded = Scenario.Load(scenario);
@@ -50,7 +50,7 @@ internal sealed record SimulateSettings
             {
                 Runs = loaded.ToRuns(run),
                 Format = format,
-                Plots = plots,
+                Plots = plotFolder,
                 Title = TitleOf(loaded),
                 ScenarioWarning = loaded.Warning,
             };

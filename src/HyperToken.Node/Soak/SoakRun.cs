@@ -29,11 +29,11 @@ internal sealed class SoakRun
     private readonly BroadcastTotals _totals = new();
     private readonly List<SoakSample> _samples = [];
 
-    /// <param name="peers">How many peers there are.</param>
+    /// <param name="peerCount">How many peers there are.</param>
     /// <param name="duration">How long to measure.</param>
     /// <param name="seed">The random seed.</param>
     /// <param name="output">Receives the result.</param>
-    public SoakRun(int peers, TimeSpan duration, ulong seed, TextWriter output)
+    public SoakRun(int peerCount, TimeSpan duration, ulong seed, TextWriter output)
     {
         _duration = duration;
         _output = output;
@@ -46,7 +46,7 @@ internal sealed class SoakRun
             .WithFallback(UpSettings.MergeConfig(null, strategy: null, links: "pipe", null, null, null));
         _settings = new UpSettings
         {
-            Peers = peers,
+            Peers = peerCount,
             JoinRate = 200,
             Seed = seed,
             Json = false,

@@ -116,11 +116,11 @@ public sealed record PublishSettings
     /// <summary>
     /// Returns the settings for a cluster member, which waits for the slowest member before the link to it has to drop frames.
     /// </summary>
-    /// <param name="frames">The number of broadcasts that a link's queue holds.</param>
-    /// <param name="bytes">The number of bytes that a link's queue holds.</param>
-    internal PublishSettings ForCluster(int frames, int bytes) => this with
+    /// <param name="queueFrames">The number of broadcasts that a link's queue holds.</param>
+    /// <param name="queueBytes">The number of bytes that a link's queue holds.</param>
+    internal PublishSettings ForCluster(int queueFrames, int queueBytes) => this with
     {
         MaxReceiverBacklog = new PublishCapacity(
-            Math.Max(MinReceiverBacklog.Messages, frames / 4 * 3), Math.Max(MinReceiverBacklog.Bytes, bytes / 4 * 3)),
+            Math.Max(MinReceiverBacklog.Messages, queueFrames / 4 * 3), Math.Max(MinReceiverBacklog.Bytes, queueBytes / 4 * 3)),
     };
 }

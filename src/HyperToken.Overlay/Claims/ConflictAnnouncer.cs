@@ -76,16 +76,16 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
     /// <summary>Schedules the broadcast of a conflict. It is skipped if another keeper broadcasts first.</summary>
     /// <param name="first">The first claim.</param>
     /// <param name="second">The conflicting claim.</param>
-    /// <param name="closer">The number of keepers that are closer to the key.</param>
+    /// <param name="closerCount">The number of keepers that are closer to the key.</param>
     /// <param name="date">The current date.</param>
     /// <param name="now">The current time.</param>
-    public void Announce(Claim first, Claim second, int closer, DateTimeOffset date, Instant now)
+    public void Announce(Claim first, Claim second, int closerCount, DateTimeOffset date, Instant now)
     {
         if (WasBroadcast(first, second, date))
             return;
 
         if (_toAnnounce.Count < MaxWaiting)
-            _toAnnounce.Enqueue((first, second), now + (closer * HeadStart));
+            _toAnnounce.Enqueue((first, second), now + (closerCount * HeadStart));
         else
             counters.ClaimConflictsUntold++;
     }

@@ -72,18 +72,18 @@ internal readonly record struct KeeperRange(double Density)
     /// <summary>Whether a peer should keep the claims of a key.</summary>
     /// <param name="key">The key.</param>
     /// <param name="peer">The peer.</param>
-    /// <param name="closer">The number of known keepers that are closer to the key.</param>
-    public bool IsKeeper(in PeerId key, in PeerId peer, int closer) =>
-        closer < ClaimResult.MaxKeepers || Contains(key, peer);
+    /// <param name="closerCount">The number of known keepers that are closer to the key.</param>
+    public bool IsKeeper(in PeerId key, in PeerId peer, int closerCount) =>
+        closerCount < ClaimResult.MaxKeepers || Contains(key, peer);
 
     /// <summary>
     /// Returns a peer's rank among the keepers of a key, which is normally the number of closer keepers. If there are far more than
     /// expected, they may be hostile and silent, so the rank is the expected number instead.
     /// </summary>
-    public int RankOf(in PeerId key, in PeerId peer, int closer)
+    public int RankOf(in PeerId key, in PeerId peer, int closerCount)
     {
         var expected = ExpectedCloser(key, peer);
-        return closer <= 4 + (2 * expected) ? closer : (int)expected;
+        return closerCount <= 4 + (2 * expected) ? closerCount : (int)expected;
     }
 
     private ulong RadiusFor(double keepers) => (ulong)Math.Min(keepers / Density * TwoTo64, ulong.MaxValue);

@@ -82,7 +82,8 @@ internal sealed class OverlayReceiver(
             // GetOrAddSender also records that the relay is alive.
             var relay = relays.GetOrAddSender(message, turn.Now);
             if (Read(client, message.Payload, message.Origin, relay) is { } clientMessage)
-                counters.Direct += rooms.Lobby.Send(clientMessage.From(client), Urgency.Broadcast, direct: clientMessage.DirectPeerIds);
+                counters.Direct += rooms.Lobby.Send(
+                    clientMessage.From(client), Urgency.Broadcast, directRecipients: clientMessage.DirectPeerIds);
         }
         else
         {
@@ -130,7 +131,7 @@ internal sealed class OverlayReceiver(
 
         var message = clientMessage.From(broadcast.Client);
         if (broadcast.Author.Length == 0)
-            counters.Direct += room.DeliverToAll(message, Urgency.Broadcast, direct: clientMessage.DirectPeerIds);
+            counters.Direct += room.DeliverToAll(message, Urgency.Broadcast, directRecipients: clientMessage.DirectPeerIds);
         else if (broadcast is { Place: not null, Post: not null })
             posts.Add(room, RoomPost.Of(broadcast, message, clientMessage.DirectPeerIds), now);
         else

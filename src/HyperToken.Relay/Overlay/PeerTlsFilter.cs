@@ -7,10 +7,10 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace HyperToken.Relay.Overlay;
 
 /// <summary>Separates peers' TLS connections from HTTP and HTTPS on a shared port, by inspecting their first bytes.</summary>
-/// <param name="peers">Handles the connections of peers.</param>
-/// <param name="web">Handles all other connections, with their first bytes unread.</param>
+/// <param name="peerHandler">Handles the connections of peers.</param>
+/// <param name="webHandler">Handles all other connections, with their first bytes unread.</param>
 /// <param name="firstBytesTimeout">How long a connection may take to send its first bytes.</param>
-internal sealed class PeerTlsFilter(ConnectionDelegate peers, ConnectionDelegate web, TimeSpan firstBytesTimeout)
+internal sealed class PeerTlsFilter(ConnectionDelegate peerHandler, ConnectionDelegate webHandler, TimeSpan firstBytesTimeout)
 {
     private const byte HandshakeRecord = 22;
     private const int RecordHeaderBytes = 5;
@@ -24,7 +24,7 @@ internal sealed class PeerTlsFilter(ConnectionDelegate peers, ConnectionDelegate
     public async Task OnConnectionAsync(ConnectionContext connection)
     {
         if (await IsPeerAsync(connection).ConfigureAwait(false) is { } isPeer)
-            await (isPeer ? peers : web)(connection).ConfigureAwait(false);
+            await (isPeer ? peerHandler : webHandler)(connection).ConfigureAwait(false);
     }
 
     /// <summary>Whether the bytes are a ClientHello that offers the peers' protocol. Null while more bytes are needed.</summary>

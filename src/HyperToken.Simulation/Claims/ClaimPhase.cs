@@ -28,8 +28,8 @@ internal sealed class ClaimPhase
         world.Claims = _log = new ClaimLog(world.Options);
     }
 
-    /// <param name="churn">Schedules the churn between two times.</param>
-    public void Run(Action<Instant, Instant> churn)
+    /// <param name="scheduleChurn">Schedules the churn between two times.</param>
+    public void Run(Action<Instant, Instant> scheduleChurn)
     {
         var options = _world.Options;
         if (_world.HostileKeepers is { } hostile)
@@ -43,7 +43,7 @@ internal sealed class ClaimPhase
 
         var makers = RunCommands(options.Claims, number => new PeerCommand.MakeClaim(number, IsContradiction: false));
         var start = _world.Loop.Now;
-        churn(start, start + options.ClaimTime);
+        scheduleChurn(start, start + options.ClaimTime);
         RunFor(options.ClaimTime);
 
         RunCommands(

@@ -16,15 +16,15 @@ internal sealed class Worker
     private long _window = -1;
 
     /// <summary>Creates a worker.</summary>
-    /// <param name="workers">The number of workers.</param>
+    /// <param name="workerCount">The number of workers.</param>
     /// <param name="peers">All peers of the simulation, by index. This worker touches only its own.</param>
     /// <param name="windowMicros">The length of a window, which must not exceed the lowest latency of a frame.</param>
-    public Worker(int workers, SimulatedPeer[] peers, long windowMicros)
+    public Worker(int workerCount, SimulatedPeer[] peers, long windowMicros)
     {
         _peers = peers;
         _windowMicros = windowMicros;
-        _toWorkers = new EventCalendar[workers];
-        for (var i = 0; i < workers; i++)
+        _toWorkers = new EventCalendar[workerCount];
+        for (var i = 0; i < workerCount; i++)
             _toWorkers[i] = new EventCalendar(_pool);
     }
 

@@ -106,9 +106,9 @@ internal static class RepairInvariants
     private static readonly TimeSpan TimeToReconcile = TimeSpan.FromMinutes(1);
 
     /// <param name="world">The network, at rest.</param>
-    /// <param name="healed">The time at which the partition healed, or time zero if there was none.</param>
+    /// <param name="healedAt">The time at which the partition healed, or time zero if there was none.</param>
     /// <param name="findings">Receives violations.</param>
-    public static void Check(SimulationWorld world, Instant healed, Findings findings)
+    public static void Check(SimulationWorld world, Instant healedAt, Findings findings)
     {
         var log = world.Deliveries!;
         var alive = world.Alive.ToArray();
@@ -122,7 +122,8 @@ internal static class RepairInvariants
             foreach (var peer in alive)
             {
                 var (origin, publishedAt) = (log.OriginOf(number), log.PublishedAt(number));
-                if (origin == peer.Index || peer.UpSince > publishedAt || WasCutOffTooLong(world, origin, peer.Index, publishedAt, healed))
+                if (origin == peer.Index || peer.UpSince > publishedAt
+                    || WasCutOffTooLong(world, origin, peer.Index, publishedAt, healedAt))
                     continue;
 
                 expected++;
@@ -148,8 +149,8 @@ internal static class RepairInvariants
         return (origin.IsUp && origin.UpSince <= log.PublishedAt(number)) || alive.Any(peer => log.LatencyMicros(peer.Index, number) != 0);
     }
 
-    private static bool WasCutOffTooLong(SimulationWorld world, int origin, int peer, Instant publishedAt, Instant healed) =>
-        publishedAt < healed
-        && healed > publishedAt + world.Settings.Broadcast.Repair.Window + -TimeToReconcile
+    private static bool WasCutOffTooLong(SimulationWorld world, int origin, int peer, Instant publishedAt, Instant healedAt) =>
+        publishedAt < healedAt
+        && healedAt > publishedAt + world.Settings.Broadcast.Repair.Window + -TimeToReconcile
         && world.Links.Partition?.AreOnOppositeSides(origin, peer) == true;
 }

@@ -33,13 +33,13 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     private SimulatedComponents Components => process.Components;
 
     /// <summary>Broadcasts a message directly through the peer, without a topic.</summary>
-    /// <param name="bytes">The length of the payload.</param>
+    /// <param name="payloadLength">The length of the payload.</param>
     /// <param name="copies">The number of log files that must store the message, if more than the node's own.</param>
-    public void Broadcast(int bytes, int copies = 0) =>
-        RecordAndPublish(topic: "", bytes, message => Send(message, "event", new byte[bytes], copies));
+    public void Broadcast(int payloadLength, int copies = 0) =>
+        RecordAndPublish(topic: "", payloadLength, message => Send(message, "event", new byte[payloadLength], copies));
 
     /// <summary>Publishes an object to the topic.</summary>
-    public void Publish(int bytes) => RecordAndPublish(SimulatedService.Topic, bytes, message =>
+    public void Publish(int payloadLength) => RecordAndPublish(SimulatedService.Topic, payloadLength, message =>
     {
         Components.StartTopics();
         if (service.IsSelective)
@@ -180,13 +180,13 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     }
 
     /// <summary>Records a new message in the history and publishes it, unless the process has begun to stop.</summary>
-    private void RecordAndPublish(string topic, int bytes, Action<Publication> publish) => process.Do(() =>
+    private void RecordAndPublish(string topic, int payloadLength, Action<Publication> publish) => process.Do(() =>
     {
         if (process.History.StoppingAt != Instant.Never)
             return;
 
         var message = new Publication(
-            process.History, (ulong)Published.Count + 1, topic, service.Now, bytes, service.History.Messages.Count);
+            process.History, (ulong)Published.Count + 1, topic, service.Now, payloadLength, service.History.Messages.Count);
         Published.Add(message);
         service.History.Messages.Add(message);
         publish(message);
@@ -217,10 +217,10 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
 }
 
 /// <summary>A message of a simulated service.</summary>
-internal sealed class Publication(ProcessHistory publisher, ulong number, string topic, Instant at, int bytes, int index)
+internal sealed class Publication(ProcessHistory publisher, ulong number, string topic, Instant at, int payloadLength, int index)
     : MessageHistory(publisher, number, topic, at)
 {
-    public int Bytes => bytes;
+    public int Bytes => payloadLength;
 
     /// <summary>The message's index in <see cref="ServiceHistory.Messages"/>. The payload carries this index.</summary>
     public int Index => index;

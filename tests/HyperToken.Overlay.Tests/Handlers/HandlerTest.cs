@@ -32,7 +32,7 @@ public abstract class HandlerTest : ServiceTest
     private protected void PublishObjects(ServiceNode node, int count)
     {
         for (var i = 0; i < count; i++)
-            node.Process.Application.Publish(bytes: 10);
+            node.Process.Application.Publish(payloadLength: 10);
     }
 
     private protected void Restart(ServiceNode node, bool crashes = false)

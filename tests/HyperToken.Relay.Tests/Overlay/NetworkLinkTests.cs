@@ -111,7 +111,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
     {
         await using var member = await NetworkPeer.StartAsync("hypertoken.network-secret = the-secret-that-leaked");
         using var keys = KeyPair.Generate();
-        var (near, far) = PipeChannel.CreatePair("member", "guest", bytes: 1 << 16);
+        var (near, far) = PipeChannel.CreatePair("member", "guest", bufferBytes: 1 << 16);
         var dialling = new PeerAuthentication(keys, member.Peer.Settings).RunAsync(far, isDialler: true, member.Peer.Id, default);
         var (accepted, guest) = await member.Peer.Authentication.RunAsync(near, isDialler: false, expected: null, default);
 

@@ -61,7 +61,7 @@ public sealed class InvariantTests
     {
         World.Deliveries!.Forget(7);
         var frame = AnyFrame();
-        var chunks = Chunk.Split(frame.Envelope.OpenAll()[0] with { Payload = new byte[2 * Chunk.MaxBytes] }, first: 1);
+        var chunks = Chunk.Split(frame.Envelope.OpenAll()[0] with { Payload = new byte[2 * Chunk.MaxBytes] }, firstSequence: 1);
         foreach (var chunk in new[] { chunks[0], chunks[0], chunks[1] })
         {
             Assert.Equal(0, _ledger.Undelivered);

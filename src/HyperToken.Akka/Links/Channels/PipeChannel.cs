@@ -21,15 +21,15 @@ internal sealed class PipeChannel : IByteChannel
     /// <summary>Creates both sides of a connection.</summary>
     /// <param name="near">The name of the near side, as the far side sees it.</param>
     /// <param name="far">The name of the far side, as the near side sees it.</param>
-    /// <param name="bytes">How many bytes a pipe holds before its writer waits.</param>
-    public static (PipeChannel AtNear, PipeChannel AtFar) CreatePair(string near, string far, int bytes)
+    /// <param name="bufferBytes">How many bytes a pipe holds before its writer waits.</param>
+    public static (PipeChannel AtNear, PipeChannel AtFar) CreatePair(string near, string far, int bufferBytes)
     {
         var options = new PipeOptions(
             // The reader only hands frames on, which takes less time than a switch to another thread.
             readerScheduler: PipeScheduler.Inline,
             writerScheduler: PipeScheduler.ThreadPool,
-            pauseWriterThreshold: bytes,
-            resumeWriterThreshold: bytes / 2,
+            pauseWriterThreshold: bufferBytes,
+            resumeWriterThreshold: bufferBytes / 2,
             useSynchronizationContext: false);
         var (nearToFar, farToNear) = (new Pipe(options), new Pipe(options));
         return (new PipeChannel(far, farToNear.Reader, nearToFar.Writer), new PipeChannel(near, nearToFar.Reader, farToNear.Writer));

@@ -21,15 +21,15 @@ internal abstract class SocketChannel : IByteChannel
     private volatile bool _isSent;
 
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
-    /// <param name="bytes">The approximate buffer size for each direction.</param>
+    /// <param name="bufferBytes">The approximate buffer size for each direction.</param>
     /// <param name="pieceBytes">The approximate size of one send or receive.</param>
-    protected SocketChannel(string remoteName, int bytes, int pieceBytes)
+    protected SocketChannel(string remoteName, int bufferBytes, int pieceBytes)
     {
         (RemoteName, _pieceBytes) = (remoteName, pieceBytes);
 
         // Either reader only hands bytes on, which takes less time than waking another thread.
         var options = new PipeOptions(
-            readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2,
+            readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bufferBytes, resumeWriterThreshold: bufferBytes / 2,
             minimumSegmentSize: pieceBytes,
             useSynchronizationContext: false);
         (_in, _out) = (new Pipe(options), new Pipe(options));

@@ -13,10 +13,10 @@ internal sealed class WebSocketChannel : SocketChannel, IByteChannel
 
     /// <param name="socket">An open socket. The channel owns it from now on.</param>
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
-    /// <param name="bytes">The approximate buffer size for each direction.</param>
+    /// <param name="bufferBytes">The approximate buffer size for each direction.</param>
     /// <param name="isSecure">Whether this end of the socket uses <c>wss://</c>.</param>
-    public WebSocketChannel(WebSocket socket, string remoteName, int bytes, bool isSecure)
-        : base(remoteName, bytes, PieceBytes)
+    public WebSocketChannel(WebSocket socket, string remoteName, int bufferBytes, bool isSecure)
+        : base(remoteName, bufferBytes, PieceBytes)
     {
         (_socket, Carrier) = (socket, Carrier.WebSocket(isSecure));
         Start();

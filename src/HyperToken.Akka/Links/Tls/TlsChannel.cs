@@ -21,9 +21,9 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
     /// <param name="remote">The id of the key in the other side's certificate.</param>
     /// <param name="inner">The underlying channel, which the stream closes; null over TCP.</param>
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
-    /// <param name="bytes">The approximate buffer size for each direction.</param>
-    public TlsChannel(SslStream stream, PeerId remote, IByteChannel? inner, string remoteName, int bytes)
-        : base(remoteName, bytes, PieceBytes)
+    /// <param name="bufferBytes">The approximate buffer size for each direction.</param>
+    public TlsChannel(SslStream stream, PeerId remote, IByteChannel? inner, string remoteName, int bufferBytes)
+        : base(remoteName, bufferBytes, PieceBytes)
     {
         (_stream, Remote, _inner) = (stream, remote, inner);
         Carrier = (inner?.Carrier ?? Carrier.Tcp) with { Encryption = stream.SslProtocol >= SslProtocols.Tls13 ? "tls1.3" : "tls1.2" };

@@ -8,11 +8,11 @@ internal static class SearchJson
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web);
 
-    /// <param name="seeds">The number of random seeds that were run.</param>
+    /// <param name="seedCount">The number of random seeds that were run.</param>
     /// <param name="firstSeed">The first of them.</param>
     /// <param name="findings">The findings.</param>
-    public static string Format(int seeds, ulong firstSeed, IReadOnlyList<FaultFinding> findings) =>
-        $"{JsonSerializer.Serialize(new Search(seeds, firstSeed, [.. findings.Select(Finding.Of)]), Options)}\n";
+    public static string Format(int seedCount, ulong firstSeed, IReadOnlyList<FaultFinding> findings) =>
+        $"{JsonSerializer.Serialize(new Search(seedCount, firstSeed, [.. findings.Select(Finding.Of)]), Options)}\n";
 
     private sealed record Search(int Seeds, ulong FirstSeed, IReadOnlyList<Finding> Findings);
 

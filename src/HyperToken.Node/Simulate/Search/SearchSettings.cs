@@ -25,14 +25,14 @@ internal sealed record SearchSettings
     /// <summary>Reads the options that apply to a search, and rejects all other options.</summary>
     /// <param name="seedCount">The number of random seeds to run.</param>
     /// <param name="given">The settings of the command line.</param>
-    /// <param name="others">The names of the other options on the command line, except <c>--json</c>.</param>
-    /// <param name="json">Whether to write JSON to standard output.</param>
+    /// <param name="otherOptionNames">The names of the other options on the command line, except <c>--json</c>.</param>
+    /// <param name="writesJson">Whether to write JSON to standard output.</param>
     /// <exception cref="UsageException">An option does not apply to a search, or its value is invalid.</exception>
     public static SearchSettings Compose(
-        int seedCount, IReadOnlyList<KeyValuePair<SimulationSetting, string>> given, IEnumerable<string> others, bool json)
+        int seedCount, IReadOnlyList<KeyValuePair<SimulationSetting, string>> given, IEnumerable<string> otherOptionNames, bool writesJson)
     {
         var wrong = given.Select(one => one.Key).Where(setting => !Allowed.Contains(setting.Name)).Select(setting => setting.OptionName);
-        if (wrong.Concat(others).FirstOrDefault() is { } name)
+        if (wrong.Concat(otherOptionNames).FirstOrDefault() is { } name)
             throw new UsageException(
                 $"--search generates its own scenarios, so it does not take {name}; it takes --seed, --threads and --json.");
 
@@ -41,6 +41,6 @@ internal sealed record SearchSettings
             throw new UsageException("--search runs one random seed after the other, starting with --seed; give only one.");
 
         var options = runs[0].Options;
-        return new SearchSettings { SeedCount = seedCount, FirstSeed = options.Seed, Threads = options.Threads, Json = json };
+        return new SearchSettings { SeedCount = seedCount, FirstSeed = options.Seed, Threads = options.Threads, Json = writesJson };
     }
 }

@@ -26,8 +26,8 @@ internal sealed class TrackedBroadcast
     private int _killed;
     private volatile bool _hasSentFrame;
 
-    /// <param name="peers">How many peers have been started; later ones are not expected to receive it.</param>
-    public TrackedBroadcast(int peers) => _deliveredAt = new long[peers];
+    /// <param name="startedPeerCount">How many peers have been started; later ones are not expected to receive it.</param>
+    public TrackedBroadcast(int startedPeerCount) => _deliveredAt = new long[startedPeerCount];
 
     /// <summary>When the tracker first saw the broadcast.</summary>
     public long CreatedAt { get; } = Stopwatch.GetTimestamp();

@@ -37,8 +37,8 @@ internal sealed record Chunk(
 
     /// <summary>Splits a large message into chunks.</summary>
     /// <param name="whole">The message.</param>
-    /// <param name="first">The number of the first chunk in the origin's stream of chunks.</param>
-    public static EnvelopeBody[] Split(EnvelopeBody whole, ulong first)
+    /// <param name="firstSequence">The number of the first chunk in the origin's stream of chunks.</param>
+    public static EnvelopeBody[] Split(EnvelopeBody whole, ulong firstSequence)
     {
         var length = whole.Payload.Length;
         var chunkSize = DivideUp(length, DivideUp(length, MaxBytes));
@@ -49,7 +49,7 @@ internal sealed record Chunk(
             chunks[i] = whole with
             {
                 Incarnation = PairedIncarnation(whole.Incarnation),
-                Sequence = first + (ulong)i,
+                Sequence = firstSequence + (ulong)i,
                 Payload = whole.Payload.Slice(i * chunkSize, Math.Min(chunkSize, length - (i * chunkSize))),
                 Chunk = new Chunk(whole.Sequence, i, chunks.Length, length, tree.Root, tree.PathOf(i)),
             };

@@ -40,11 +40,11 @@ internal static class ClaimMessage
 
     /// <summary>Answers a request.</summary>
     /// <param name="type">The type of the request.</param>
-    /// <param name="request">The number of the request.</param>
+    /// <param name="requestNumber">The number of the request.</param>
     /// <param name="result">The result from the keepers.</param>
-    public static ServerMessage Response(string type, double request, ClaimResult result)
+    public static ServerMessage Response(string type, double requestNumber, ClaimResult result)
     {
-        var writer = Begin(type, request);
+        var writer = Begin(type, requestNumber);
         writer.Raw(",\"keepers\":"u8);
         writer.Number(result.Keepers);
         writer.Raw(",\"answers\":"u8);
@@ -61,16 +61,16 @@ internal static class ClaimMessage
     }
 
     /// <summary>Acknowledges a request that has no result.</summary>
-    public static ServerMessage Response(string type, double request) => End(Begin(type, request));
+    public static ServerMessage Response(string type, double requestNumber) => End(Begin(type, requestNumber));
 
     /// <summary>Answers a request that has failed.</summary>
     /// <param name="type">The type of the request.</param>
-    /// <param name="request">The number of the request.</param>
+    /// <param name="requestNumber">The number of the request.</param>
     /// <param name="error">The reason in one line.</param>
     /// <param name="retryAfter">The time after which the client may retry, or null if a retry is pointless.</param>
-    public static ServerMessage Failure(string type, double request, string error, TimeSpan? retryAfter = null)
+    public static ServerMessage Failure(string type, double requestNumber, string error, TimeSpan? retryAfter = null)
     {
-        var writer = Begin(type, request);
+        var writer = Begin(type, requestNumber);
         writer.Raw(",\"error\":"u8);
         writer.String(error);
         if (retryAfter is { } pause)
@@ -91,13 +91,13 @@ internal static class ClaimMessage
         return End(writer);
     }
 
-    private static JsonWriter Begin(string type, double request)
+    private static JsonWriter Begin(string type, double requestNumber)
     {
         var writer = new JsonWriter(1024);
         writer.Raw("{\"type\":"u8);
         writer.String(type);
         writer.Raw(",\"request\":"u8);
-        writer.Number(request);
+        writer.Number(requestNumber);
         return writer;
     }
 

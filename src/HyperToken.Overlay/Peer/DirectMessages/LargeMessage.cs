@@ -28,7 +28,7 @@ internal sealed class LargeMessage
         Id = whole.Id;
         Target = whole.Target;
         Length = whole.Payload.Length;
-        _chunks = Chunk.Split(whole, first: 1);
+        _chunks = Chunk.Split(whole, firstSequence: 1);
         _waiting = new Queue<int>(Enumerable.Range(0, _chunks.Length));
     }
 

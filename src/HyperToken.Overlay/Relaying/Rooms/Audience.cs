@@ -49,9 +49,9 @@ internal sealed class Audience
     /// <param name="message">The message.</param>
     /// <param name="urgency">How to treat it if a member is slow.</param>
     /// <param name="except">A member that does not get it, such as its sender.</param>
-    /// <param name="direct">The ids of clients that have received it from the sender itself.</param>
+    /// <param name="directRecipients">The ids of clients that have received it from the sender itself.</param>
     /// <returns>The number of members that have received it from the sender itself.</returns>
-    public int Send(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null)
+    public int Send(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? directRecipients = null)
     {
         var skipped = 0;
         foreach (var member in _members)
@@ -59,7 +59,7 @@ internal sealed class Audience
             if (member == except)
                 continue;
 
-            if (direct is not null && member.UsesJsModule && direct.Contains(member.Id))
+            if (directRecipients is not null && member.UsesJsModule && directRecipients.Contains(member.Id))
                 skipped++;
             else
                 member.Send(message, urgency);

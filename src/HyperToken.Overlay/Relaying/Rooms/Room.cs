@@ -143,28 +143,30 @@ internal sealed class Room
     {
         if (LocalPlainClients.Count > 0 && !post.Message.IsEmpty)
             _counters.Direct += LocalPlainClients.Send(
-                new ServerMessage(MessageFormat.Json, post.Message), Urgency.Broadcast, direct: post.DirectRecipients);
+                new ServerMessage(MessageFormat.Json, post.Message), Urgency.Broadcast, directRecipients: post.DirectRecipients);
 
         News.Add(post.NewsItem, post.Author, Urgency.Certain, post.Place.Stream, post.DirectRecipients);
         post.DirectRecipients = null;
     }
 
     /// <summary>Delivers a member's best-effort broadcast, such as a pointer position or a part of a file.</summary>
-    public void Deliver(string author, string user, ServerMessage message, IReadOnlySet<string>? direct)
+    public void Deliver(string author, string user, ServerMessage message, IReadOnlySet<string>? directRecipients)
     {
-        _counters.Direct += LocalPlainClients.Send(message, Urgency.Broadcast, direct: direct);
+        _counters.Direct += LocalPlainClients.Send(message, Urgency.Broadcast, directRecipients: directRecipients);
         if (News.RecipientCount == 0)
             return;
 
         var item = RoomNotices.BroadcastItem(author, user, post: null, message.In(MessageFormat.Json).Span);
-        News.Add(item, author, Urgency.Broadcast, direct: direct);
+        News.Add(item, author, Urgency.Broadcast, directRecipients: directRecipients);
     }
 
     /// <summary>Delivers a plain client's broadcast to the room's local clients.</summary>
     /// <returns>The number of clients that received it directly from the sender.</returns>
-    public int DeliverToAll(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null) =>
-        LocalPlainClients.Send(message, urgency, except, direct) + News.MemberListAudience.Send(message, urgency, except, direct)
-        + News.MemberCountAudience.Send(message, urgency, except, direct);
+    public int DeliverToAll(
+        ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? directRecipients = null) =>
+        LocalPlainClients.Send(message, urgency, except, directRecipients)
+        + News.MemberListAudience.Send(message, urgency, except, directRecipients)
+        + News.MemberCountAudience.Send(message, urgency, except, directRecipients);
 
     /// <summary>
     /// Sends join or leave notices. Notices about members go to plain clients only, because members get these changes as

@@ -74,18 +74,19 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// <param name="author">The item's author, who does not need it.</param>
     /// <param name="urgency">How to treat the item if a member is slow.</param>
     /// <param name="stream">The id of the relay's stream, if the item is a <see cref="RoomPost"/>.</param>
-    /// <param name="direct">The addresses of members that received the item directly from its author.</param>
-    public void Add(ReadOnlyMemory<byte> item, string? author, Urgency urgency, ulong? stream = null, IReadOnlySet<string>? direct = null)
+    /// <param name="directRecipients">The addresses of members that received the item directly from its author.</param>
+    public void Add(
+        ReadOnlyMemory<byte> item, string? author, Urgency urgency, ulong? stream = null, IReadOnlySet<string>? directRecipients = null)
     {
         if (RecipientCount == 0)
             return;
 
-        var isUnbatched = item.Length > LongBytes || direct?.Count > 0;
+        var isUnbatched = item.Length > LongBytes || directRecipients?.Count > 0;
         if (isUnbatched)
             Flush();
 
         Add(new NewsItem(item, author, urgency, IsMemberChange: false));
-        (_isFull, _directRecipients) = (_isFull || isUnbatched, direct);
+        (_isFull, _directRecipients) = (_isFull || isUnbatched, directRecipients);
         if (stream is not null)
             _streams.Add(stream.Value);
     }

@@ -38,13 +38,13 @@ internal sealed class StepDownRule
     /// all uplinks are saturated, fewer supernodes would increase the overload.
     /// </summary>
     /// <param name="own">This peer.</param>
-    /// <param name="others">The scores of other supernodes, 0 where unknown.</param>
+    /// <param name="otherScores">The scores of other supernodes, 0 where unknown.</param>
     /// <param name="now">The current time.</param>
-    public bool IsTooSlow(OwnRole own, IEnumerable<float> others, Instant now)
+    public bool IsTooSlow(OwnRole own, IEnumerable<float> otherScores, Instant now)
     {
         _slowSince = own.HasSlowUplink ? _slowSince ?? now : null;
         return now - _slowSince >= _settings.GracePeriod
-            && 2 * others.Count(score => score > own.Score + ClearLead) > others.Count(score => score > 0);
+            && 2 * otherScores.Count(score => score > own.Score + ClearLead) > otherScores.Count(score => score > 0);
     }
 
     /// <param name="census">The estimated size of the network.</param>

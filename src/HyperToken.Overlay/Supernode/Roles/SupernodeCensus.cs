@@ -17,12 +17,12 @@ internal readonly record struct SupernodeCensus(double Supernodes, double Leaves
     public double Shortage(SupernodeSettings settings) => SupernodeTarget.Of((int)Math.Ceiling(Peers), settings) - Supernodes;
 
     /// <param name="table">The peer's routing table, which contains only supernodes.</param>
-    /// <param name="primaryLeaves">The number of leaves that get their payloads from this peer.</param>
+    /// <param name="primaryLeafCount">The number of leaves that get their payloads from this peer.</param>
     /// <param name="reports">The supernodes with a recent load report.</param>
-    public static SupernodeCensus Of(NeighbourSnapshot table, int primaryLeaves, IEnumerable<SupernodeDirectory.Entry> reports)
+    public static SupernodeCensus Of(NeighbourSnapshot table, int primaryLeafCount, IEnumerable<SupernodeDirectory.Entry> reports)
     {
         double supernodes = NetworkSize.Estimate(table);
-        double leaves = primaryLeaves;
+        double leaves = primaryLeafCount;
         var (estimates, loads) = (1, 1);
         foreach (var known in reports)
         {

@@ -18,10 +18,10 @@ internal sealed class MetricsCollector : IDisposable
     private readonly Dictionary<Instrument, Series> _series = [];
     private long _dropped;
 
-    /// <param name="meters">The names of the meters.</param>
-    public MetricsCollector(params IEnumerable<string> meters)
+    /// <param name="meterNames">The names of the meters.</param>
+    public MetricsCollector(params IEnumerable<string> meterNames)
     {
-        HashSet<string> names = [.. meters];
+        HashSet<string> names = [.. meterNames];
         _listener.InstrumentPublished = (instrument, listener) =>
         {
             if (names.Contains(instrument.Meter.Name) && Series.For(instrument) is { } series)

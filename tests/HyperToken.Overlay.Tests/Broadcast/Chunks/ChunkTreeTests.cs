@@ -14,7 +14,7 @@ public sealed class ChunkTreeTests
     {
         var rig = new TreeRig(Ids.Peers(300)[1..]);
         var film = rig.Body(TreeTables.Self, payloadBytes: 100_000) with { Origin = PeerId.Derive(7, 7) };
-        rig.Receive(rig.Neighbours.Linked.First(), Chunk.Split(film, first: 1)[0], PeerId.Bits);
+        rig.Receive(rig.Neighbours.Linked.First(), Chunk.Split(film, firstSequence: 1)[0], PeerId.Bits);
 
         var heights = rig.TakePayloads().Select(sent => sent.Frame.Header.Height).ToList();
         Assert.InRange(heights.Count, 2, 12);
@@ -65,7 +65,7 @@ public sealed class ChunkTreeTests
         var contacts = TreeTables.InBucket(255, 2);
         var rig = new TreeRig(contacts);
         var film = rig.Body(contacts[0].Id, payloadBytes: 1_000_000);
-        foreach (var chunk in Chunk.Split(film, first: 1))
+        foreach (var chunk in Chunk.Split(film, firstSequence: 1))
             rig.Receive(contacts[0], chunk, PeerId.Bits);
 
         Assert.All(rig.TakePayloads(), sent => Assert.Equal(contacts[1].Id, sent.To.Id));

@@ -39,7 +39,7 @@ public sealed class OwnChunksTests
             chunks += next.Count;
         }
 
-        var all = Overlay.Broadcast.Chunks.Chunk.Split(film, first: 1).Length;
+        var all = Overlay.Broadcast.Chunks.Chunk.Split(film, firstSequence: 1).Length;
         Assert.Equal(all + Overlay.Broadcast.Chunks.ParityChunks.CountFor(all), chunks);
         var progress = _output.Signals.OfType<BroadcastProgressed>().ToList();
         Assert.Equal(new BroadcastProgressed(film.Id, Length, Length), progress[^1]);
@@ -52,7 +52,7 @@ public sealed class OwnChunksTests
     {
         var leaf = new Contact(Ids.Of(40), mode: ContactMode.Leaf);
         var film = new EnvelopeBody(leaf.Id, 1, 1, 0, "film", new byte[100_000]);
-        foreach (var chunk in Overlay.Broadcast.Chunks.Chunk.Split(film, first: 1))
+        foreach (var chunk in Overlay.Broadcast.Chunks.Chunk.Split(film, firstSequence: 1))
         {
             var header = new HopHeader(chunk.Id, BroadcastPlan.Supernode, TimeToLive: 63, Hops: 1, Height: PeerId.Bits);
             _router.Receive(leaf, new BroadcastFrame(header, Envelope.Seal(chunk)), _neighbours, Instant.Zero, _output);
@@ -68,7 +68,7 @@ public sealed class OwnChunksTests
     public void Parts_should_not_be_reported_after_the_whole_message_has_arrived()
     {
         var film = new EnvelopeBody(Ids.Of(1), 1, 1, 0, "film", new byte[100_000]);
-        var chunks = Overlay.Broadcast.Chunks.Chunk.Split(film, first: 1);
+        var chunks = Overlay.Broadcast.Chunks.Chunk.Split(film, firstSequence: 1);
         foreach (var body in (EnvelopeBody[])[chunks[0], film, .. chunks[1..]])
             _router.Receive(
                 new Contact(Ids.Of(2)),

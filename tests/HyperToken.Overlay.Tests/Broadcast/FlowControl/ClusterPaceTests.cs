@@ -11,7 +11,7 @@ public sealed class ClusterPaceTests : IDisposable
     private const int QueueBytes = 2 << 20;
     private const int MessageBytes = 16 << 10;
     private static readonly PeerSettings Member = new() { DelaysAcks = true };
-    private static readonly PublishSettings InCluster = new PublishSettings().ForCluster(frames: 1024, QueueBytes);
+    private static readonly PublishSettings InCluster = new PublishSettings().ForCluster(queueFrames: 1024, QueueBytes);
 
     private readonly SignedPeer _alice = new("alice", Member);
     private readonly SignedPeer[] _others = [new("bob", Member), new("carol", Member), new("dave", Member)];

@@ -39,7 +39,7 @@ public sealed class LatenessTests : RepairTestKit
     [Fact]
     public void Chunks_should_not_be_asked_for_while_others_of_their_message_arrive()
     {
-        var chunks = Chunk.Split(new EnvelopeBody(Ids.Of(1), 1, 1, 0, "film", new byte[100_000]), first: 1);
+        var chunks = Chunk.Split(new EnvelopeBody(Ids.Of(1), 1, 1, 0, "film", new byte[100_000]), firstSequence: 1);
         foreach (var chunk in chunks[..3])
         {
             Pass(TimeSpan.FromSeconds(1));
