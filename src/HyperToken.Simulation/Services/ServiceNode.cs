@@ -22,6 +22,7 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
 
     public bool IsClusterMember { get; } = isMember;
 
+    /// <summary>The simulated log file, or null if the node has none.</summary>
     public MemoryStore? Store { get; private set; } = hasFile ? new MemoryStore() : null;
 
     /// <summary>False for a node that runs a release without the log protocol.</summary>
@@ -45,14 +46,14 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
 
     public bool IsRunning => Process is { HasEnded: false };
 
-    private FileHistory? File { get; set; } = hasFile ? new FileHistory() : null;
+    private FileHistory? FileHistory { get; set; } = hasFile ? new FileHistory() : null;
 
     private bool IsCutOff => service.Now < _cut.Until;
 
     /// <summary>Starts a process with a new peer id.</summary>
     public void Start()
     {
-        var history = new ProcessHistory($"{_label}/{++_processCount}", _label, service.Now, File);
+        var history = new ProcessHistory($"{_label}/{++_processCount}", _label, service.Now, FileHistory);
         if (IsCutOff)
             history.Outages.Add((service.Now, _cut.Until));
 
@@ -91,8 +92,8 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     /// <summary>Replaces the log file for the next process with an empty file or an older copy.</summary>
     public void ReplaceFile(MemoryStore store)
     {
-        File!.LostAt = service.Now;
-        (Store, File) = (store, new FileHistory());
+        FileHistory!.LostAt = service.Now;
+        (Store, FileHistory) = (store, new FileHistory());
     }
 
     public bool Reaches(ServiceNode other) =>

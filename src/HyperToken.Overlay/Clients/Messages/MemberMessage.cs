@@ -100,7 +100,7 @@ internal static class MemberMessage
         try
         {
             var options = new JsonDocumentOptions { MaxDepth = ClientMessage.MaxDepth };
-            using var document = JsonDocument.Parse(message.From("").In(MessageFormat.Json), options);
+            using var document = JsonDocument.Parse(message.From(fromPeerId: "").In(MessageFormat.Json), options);
             return read(document.RootElement);
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException or KeyNotFoundException or FormatException

@@ -54,7 +54,7 @@ internal static class ModuleMessage
             return false;
 
         fields = new Utf8JsonReader(
-            message.From("").In(MessageFormat.Json).Span, new JsonReaderOptions { MaxDepth = ClientMessage.MaxDepth });
+            message.From(fromPeerId: "").In(MessageFormat.Json).Span, new JsonReaderOptions { MaxDepth = ClientMessage.MaxDepth });
         return fields.Read();
     }
 

@@ -52,8 +52,12 @@ internal sealed class HandOverSender(
 
         var chosen = Candidates().Where(peer => _receivers.GetValueOrDefault(peer) != Step.Refused).Take(CursorKeepers.Copies).ToArray();
         var awaitCursors = chosen.Where(each => _receivers.GetValueOrDefault(each) == Step.SendingCursors);
-        foreach (var peer in awaitCursors.Where(each => keepers.HandOver(cursors.InMemory, each)))
-            Offer(peer);
+        foreach (var peer in awaitCursors)
+        {
+            var hasAllCursors = keepers.HandOver(cursors.InMemory, peer);
+            if (hasAllCursors)
+                Offer(peer);
+        }
 
         HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done)
             || context.IsDueElseSchedule(_firstDoneAt + GraceAfterFirst);
