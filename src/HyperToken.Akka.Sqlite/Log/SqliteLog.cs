@@ -34,7 +34,7 @@ internal sealed class SqliteLog : ILogStore
         try
         {
             var isShared = Connection.OpenForWriting(_ => Prepare(settings));
-            if (!DiskSpace.CanCheckpoint(Connection))
+            if (!DiskSpace.TryAllocateForCheckpoint(Connection))
             {
                 CloseAndRescue();
                 isShared = Connection.OpenForWriting(_ => Prepare(settings));

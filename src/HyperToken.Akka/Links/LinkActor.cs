@@ -144,9 +144,9 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
                 $"{_link.Remote} is connected to another peer that runs with this peer's key, and refuses this one. "
                 + "Give each peer a key file of its own.");
 
-        // Excess closes gracefully, whatever reason the other side gave. That side keeps reading until our close frame arrives, so it gets
+        // Normal closes gracefully, whatever reason the other side gave. That side keeps reading until our close frame arrives, so it gets
         // everything that was sent to it.
-        _link.Close(LinkCloseReason.Excess, reported: reason);
+        _link.Close(LinkCloseReason.Normal, reported: reason);
     }
 
     private void StartCloseTimer() => Timers.StartSingleTimer(TimeoutTimer, new TimedOut(IsForHello: false), _settings.CloseTimeout);

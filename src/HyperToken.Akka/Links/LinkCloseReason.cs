@@ -7,10 +7,10 @@ internal enum LinkCloseReason : byte
     /// The link was idle, or was the least useful link when the peer had too many. Also the reason for any other graceful close that has
     /// none of its own, such as the reply to a close frame.
     /// </summary>
-    Excess = 0,
+    Normal = 0,
 
     /// <summary>Both sides dialled at once; the other link stays.</summary>
-    Surplus = 1,
+    DuplicateLink = 1,
 
     /// <summary>The other side sent an invalid frame.</summary>
     Faulty = 2,
@@ -24,6 +24,6 @@ internal enum LinkCloseReason : byte
     /// <summary>This side leaves the network gracefully.</summary>
     Leaving = 5,
 
-    /// <summary>Another peer with the same key is connected already. Peers before version 0.2 read it as <see cref="Excess"/>.</summary>
+    /// <summary>Another peer with the same key is connected already. Peers before version 0.2 read it as <see cref="Normal"/>.</summary>
     Twin = 6,
 }

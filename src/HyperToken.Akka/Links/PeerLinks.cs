@@ -52,7 +52,7 @@ internal sealed class PeerLinks(
                 Open(contact, frame: null, now);
                 break;
             case LinkUnwanted { Contact: var contact } when book.Find(contact.Id) is { } link:
-                Close(link, LinkCloseReason.Excess);
+                Close(link, LinkCloseReason.Normal);
                 break;
             case SendQueuesWanted:
                 // Skip in-process links: their queues indicate a busy receiver, not low bandwidth.
@@ -123,7 +123,7 @@ internal sealed class PeerLinks(
         // A link that is already closed stays registered until the peer has read its frames. Send LinkDown again, because the first one may
         // have arrived before the link was registered.
         if (!link.IsOpen)
-            self.Peer.Tell(new PeerActor.LinkDown(link, LinkCloseReason.Excess));
+            self.Peer.Tell(new PeerActor.LinkDown(link, LinkCloseReason.Normal));
         else if (book.Count > blueprint.Settings.MaxLinks)
             CloseExcessBeside(link, now);
     }
@@ -151,10 +151,10 @@ internal sealed class PeerLinks(
             case DuplicateLink.Verdict.Replaces:
                 book.Set(next);
                 LogOpening(next);
-                current.Close(LinkCloseReason.Surplus);
+                current.Close(LinkCloseReason.DuplicateLink);
                 break;
             case DuplicateLink.Verdict.Redundant:
-                next.Close(LinkCloseReason.Surplus);
+                next.Close(LinkCloseReason.DuplicateLink);
                 break;
             case DuplicateLink.Verdict.DuplicateIdentity:
                 limitLog.WarnOfDuplicateKey(

@@ -197,7 +197,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Closes the link, and optionally reports a different reason to the local peer than to the other side.</summary>
     public void Close(LinkCloseReason reason, LinkCloseReason? reported)
     {
-        var isUnneeded = reported is null && reason is LinkCloseReason.Excess or LinkCloseReason.Surplus or LinkCloseReason.Leaving;
+        var isUnneeded = reported is null && reason is LinkCloseReason.Normal or LinkCloseReason.DuplicateLink or LinkCloseReason.Leaving;
         if (Interlocked.CompareExchange(ref _closed, isUnneeded ? ClosedAsUnneeded : ClosedOtherwise, 0) != 0)
         {
             if (reason is LinkCloseReason.Gone)

@@ -67,7 +67,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
         // The neighbours are not to blame, so the peer must not count these links as lost.
         foreach (var stream in _streams)
-            stream.Close(LinkCloseReason.Gone, reported: LinkCloseReason.Excess);
+            stream.Close(LinkCloseReason.Gone, reported: LinkCloseReason.Normal);
 
         foreach (var child in Context.GetChildren())
             Context.Stop(child);
@@ -106,7 +106,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                 SendGoodbye(hangUp.Channel);
                 break;
             case Revoke revoke:
-                _streams.FirstOrDefault(stream => stream.Uses(revoke.Channel))?.Close(LinkCloseReason.Excess);
+                _streams.FirstOrDefault(stream => stream.Uses(revoke.Channel))?.Close(LinkCloseReason.Normal);
                 break;
             case Introduce { Address: var address } when _dialled.IsInBackoff(address, _clock.Now):
                 Sender.Tell(new Status.Failure(new DialException($"{address} has closed the last links at once, so dialling pauses.")));
@@ -204,7 +204,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         var frames = replyTo is null ? _connector.CompleteDial(contact, isReached: true, _clock.Now) : [null];
         if (frames is null)
         {
-            channel.Close(LinkCloseReason.Excess);
+            channel.Close(LinkCloseReason.Normal);
             return;
         }
 
@@ -220,7 +220,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         {
             // Both peers have dialled, and the other was faster.
             _self.Detach(channel);
-            channel.Close(LinkCloseReason.Surplus);
+            channel.Close(LinkCloseReason.DuplicateLink);
             contact = other.Remote;
             foreach (var frame in frames)
                 Send(contact, frame);
@@ -241,7 +241,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         if (_drainRequester is null && OpenLinkTo(proven) is { } current && _self.TryAttach(channel))
             TryStart(channel, current.Remote, proven, frames: []);
         else
-            channel.Close(LinkCloseReason.Surplus);
+            channel.Close(LinkCloseReason.DuplicateLink);
     }
 
     /// <summary>
@@ -253,7 +253,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         if (_memory.Authentication?.Admission.IsRevoked(channel) == true)
         {
             _self.Detach(channel);
-            channel.Close(LinkCloseReason.Excess);
+            channel.Close(LinkCloseReason.Normal);
             return false;
         }
 
@@ -291,7 +291,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             return;
 
         foreach (var contact in IdleLinks.Due(_book.LastUses, _settings.Link.IdleTimeout, _clock.Now, _memory.Strategy, _memory.Role))
-            (_book.Find(contact.Id) as StreamLink)?.Close(LinkCloseReason.Excess);
+            (_book.Find(contact.Id) as StreamLink)?.Close(LinkCloseReason.Normal);
     }
 
     /// <summary>Sends a goodbye and closes the link. Its server is stopping, so the neighbour must forget this peer's address.</summary>

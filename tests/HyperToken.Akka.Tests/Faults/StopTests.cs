@@ -98,7 +98,7 @@ public sealed class StopTests : FaultTestKit
         var peer = await StartPeerAsync(0);
         var link = await OpenUnheardOfAsync(peer);
         Assert.Single((await peer.InspectAsync()).Links);
-        link.Close(LinkCloseReason.Excess);
+        link.Close(LinkCloseReason.Normal);
         await AwaitAssertAsync(async () => Assert.Empty((await peer.InspectAsync()).Links), WaitTimeout);
     }
 

@@ -20,7 +20,7 @@ public sealed class FrameStreamTests
     [InlineData(1000)]
     public async Task Frames_should_come_out_as_they_went_in_wherever_the_stream_is_cut(int piece)
     {
-        var bytes = await BytesOfAsync([Frame(3, 0), Frame(20, 500), Frame(2, 0), Frame(24, 5000)], LinkCloseReason.Excess);
+        var bytes = await BytesOfAsync([Frame(3, 0), Frame(20, 500), Frame(2, 0), Frame(24, 5000)], LinkCloseReason.Normal);
         var feeding = FeedAsync(bytes, piece);
         var reader = new FrameReader(_pipe.Reader, MaxFrame);
 
@@ -31,7 +31,7 @@ public sealed class FrameStreamTests
             Assert.Equal(Enumerable.Range(0, length).Select(i => (byte)i), read.Frame.Head.ToArray());
         }
 
-        Assert.Equal(LinkCloseReason.Excess, (await reader.NextAsync()).End!.Reason);
+        Assert.Equal(LinkCloseReason.Normal, (await reader.NextAsync()).End!.Reason);
         reader.Complete();
         await feeding.WaitAsync(WaitTimeout);
         Assert.Equal((4, 3 + 520 + 2 + 5024), (reader.Frames, reader.Bytes));

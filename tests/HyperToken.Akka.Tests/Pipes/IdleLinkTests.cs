@@ -33,7 +33,7 @@ public sealed class IdleLinkTests : PipeTestKit
     {
         var peer = await StartPeerAsync(0, settings: Hasty);
         var far = await IntroduceAsync(peer);
-        Assert.Equal(LinkCloseReason.Excess, (await far.ReadToEndAsync()).Reason);
+        Assert.Equal(LinkCloseReason.Normal, (await far.ReadToEndAsync()).Reason);
     }
 
     [Fact]

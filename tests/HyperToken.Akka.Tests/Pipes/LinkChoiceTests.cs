@@ -29,7 +29,7 @@ public sealed class LinkChoiceTests : PipeTestKit
         await AwaitAssertAsync(async () => Assert.NotNull(await LinkToAsync(peer, other.Id)), WaitTimeout);
         await second.WriteAsync(new HelloFrame(other));
 
-        Assert.Equal(LinkCloseReason.Surplus, (await surplus.ReadToEndAsync()).Reason);
+        Assert.Equal(LinkCloseReason.DuplicateLink, (await surplus.ReadToEndAsync()).Reason);
         await surplus.WriteAsync(new PingFrame(7));
         Assert.Equal(7u, (await kept.ReadAsync<PongFrame>()).Request);
         Assert.Single((await peer.InspectAsync()).Links);
@@ -66,7 +66,7 @@ public sealed class LinkChoiceTests : PipeTestKit
         await peer.SubscribeAsync(TestActor);
 
         var second = await IntroduceAsync(peer);
-        Assert.Equal(LinkCloseReason.Surplus, (await first.ReadToEndAsync()).Reason);
+        Assert.Equal(LinkCloseReason.DuplicateLink, (await first.ReadToEndAsync()).Reason);
         await second.WriteAsync(new PingFrame(7));
         await second.ReadAsync<PongFrame>();
 

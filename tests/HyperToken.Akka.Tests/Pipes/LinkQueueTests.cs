@@ -117,13 +117,13 @@ public sealed class LinkQueueTests
         for (byte i = 0; i < 4; i++)
             _queue.Add(Payload(i, 400));
 
-        Assert.False(_queue.Complete(LinkCloseReason.Surplus));
+        Assert.False(_queue.Complete(LinkCloseReason.DuplicateLink));
         Assert.Equal(LinkQueue.AddResult.Closed, _queue.Add(Control(9)));
         Assert.Null(_queue.Take().CloseReason);
         Assert.True(_queue.ShouldKeepWriting());
         var last = _queue.Take();
         Assert.Equal([3], Numbers(last));
-        Assert.Equal(LinkCloseReason.Surplus, last.CloseReason);
+        Assert.Equal(LinkCloseReason.DuplicateLink, last.CloseReason);
     }
 
     [Fact]

@@ -72,7 +72,7 @@ public sealed class PipeStopTests : PipeTestKit
 
         await far.WriteAsync(new HaveFrame(last.Id, ((OfferFrame)frame).Height));
         await far.ReadAsync<GoodbyeFrame>();
-        await far.WriteCloseReasonAsync(LinkCloseReason.Excess);
+        await far.WriteCloseReasonAsync(LinkCloseReason.Normal);
         await leaving.WaitAsync(WaitTimeout);
     }
 
@@ -87,7 +87,7 @@ public sealed class PipeStopTests : PipeTestKit
         var leaving = peer.LeaveAsync();
         await far.ReadAsync<GoodbyeFrame>();
         Assert.Equal(LinkCloseReason.Leaving, (await far.ReadToEndAsync()).Reason);
-        await far.WriteCloseReasonAsync(LinkCloseReason.Excess);
+        await far.WriteCloseReasonAsync(LinkCloseReason.Normal);
         await leaving.WaitAsync(WaitTimeout);
     }
 
@@ -108,7 +108,7 @@ public sealed class PipeStopTests : PipeTestKit
             await far.ReadAsync<BroadcastFrame>();
 
         await far.ReadToEndAsync();
-        await far.WriteCloseReasonAsync(LinkCloseReason.Excess);
+        await far.WriteCloseReasonAsync(LinkCloseReason.Normal);
         await Task.WhenAll([leaving, .. published]).WaitAsync(WaitTimeout);
     }
 

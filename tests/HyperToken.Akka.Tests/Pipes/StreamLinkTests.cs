@@ -127,7 +127,7 @@ public sealed class StreamLinkTests : PipeTestKit
         for (ulong i = 0; i < 10; i++)
             await far.WriteAsync(new PongFrame(i));
 
-        await far.WriteCloseReasonAsync(LinkCloseReason.Excess);
+        await far.WriteCloseReasonAsync(LinkCloseReason.Normal);
         Assert.NotEqual(LinkCloseReason.Gone, (await far.ReadToEndAsync()).Reason);
         await HasNoLinkAsync(peer);
         Assert.Equal(before + 10, (await peer.InspectAsync()).Counters.FramesReceived);

@@ -197,7 +197,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
 
         await using var old = await Neighbour.ConnectAsync(peer.Peer, peer.Address, keys);
         await using var back = await Neighbour.ConnectAsync(peer.Peer, peer.Address, keys);
-        Assert.Equal(LinkCloseReason.Surplus, (await old.ReadToEndAsync()).Reason);
+        Assert.Equal(LinkCloseReason.DuplicateLink, (await old.ReadToEndAsync()).Reason);
         Assert.Equal(keys.Id, Assert.Single((await peer.Peer.InspectAsync()).Links).Id);
     }
 

@@ -28,7 +28,7 @@ internal sealed class DiskSpace
     {
         (_connection, _sql, _walPath) = (connection, sql, $"{connection.DataSource}-wal");
         (_maxWalBytes, PageBytes) = (Math.Max(maxWalBytes, MinWalBytes), connection.QueryInt64("PRAGMA page_size"));
-        FileBytes = CanCheckpoint(connection) ? ReadSize().Total : 0;
+        FileBytes = TryAllocateForCheckpoint(connection) ? ReadSize().Total : 0;
 
         // Without this reservation the file can still be read, and a write reports the full disk.
         _ = TryReserveWal(FileBytes);
@@ -45,7 +45,7 @@ internal sealed class DiskSpace
     /// Extends the main file for the pages that are only in the -wal file so far, and returns whether that succeeded. An earlier version
     /// may have left no space for them.
     /// </summary>
-    public static bool CanCheckpoint(SqliteConnection connection)
+    public static bool TryAllocateForCheckpoint(SqliteConnection connection)
     {
         var pageBytes = connection.QueryInt64("PRAGMA page_size");
         return connection.TryAllocate(connection.QueryInt64("PRAGMA page_count") * pageBytes, pageBytes);
@@ -57,7 +57,7 @@ internal sealed class DiskSpace
         return (pages * PageBytes, (pages - _sql["PRAGMA freelist_count"].Scalar()) * PageBytes);
     }
 
-    /// <summary>Reserves the share of the -wal file, then preallocates the main file. A checkpoint releases the unused part.</summary>
+    /// <summary>Extends the -wal file to its share of the total, then preallocates the main file until the next checkpoint.</summary>
     public bool TryGrow(long bytes) => bytes <= FileBytes || (TryReserveWal(bytes) && _connection.TryAllocate(bytes, PageBytes));
 
     /// <summary>Like <see cref="TryGrow"/>, but throws as SQLite does on a full disk.</summary>

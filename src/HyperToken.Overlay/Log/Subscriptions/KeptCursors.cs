@@ -87,6 +87,10 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     private static Cursor? Parse(byte[]? bytes) =>
         bytes is not null && ProtobufReader.TryParse(Cursor.Parser, bytes) is { } cursor && LogFrame.IsValid(cursor) ? cursor : null;
 
+    /// <summary>
+    /// A cursor of another lineage (<c>Created</c>) wins only if it has absorbed the kept one, or has a higher generation. Within a
+    /// lineage, or from an earlier release (no <c>HasStarts</c>), the version decides.
+    /// </summary>
     private static bool Replaces(Cursor cursor, Cursor kept) =>
         cursor.HasStarts && cursor.Created != kept.Created
             ? cursor.Absorbed.Contains(kept.Created) || cursor.Generation > kept.Generation
