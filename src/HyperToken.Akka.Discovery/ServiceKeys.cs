@@ -77,7 +77,7 @@ internal sealed class ServiceKeys
 
     /// <summary>
     /// Creates the key pair that signs a mark. All instances derive the same pair, so that their marks renew each other instead of
-    /// contradicting.
+    /// conflicting.
     /// </summary>
     public KeyPair CreateMarkSigner(byte[] markKey)
     {

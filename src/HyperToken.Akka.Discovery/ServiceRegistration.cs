@@ -51,7 +51,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
     /// <summary>
     /// Whether this instance must move to a free slot at the next renewal, because other instances claimed its slot concurrently. With two
-    /// claims, lookups find both, but the contradiction is broadcast repeatedly, so the author with the higher id moves. With three,
+    /// claims, lookups find both, but peers keep broadcasting the conflict, so the author with the higher id moves. With three,
     /// lookups may miss this instance, because each peer keeps only two claims.
     /// </summary>
     private bool _mustMove;
@@ -111,8 +111,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
             {
                 // An instance moves to an earlier page when it can: lookups then need fewer requests, and older versions know only the
                 // first page.
-                var pages = _slot is null || _mustMove ? ServiceKeys.Pages : _slot.Page;
-                _slot = await FindFreeSlotAsync(pages, deadline.Token).ConfigureAwait(false) ?? _slot;
+                var pagesToSearch = _slot is null || _mustMove ? ServiceKeys.Pages : _slot.Page;
+                _slot = await FindFreeSlotAsync(pagesToSearch, deadline.Token).ConfigureAwait(false) ?? _slot;
                 if (_slot is null)
                     return Full;
 
@@ -239,6 +239,6 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
     /// <param name="Page">The page that has the slot.</param>
     /// <param name="Key">The key of the slot.</param>
-    /// <param name="Value">The encrypted instance. It stays the same, because another value would contradict this one.</param>
+    /// <param name="Value">The encrypted instance. It stays the same, because another value would conflict with this one.</param>
     private sealed record Slot(int Page, byte[] Key, byte[] Value);
 }

@@ -83,7 +83,7 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
             _applying[key] = applying;
     }
 
-    /// <summary>Leaves the second-level cache and the other nodes untouched.</summary>
+    /// <summary>Drops the entries in memory. The second-level cache and the other nodes are untouched.</summary>
     public void DropLocalEntries(string cause, Exception? failure)
     {
         memory.Drop();

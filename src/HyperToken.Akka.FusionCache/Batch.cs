@@ -22,11 +22,11 @@ internal static class Batch
 
     public static byte[] RecordOf(string channel, BackplaneMessage message)
     {
-        var (name, body) = (Encoding.UTF8.GetByteCount(channel), BackplaneMessage.ToByteArray(message));
-        var record = new byte[sizeof(int) + name + sizeof(int) + body.Length];
-        BinaryPrimitives.WriteInt32LittleEndian(record, name);
+        var (channelLength, body) = (Encoding.UTF8.GetByteCount(channel), BackplaneMessage.ToByteArray(message));
+        var record = new byte[sizeof(int) + channelLength + sizeof(int) + body.Length];
+        BinaryPrimitives.WriteInt32LittleEndian(record, channelLength);
         Encoding.UTF8.GetBytes(channel, record.AsSpan(sizeof(int)));
-        BinaryPrimitives.WriteInt32LittleEndian(record.AsSpan(sizeof(int) + name), body.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(record.AsSpan(sizeof(int) + channelLength), body.Length);
         body.CopyTo(record, record.Length - body.Length);
         return record;
     }

@@ -35,7 +35,8 @@ internal sealed class CacheNode : IDisposable
         (_log, Clock) = (log, services.GetService<TimeProvider>() ?? TimeProvider.System);
         (Outbox, _isolation) = (new Outbox(Clock, log), new Isolation(Clock, DropLocalEntries));
 
-        // Subscribe in the background, as of now: resolving the topics starts the actor system, whose set-up may itself need a cache.
+        // Subscribe in the background, because resolving ITopics starts the actor system, whose set-up may itself need a cache.
+        // The start time is taken here, so that the subscription includes invalidations that are published meanwhile.
         var start = SubscriptionStart.At(DateTimeOffset.UtcNow);
         using (ExecutionContext.SuppressFlow())
         {

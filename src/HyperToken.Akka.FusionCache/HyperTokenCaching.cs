@@ -42,7 +42,7 @@ public static class HyperTokenCaching
         /// </summary>
         public void WrapMemory(FusionCacheOptions options)
         {
-            var (isWrapped, chosen) = (_options is not null, ChosenMemory());
+            var (isWrapped, resolveMemory) = (_options is not null, ChosenMemoryFactory());
             _options = options;
             if (isWrapped)
                 return;
@@ -50,14 +50,14 @@ public static class HyperTokenCaching
             builder.UseRegisteredMemoryCache = false;
             builder.MemoryCacheFactory = services =>
             {
-                var shared = chosen(services);
+                var shared = resolveMemory(services);
 
                 // FusionCache throws its own exception when the factory returns null.
                 if (shared is null && builder.ThrowIfMissingMemoryCache)
                     return null!;
 
-                // Waiting is free, because subscribing never blocks. Otherwise the cache could store entries before it receives
-                // invalidations.
+                // The cache must not store entries before it can receive invalidations. The wait costs nothing, because
+                // Backplane.Subscribe never blocks.
                 _options.WaitForInitialBackplaneSubscribe = true;
 
                 // FusionCache assumes that any supplied memory cache is shared, and would warn of colliding keys.
@@ -71,7 +71,7 @@ public static class HyperTokenCaching
         public Backplane CreateBackplane(IServiceProvider services) => Backplane = new Backplane(
             services.GetRequiredService<CacheNode>(), _memory!, _options!, services.GetRequiredService<ILogger<Backplane>>());
 
-        private Func<IServiceProvider, IMemoryCache?> ChosenMemory() => builder switch
+        private Func<IServiceProvider, IMemoryCache?> ChosenMemoryFactory() => builder switch
         {
             { UseRegisteredMemoryCache: true, MemoryCacheServiceKey: { } key } => services => services.GetKeyedService<IMemoryCache>(key),
             { UseRegisteredMemoryCache: true } => services => services.GetService<IMemoryCache>(),

@@ -52,7 +52,7 @@ internal sealed class MemberWatcher(Isolation isolation, Action<string> drop, IL
         }
         else if ((wasUnreachable || !hasLeft) && !_cluster.IsTerminated)
         {
-            // The condition excludes a terminated node, which sees all members as removed although they still run.
+            // IsTerminated is checked because, once this node has terminated, it sees even running members as removed.
             drop($"{member.Address} has gone without leaving in order, so its last invalidations may be lost");
         }
     }

@@ -38,7 +38,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
         lock (_lock)
         {
             _topics = topics;
-            Send();
+            EnsureSending();
         }
     }
 
@@ -75,7 +75,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
                 _hasLoss = true;
             }
 
-            Send();
+            EnsureSending();
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
         _bytes = 0;
     }
 
-    private void Send()
+    private void EnsureSending()
     {
         if (_sending is not null || _topics is not { } topics)
             return;
@@ -98,7 +98,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
 
     private async Task SendAsync(ITopics topics)
     {
-        while (Next() is var (batch, count))
+        while (TakeBatchOrEndSending() is var (batch, count))
         {
             try
             {
@@ -116,7 +116,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
         }
     }
 
-    private (byte[] Batch, int Count)? Next()
+    private (byte[] Batch, int Count)? TakeBatchOrEndSending()
     {
         lock (_lock)
         {

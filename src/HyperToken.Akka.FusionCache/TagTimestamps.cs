@@ -58,7 +58,8 @@ internal sealed class TagTimestamps
     }
 
     /// <summary>
-    /// Records the timestamp of a <c>Clear</c> without fail-safe. Returns whether the message is such a call, and the newest so far.
+    /// Records the timestamp if the message stems from <c>Clear(allowFailSafe: false)</c>, which removes entries instead of expiring them.
+    /// Returns true if it is the newest such message so far.
     /// </summary>
     public bool RecordClear(BackplaneMessage message)
     {
@@ -79,12 +80,14 @@ internal sealed class TagTimestamps
         var (source, key, time) = (message.SourceId, message.CacheKey ?? "", message.Timestamp);
         if (message.Action == BackplaneMessageAction.EntrySet && key.StartsWith(_tagPrefix, StringComparison.Ordinal))
         {
-            // Drop the entries, because their timestamps are unreliable. Expiring an entry renews its timestamp, so the entry would survive
-            // a Clear in flight, and fail-safe would serve it.
-            if (RecordClear(message))
+            // Expiring an entry renews its timestamp. An entry that was expired while the Clear was in flight thus looks newer than the
+            // Clear, and FusionCache could still serve it as a fail-safe value. So drop all entries.
+            var isNewestClear = RecordClear(message);
+            if (isNewestClear)
                 _memory.Drop();
 
             // FusionCache would overwrite a newer timestamp with an older one, which revives the entries created in between.
+            // After a drop, only the second level may still have the newer timestamp.
             var known = await ReadTimestampAsync(key, _memory.HasDropped ? FromAnyLevel : FromMemory).ConfigureAwait(false);
             message = new BackplaneMessage(Math.Max(time, known)) { SourceId = source, CacheKey = key, Action = message.Action };
         }

@@ -10,6 +10,7 @@ internal sealed class WarningLimit(TimeProvider clock)
     private long _minuteBegan = clock.GetTimestamp();
     private long _inMinute;
 
+    /// <summary>Counts an event, and returns whether a warning about it may be logged.</summary>
     /// <param name="count">The number of events so far, including this one.</param>
     public bool Allows(out long count)
     {

@@ -21,10 +21,10 @@ internal sealed class AllowList : ITypeFilter
     private readonly Dictionary<Assembly, ILookup<Type, Type>> _subtypes = [];
     private readonly Assembly[] _assemblies;
 
-    public AllowList(IReadOnlyList<Type> named)
+    public AllowList(IReadOnlyList<Type> configuredTypes)
     {
-        _assemblies = [.. named.Select(type => type.Assembly).Distinct()];
-        foreach (var type in named)
+        _assemblies = [.. configuredTypes.Select(type => type.Assembly).Distinct()];
+        foreach (var type in configuredTypes)
             Add(type);
     }
 

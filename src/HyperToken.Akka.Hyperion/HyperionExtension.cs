@@ -35,8 +35,8 @@ internal sealed class HyperionExtension : ExtensionIdProvider<HyperionExtension>
     /// </summary>
     private static IEnumerable<Type> WithSubtypes(IReadOnlyList<Type> types)
     {
-        var named = types.ToHashSet();
-        return new AllowList(types).Types.Where(type => AllowList.IsData(type) && AllowList.ParentsOf(type).Any(named.Contains))
+        var configured = types.ToHashSet();
+        return new AllowList(types).Types.Where(type => AllowList.IsData(type) && AllowList.ParentsOf(type).Any(configured.Contains))
             .Union(types)
             .OrderByDescending(type => AllowList.ParentsOf(type).Count());
     }

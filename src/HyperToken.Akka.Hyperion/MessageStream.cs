@@ -25,6 +25,7 @@ internal sealed class MessageStream : MemoryStream
     public MessageStream(Serializer hyperion, byte[] bytes)
         : base(bytes, 0, bytes.Length, writable: false, publiclyVisible: true) => (_hyperion, _maxDepth) = (hyperion, 4 * MaxDepth);
 
+    /// <summary>Counts one more level of nesting, until <see cref="Leave"/>.</summary>
     public void Enter(Type type)
     {
         if (++_depth > _maxDepth)
@@ -48,6 +49,7 @@ internal sealed class MessageStream : MemoryStream
     /// </summary>
     public void WriteValue(object? value)
     {
+        // Reserve the length prefix. It stays 0 for null.
         var start = (int)Position;
         Write(stackalloc byte[sizeof(int)]);
         if (value is null)

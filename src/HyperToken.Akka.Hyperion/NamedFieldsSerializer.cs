@@ -16,7 +16,8 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     /// <summary>
-    /// The serialized fields. A field that holds its <c>Unset</c> value is written as null, which leaves the reader's field at its default.
+    /// The serialized fields. <c>Unset</c> is the default value for an immutable array, and null for any other type. A field that holds
+    /// this value is written as null, which leaves the reader's field at its default.
     /// </summary>
     private readonly (byte[] Name, FieldInfo Field, object? Unset)[] _fields =
         [.. Named(FieldsOf(type)).Select(each => (each.Name, each.Field, ImmutableArrayWriter.DefaultOf(each.Field.FieldType)))];

@@ -19,7 +19,10 @@ internal sealed partial class StableNameWriter(Type type, string name, ValueSeri
     private readonly byte[] _manifest =
         [ObjectSerializer.ManifestFull, .. BitConverter.GetBytes(Encoding.UTF8.GetByteCount(name)), .. Encoding.UTF8.GetBytes(name)];
 
-    /// <summary>Returns the name in Hyperion's form, or null if no part of the type has a stable name.</summary>
+    /// <summary>
+    /// Returns the stable name in Hyperion's form, where <c>%core%</c> stands for the version of .NET. Returns null if no part of the type
+    /// has a stable name.
+    /// </summary>
     public static string? NameOf(Type type, StableNames names)
     {
         var clrName = AssemblyDetails().Replace(type.AssemblyQualifiedName!, "");
@@ -35,8 +38,8 @@ internal sealed partial class StableNameWriter(Type type, string name, ValueSeri
     }
 
     /// <summary>
-    /// Returns Hyperion's own writer of a collection. Its factories are internal and store their result at once, so a second serializer
-    /// has to run them.
+    /// Returns Hyperion's own writer of a collection. Hyperion's factories are internal, so only a serializer can run them, and they cache
+    /// the writer in that serializer. A second serializer is used, so that <paramref name="main"/> does not cache the unwrapped writer.
     /// </summary>
     public static ValueSerializer CollectionWriter(Type collection, Serializer main) =>
         new Serializer(SerializerOptions.Default.WithPreserveObjectReferences(false).WithSerializerFactory([new Items(collection, main)]))

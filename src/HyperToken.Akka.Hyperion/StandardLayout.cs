@@ -108,15 +108,15 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
         return [number.Sign, words];
     }
 
-    private static BigInteger JoinNumber(int sign, uint[]? words)
+    private static BigInteger JoinNumber(int signOrValue, uint[]? words)
     {
         if (words is null)
-            return sign;
+            return signOrValue;
 
         var bytes = new byte[4 * words.Length];
         for (var i = 0; i < bytes.Length; i++)
             bytes[i] = (byte)(words[i / 4] >> (8 * (i % 4)));
 
-        return sign * new BigInteger(bytes, isUnsigned: true);
+        return signOrValue * new BigInteger(bytes, isUnsigned: true);
     }
 }

@@ -26,7 +26,8 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
     public override ValueSerializer BuildSerializer(
         Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping)
     {
-        // Hyperion bypasses factories for instances of Type, and exposes its table of writers only here.
+        // Reject instances of Type through Hyperion's table of writers, because it asks no factory about them. This is unrelated to the
+        // type being built, but only this method has access to the table.
         typeMapping[RuntimeType] = Refusing("System.Type");
         return typeMapping.GetOrAdd(type, WriterOf, serializer);
     }

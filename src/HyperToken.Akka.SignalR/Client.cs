@@ -24,7 +24,7 @@ internal sealed class Client(HubConnectionContext connection, ILogger log)
     {
         // Pass no token, because cancelling a write would close the connection.
         var write = connection.WriteAsync(message, CancellationToken.None);
-        return write.IsCompletedSuccessfully ? Task.CompletedTask : WaitAsync(write, message);
+        return write.IsCompletedSuccessfully ? Task.CompletedTask : TrackBacklogAsync(write, message);
     }
 
     /// <summary>Writes a message, and waits for the client's result. Returns false if the client disconnects first.</summary>
@@ -37,7 +37,8 @@ internal sealed class Client(HubConnectionContext connection, ILogger log)
         return result.IsCompleted;
     }
 
-    private async Task WaitAsync(ValueTask write, SerializedHubMessage message)
+    /// <summary>Counts a write as backlog until it completes, and closes the connection if the backlog exceeds its limit.</summary>
+    private async Task TrackBacklogAsync(ValueTask write, SerializedHubMessage message)
     {
         var bytes = BytesPerWrite + message.GetSerializedMessage(connection.Protocol).Length;
         if (Interlocked.Add(ref _backlogBytes, bytes) > MaxBacklogBytes && Interlocked.Exchange(ref _isClosed, 1) == 0)

@@ -27,7 +27,7 @@ internal sealed class ClusterLifetimeManager<THub> : HubLifetimeManager<THub>, I
 
         var supported = thisHub.Value.SupportedProtocols ?? allHubs.Value.SupportedProtocols;
 
-        // MapHub creates this class, and resolving the topics would start the actor system before its host.
+        // Defer the node: MapHub creates this class before the application starts, and resolving ITopics starts the actor system.
         _node = new Lazy<HubNode>(() => new HubNode(
             new Backplane(services.GetRequiredService<ActorSystem>(), services.GetRequiredService<ITopics>(), typeof(THub)),
             [.. protocols.AllProtocols.Where(each => supported?.Contains(each.Name, StringComparer.OrdinalIgnoreCase) != false)],

@@ -37,10 +37,10 @@ internal sealed record Envelope(EnvelopeKind Kind, string Target)
     /// <summary>Identifies a request. For <see cref="EnvelopeKind.Invoke"/> it is the invocation id that the client sees.</summary>
     public string CallId { get; init; } = "";
 
-    /// <summary>The target of the node that waits for the response.</summary>
+    /// <summary>The <see cref="Target"/> for the response. It names the requesting node.</summary>
     public string ReplyTo { get; init; } = "";
 
-    /// <summary>The target of the group to join or leave.</summary>
+    /// <summary>The group to join or leave, as a target name such as <c>group/admins</c>.</summary>
     public string Group { get; init; } = "";
 
     /// <summary>The ids of the connections that must not get the message.</summary>

@@ -73,7 +73,7 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
         }
         catch (Exception failure)
         {
-            // Close the connection, or the caller would wait for as long as it exists.
+            // No response will be sent, and the caller waits as long as the connection exists. Closing the connection ends that wait.
             log.LogWarning(failure, "Connection {ConnectionId} is closed, because a request for it has failed", connection.ConnectionId);
             connection.Abort();
         }
@@ -84,7 +84,7 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
         using var call = calls.Open(request.CallId, client.Connection.ConnectionId, typeof(RawResult));
         await client.InvokeAsync(new SerializedHubMessage(request.Serialized), call.Result, CancellationToken.None).ConfigureAwait(false);
 
-        // This has no effect if the call already has a result.
+        // The wait has ended with a result or a disconnection. Fail has no effect if there is a result.
         call.Fail(Disconnected);
 
         var protocol = client.Connection.Protocol;

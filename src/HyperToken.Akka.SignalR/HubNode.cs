@@ -107,7 +107,7 @@ internal sealed class HubNode : IDisposable
         if (!await RequestAsync(request, call, cancellation).ConfigureAwait(false))
             throw new IOException($"Connection '{call.ConnectionId}' does not exist.");
 
-        // This has no effect if the call already has a result.
+        // The wait has ended with a result or a disconnection. Fail has no effect if there is a result.
         call.Fail(EnvelopeHandler.Disconnected);
     }
 
@@ -136,7 +136,7 @@ internal sealed class HubNode : IDisposable
         }
         catch (OperationCanceledException) when (request.Kind == EnvelopeKind.Invoke)
         {
-            // If this fails, the other node keeps the call until the client answers or disconnects.
+            // If the cancellation is lost, the other node keeps the call until the client answers or disconnects.
             _ = _backplane.SendAsync(new Envelope(EnvelopeKind.Cancel, request.Target) { CallId = call.Id });
             throw;
         }

@@ -9,7 +9,9 @@ public static class HyperTokenSignalR
     /// <summary>
     /// Lets every hub reach its clients, groups and users on all nodes. A node that reconnects receives the messages that it missed.
     /// </summary>
-    /// <param name="builder">SignalR. Its services also need <c>AddAkka</c> and <c>AddHyperToken</c>, before or after this call.</param>
+    /// <param name="builder">
+    /// The SignalR builder. Also call <c>services.AddAkka</c> and <c>services.AddHyperToken</c>, before or after this method.
+    /// </param>
     public static ISignalRServerBuilder AddHyperToken(this ISignalRServerBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);

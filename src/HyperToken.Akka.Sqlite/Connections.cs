@@ -9,6 +9,9 @@ internal static class Connections
 {
     private const string Library = "e_sqlite3";
 
+    /// <summary>A null pointer as the database name, which selects the main database.</summary>
+    private const nint MainDatabase = 0;
+
     /// <summary>SQLITE_FCNTL_SIZE_HINT.</summary>
     private const int SizeHintCode = 5;
 
@@ -61,21 +64,25 @@ internal static class Connections
     /// <summary>Whether the open file has been deleted, moved or replaced.</summary>
     public static bool HasMoved(this SqliteConnection connection)
     {
-        // SQLitePCL does not offer this call. If the application uses another native library, only check that the path exists.
+        // SQLitePCL does not offer sqlite3_file_control. With another native library than e_sqlite3, only check that the path exists.
         var moved = 0;
-        return raw.GetNativeLibraryName() == Library && FileControl(connection.Handle!, name: 0, HasMovedCode, ref moved) == raw.SQLITE_OK
+        return raw.GetNativeLibraryName() == Library
+            && FileControl(connection.Handle!, MainDatabase, HasMovedCode, ref moved) == raw.SQLITE_OK
             ? moved != 0
             : !File.Exists(connection.DataSource);
     }
 
-    /// <summary>Preallocates the file. Returns false if the disk refuses. Returns true if the native library cannot preallocate.</summary>
+    /// <summary>
+    /// Preallocates the file. Returns false only if the disk refuses. If the native library cannot preallocate, this does nothing and
+    /// returns true.
+    /// </summary>
     public static bool TryAllocate(this SqliteConnection connection, long bytes, long pageBytes)
     {
         // SQLite ignores the hint for a file without a chunk size.
         var chunk = (int)pageBytes;
         return raw.GetNativeLibraryName() != Library
-            || FileControl(connection.Handle!, name: 0, ChunkSizeCode, ref chunk) != raw.SQLITE_OK
-            || FileControl(connection.Handle!, name: 0, SizeHintCode, ref bytes) == raw.SQLITE_OK;
+            || FileControl(connection.Handle!, MainDatabase, ChunkSizeCode, ref chunk) != raw.SQLITE_OK
+            || FileControl(connection.Handle!, MainDatabase, SizeHintCode, ref bytes) == raw.SQLITE_OK;
     }
 
     public static SqliteCommand Command(this SqliteConnection connection, string text, params (string Name, object? Value)[] parameters)

@@ -98,6 +98,8 @@ internal sealed class SqliteClaims : IClaimDatabase
         // process uses the file. SQLite can leave exclusive mode only if it has read the file in normal mode before.
         _connection.Run("SELECT count(*) FROM sqlite_schema; PRAGMA locking_mode = EXCLUSIVE");
         using var transaction = _connection.BeginTransaction();
+
+        // The exclusive lock was granted, so restore the requested mode. It takes effect when the transaction ends.
         _connection.Run($"PRAGMA locking_mode = {lockingMode}");
         if (isNew)
             _connection.Run(FileKind.Claims.MarkerSql + Schema);

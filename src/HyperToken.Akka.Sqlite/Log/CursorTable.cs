@@ -42,6 +42,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
         return [];
     }
 
+    /// <summary>Reads all intact cursors. The node in each key is empty, because this table has no such column.</summary>
     public IReadOnlyList<(MemberCursorKey, byte[])> ReadAll() => ReadAll(sql["SELECT '', topic, name, cursor, checksum FROM cursors"]);
 
     /// <summary>Reads rows of node, topic, name, cursor and checksum. Skips damaged rows.</summary>

@@ -4,8 +4,8 @@ namespace HyperToken.Sqlite;
 
 /// <summary>
 /// Measures the ages of entries in running time: the time for which peers have had the file open. The dates of entries and the wall clock
-/// can both be wrong by days. A few hundred marks (<see cref="AgeMark"/>) map running times to entry ids, so most commits write nothing for
-/// this.
+/// can both be wrong by days. A few hundred marks (<see cref="AgeMark"/>) map running times to entry ids, so no entry stores its own age,
+/// and most commits write no mark.
 /// </summary>
 internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, TimeSpan keepFor)
 {
@@ -54,7 +54,7 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
 
         _saveAt = RunningTime + _saveEvery;
 
-        // Keep the newest expired mark, which covers all older entries too.
+        // Keep the newest expired mark, which covers all older entries too. So mark 0 is removed only when mark 1 has expired.
         while (_marks.Count > 1 && HasExpired(period: 1))
             _marks.RemoveAt(0);
 
@@ -70,7 +70,7 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
 
     public void OnRollback() => _saveAt = TimeSpan.Zero;
 
-    /// <summary>Returns the period between two marks in which an entry was written. Later periods have higher numbers.</summary>
+    /// <summary>Returns the period between two marks in which an entry was written. Period n ends at mark n.</summary>
     public int PeriodOf(long id)
     {
         var (low, high) = (0, _marks.Count);

@@ -70,9 +70,9 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     public long ReadIdAfter(long id) => sql["SELECT min(id) FROM entries WHERE id > ?"].Bind(id).Scalar();
 
     /// <summary>
-    /// Finds the last message before a time by binary search. Times grow with sequence numbers, except for entries that arrived late, so
-    /// each probe looks at 256 entries. Only a longer run of late entries can make the result too early, and then a reader gets extra
-    /// messages.
+    /// Finds the last message before a time by binary search. Times grow with sequence numbers, except for entries that arrived late. To
+    /// see past those, each probe looks at 256 entries. A longer run of late entries can make the result too early, and then a reader gets
+    /// extra messages.
     /// </summary>
     public TimestampedSequence LastBefore(StreamId stream, Instant time)
     {
@@ -106,6 +106,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         if (entry.First <= end)
         {
             // Skip an entry that is stored already. Read leaves out damaged rows, so those are replaced.
+            // A budget of one byte reads a single entry.
             if (Read(entry.Stream, entry.Last, bytes: 1) is [var next] && next.First <= entry.First)
                 return;
 

@@ -65,6 +65,7 @@ internal sealed class LogFileReader(string path, DateTimeOffset since, Action<En
         connection.Open();
         try
         {
+            // Querying user_version forces a first read, so that a failure to access the file occurs here.
             connection.Run($"PRAGMA busy_timeout = {FileKind.LockTimeoutSeconds * 1000}; PRAGMA user_version");
         }
         catch (SqliteException failure)
@@ -104,11 +105,14 @@ internal sealed class LogFileReader(string path, DateTimeOffset since, Action<En
             warn($"The log file {_path} has a row that this version cannot decode, which is left out.");
 
         var withContent = (messages ?? []).Where(each => !LateBroadcast.IsDroppedNotice(each));
-        foreach (var message in withContent.Where(each => IsFirstTime((entry.Stream, each.Sequence))))
-            onMessage(message, DateTime.UnixEpoch + (entry.At - Instant.Zero));
+        foreach (var message in withContent)
+        {
+            if (TryAddRecent((entry.Stream, message.Sequence)))
+                onMessage(message, DateTime.UnixEpoch + (entry.At - Instant.Zero));
+        }
     }
 
-    private bool IsFirstTime((StreamId, ulong) message)
+    private bool TryAddRecent((StreamId, ulong) message)
     {
         if (!_recent.Add(message))
             return false;

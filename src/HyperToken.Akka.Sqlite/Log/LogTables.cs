@@ -79,7 +79,7 @@ internal sealed class LogTables
         if (!_hasCommitted)
             Entries.SeedIds(now);
 
-        var limits = Transact(() =>
+        var exceededLimits = Transact(() =>
         {
             if (!_hasCommitted)
                 Upgrade();
@@ -89,7 +89,7 @@ internal sealed class LogTables
             return SaveCursors(batch, now);
         });
         _hasAddedTables = _hasCommitted = true;
-        foreach (var limit in limits)
+        foreach (var limit in exceededLimits)
         {
             MayHaveDroppedCursors = true;
             _warn("cursor dropped", $"keeps at most {limit}, and has dropped the least recently saved one.");
@@ -154,23 +154,25 @@ internal sealed class LogTables
     /// <summary>Saves the cursors of a batch. Returns a description of each limit that has evicted a cursor.</summary>
     private HashSet<string> SaveCursors(LogBatch batch, Instant now)
     {
-        var limits = new HashSet<string>();
+        var exceededLimits = new HashSet<string>();
         foreach (var (key, cursor) in batch.Cursors)
         {
-            if (Cursors.Save(key, cursor, now))
-                limits.Add($"{CursorTable.MaxCursors} cursors");
+            var hasEvicted = Cursors.Save(key, cursor, now);
+            if (hasEvicted)
+                exceededLimits.Add($"{CursorTable.MaxCursors} cursors");
         }
 
         foreach (var (key, cursor) in batch.MemberCursors)
         {
-            if (_memberCursors.Save(key, cursor))
-                limits.Add($"{MemberCursorTable.MaxCursors} cursors of other members");
+            var hasEvicted = _memberCursors.Save(key, cursor);
+            if (hasEvicted)
+                exceededLimits.Add($"{MemberCursorTable.MaxCursors} cursors of other members");
         }
 
-        if (limits.Count > 0)
+        if (exceededLimits.Count > 0)
             _metadata.Save(MetadataTable.DroppedCursor, 1);
 
-        return limits;
+        return exceededLimits;
     }
 
     private void OnDamage(string row) =>

@@ -15,38 +15,38 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
     /// <summary>A lower estimate of the overhead of a row.</summary>
     private const int RowBytes = 64;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExpiryCheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A full file frees this much extra space, so that most commits remove nothing.</summary>
     private readonly long _spareBytes = Math.Min(settings.KeepBytes / 32, 1 << 20);
-    private TimeSpan _dueAt;
+    private TimeSpan _nextExpiryCheck;
 
     /// <summary>Frees space before entries are added, so that they reuse the freed pages and their own commit never removes them.</summary>
     public void EvictToFit(IReadOnlyList<LogEntry> incoming, long usedBytes, long stepBytes)
     {
-        var needed = incoming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
-        var excess = usedBytes + needed - settings.KeepBytes;
-        if (excess <= 0 && ages.RunningTime < _dueAt)
+        var incomingBytes = incoming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
+        var excess = usedBytes + incomingBytes - settings.KeepBytes;
+        if (excess <= 0 && ages.RunningTime < _nextExpiryCheck)
             return;
 
-        var (wanted, freed) = (excess > 0 ? excess + _spareBytes : 0, 0L);
+        var (bytesToFree, freed) = (excess > 0 ? excess + _spareBytes : 0, 0L);
         foreach (var row in entries.OldestFirst(startAfter: _ => 0, ages.PeriodOf))
         {
-            if (freed >= wanted && !ages.HasExpired(ages.PeriodOf(row.Id)))
+            if (freed >= bytesToFree && !ages.HasExpired(ages.PeriodOf(row.Id)))
                 break;
 
-            // Return without advancing _dueAt, so that the next commit continues.
-            if (freed >= needed + stepBytes)
+            // Return without advancing _nextExpiryCheck, so that the next commit continues.
+            if (freed >= incomingBytes + stepBytes)
                 return;
 
             entries.Remove(row);
             freed += row.Bytes + RowBytes;
         }
 
-        _dueAt = ages.RunningTime + Interval;
+        _nextExpiryCheck = ages.RunningTime + ExpiryCheckInterval;
     }
 
-    public void OnRollback() => _dueAt = TimeSpan.Zero;
+    public void OnRollback() => _nextExpiryCheck = TimeSpan.Zero;
 
     /// <summary>Removes at least one entry, regardless of the limits. Returns false if there is none.</summary>
     public bool RemoveOldest(long bytes)

@@ -19,6 +19,8 @@ internal sealed class SqliteLog : ILogStore
     private readonly Statements _sql;
     private readonly LogTables _tables;
     private readonly BatchWriter _writer;
+
+    /// <summary>Whether the file had a cursor of this node when it was opened. If not, it may be the replacement of a lost file.</summary>
     private readonly bool _hadLocalCursor;
     private WriterLock? _lock;
 

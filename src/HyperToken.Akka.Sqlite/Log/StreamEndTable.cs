@@ -4,14 +4,15 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// Stores whether and how each stream in a log file has ended (<see cref="StreamHead.End"/>). An earlier release changes a stream's head,
-/// its row in <see cref="StreamHeadTable"/>, without updating this table, so a row is valid only while the head has the same last sequence
-/// number.
+/// Stores whether and how each stream in a log file has ended (<see cref="StreamHead.End"/>). After a downgrade, an earlier release
+/// updates <see cref="StreamHeadTable"/> but not this table. So a row is valid only while both tables have the same last sequence number
+/// for its stream.
 /// </summary>
 /// <param name="sql">The file.</param>
 /// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class StreamEndTable(Statements sql, Action<string> onDamage)
 {
+    /// <summary>The values of <c>state</c> are explained at <see cref="StreamEnd"/>.</summary>
     public const string Schema = """
         CREATE TABLE IF NOT EXISTS stream_ends (
             stream BLOB PRIMARY KEY,

@@ -9,6 +9,7 @@ namespace HyperToken.Sqlite;
 /// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class StreamHeadTable(Statements sql, Action<string> onDamage)
 {
+    /// <summary>The column <c>filled</c> stores <see cref="StreamHead.FileCompleteUpTo"/>.</summary>
     public const string Schema = """
         CREATE TABLE heads (
             stream BLOB PRIMARY KEY,

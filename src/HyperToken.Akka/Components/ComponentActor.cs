@@ -33,10 +33,10 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
         _timer = new DeadlineTimer(Timers, host.Clock);
         Context.Watch(host.Peer);
         host.OnStarted(Context);
-        EndInput();
+        FlushAndScheduleTurn();
     }
 
-    /// <summary>Keeps the host open, which <see cref="PostStop"/> would close.</summary>
+    /// <summary>Skips the base method, which would call <see cref="PostStop"/> and so close the host.</summary>
     protected override void PreRestart(Exception reason, object message) => host.Outbox.Flush();
 
     protected override void PostRestart(Exception reason)
@@ -73,10 +73,10 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
                 return;
         }
 
-        EndInput();
+        FlushAndScheduleTurn();
     }
 
-    private void EndInput()
+    private void FlushAndScheduleTurn()
     {
         host.Outbox.Flush();
         if (_isTurnQueued)

@@ -7,7 +7,7 @@ namespace HyperToken.Components;
 
 /// <summary>Owns a protocol component and performs its I/O. Only its <see cref="ComponentActor"/> calls it.</summary>
 /// <param name="extension">The extension that started the peer.</param>
-/// <param name="name">Keeps its warnings apart from those of other components.</param>
+/// <param name="name">The component's name. Its warnings are rate-limited separately from those of other components.</param>
 internal abstract class ComponentHost(HyperTokenExtension extension, string name) : INodeOutput
 {
     /// <summary>The minimum interval between two reports to the peer.</summary>

@@ -19,13 +19,15 @@ internal static class BatchParts
 
     private static LogBatch Slice(LogBatch batch, int from, int to)
     {
-        var forgotten = Next(batch.Forgotten);
-        return new LogBatch(Next(batch.Entries), Next(batch.Heads), forgotten, Next(batch.Cursors).ToDictionary())
+        // The range counts through all collections as if they were one list. Each SliceNext shifts it past one collection, so the
+        // order of the calls matters.
+        var forgotten = SliceNext(batch.Forgotten);
+        return new LogBatch(SliceNext(batch.Entries), SliceNext(batch.Heads), forgotten, SliceNext(batch.Cursors).ToDictionary())
         {
-            MemberCursors = Next(batch.MemberCursors).ToDictionary(),
+            MemberCursors = SliceNext(batch.MemberCursors).ToDictionary(),
         };
 
-        T[] Next<T>(IReadOnlyCollection<T> changes)
+        T[] SliceNext<T>(IReadOnlyCollection<T> changes)
         {
             T[] part = [.. changes.Take(to).Skip(from)];
             (from, to) = (from - changes.Count, to - changes.Count);

@@ -27,7 +27,10 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromHours(1);
 
-    /// <summary>The large entries of the last batch, if that batch failed. Their publishers know that they are not stored.</summary>
+    /// <summary>
+    /// The large entries of the last batch, if that batch failed. Their publishers have been told of the failure, so these
+    /// entries may be dropped if they fail again.
+    /// </summary>
     private HashSet<(StreamId, ulong)> _refused = [];
     private Instant? _warnedAt;
 
@@ -76,7 +79,8 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     private void WriteInParts(LogBatch batch, Instant now)
     {
         var (bytes, canSplit) = (SizeOf(batch), BatchParts.Count(batch) > 1);
-        if ((!canSplit || bytes <= Math.Min(space.WalBytes, space.FileBytes) / 2) && TryCommit(batch, bytes, canSplit, now))
+        var shouldTryWhole = !canSplit || bytes <= Math.Min(space.WalBytes, space.FileBytes) / 2;
+        if (shouldTryWhole && TryCommit(batch, bytes, canSplit, now))
             return;
 
         var (first, second) = BatchParts.Halve(batch);
@@ -91,7 +95,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     private bool TryCommit(LogBatch batch, long bytes, bool canSplit, Instant now)
     {
         space.RewindWal();
-        FreeSpace(bytes, now);
+        MakeRoomFor(bytes, now);
         try
         {
             tables.Commit(batch, now, StepBytes);
@@ -112,7 +116,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     private bool IsKnownTooLarge(LogBatch batch) => batch.Entries is [var entry] && _refused.Contains((entry.Stream, entry.Last))
         && space.WalBytes >= DiskSpace.MinWalBytes && space.FileBytes >= MinFileBytes;
 
-    private void FreeSpace(long bytes, Instant now)
+    private void MakeRoomFor(long bytes, Instant now)
     {
         var needed = bytes + SlackBytes;
         if (space.TryGrow(tables.Bytes + needed) || (space.TryShrinkWal() && space.TryGrow(tables.Bytes + needed)))
@@ -122,7 +126,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         if (space.FileBytes < MinFileBytes || needed > space.FileBytes * 3 / 4 || bytes + (SlackBytes / 2) > space.WalBytes)
             return;
 
-        // The extra space lets most of the following commits succeed at once.
+        // Free more than this batch needs, so that most of the following commits succeed at once.
         var target = space.FileBytes - needed - Math.Min(space.FileBytes / 32, Retention.MaxStepBytes);
         while (tables.Bytes > target && tables.RemoveOldest(Math.Min(StepBytes, tables.Bytes - target)))
         {

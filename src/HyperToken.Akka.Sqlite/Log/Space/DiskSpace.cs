@@ -5,8 +5,8 @@ namespace HyperToken.Sqlite;
 
 /// <summary>
 /// Reserves the space that a log needs to keep working on a full disk. Even a deletion needs space in the -wal file, and only a checkpoint
-/// frees that space. So the main file is preallocated before a commit grows it, and the -wal file keeps a quarter of the total, within a
-/// lower and an upper limit.
+/// frees that space. So the main file is preallocated before a commit grows it, and the -wal file keeps its share: a quarter of
+/// both files' total size, within a lower and an upper limit.
 /// </summary>
 internal sealed class DiskSpace
 {
@@ -57,7 +57,10 @@ internal sealed class DiskSpace
         return (pages * PageBytes, (pages - _sql["PRAGMA freelist_count"].Scalar()) * PageBytes);
     }
 
-    /// <summary>Extends the -wal file to its share of the total, then preallocates the main file until the next checkpoint.</summary>
+    /// <summary>
+    /// Extends the -wal file to its share, then preallocates the main file to <paramref name="bytes"/>. The next checkpoint truncates the
+    /// main file to its committed size.
+    /// </summary>
     public bool TryGrow(long bytes) => bytes <= FileBytes || (TryReserveWal(bytes) && _connection.TryAllocate(bytes, PageBytes));
 
     /// <summary>Like <see cref="TryGrow"/>, but throws as SQLite does on a full disk.</summary>
@@ -81,11 +84,14 @@ internal sealed class DiskSpace
     public bool TryShrinkWal()
     {
         var walBytes = WalBytes;
+
+        // The main file can grow into the freed space, to 3/4 of the total, so keep the share for that size.
         var share = Math.Max(WalShareOf(FileBytes), WalShareOf((FileBytes + walBytes) * 3 / 4));
         if (walBytes <= share + WalStepBytes)
             return false;
 
-        // SQLite applies the limit at the next commit, when no recovery can find the old frames any more. The commit here changes nothing.
+        // SQLite truncates the -wal file to the limit at the next commit, which invalidates the old content. Rewriting user_version
+        // forces such a commit without changing data. Then the limit is raised again.
         _connection.Run($"PRAGMA journal_size_limit = {share}; PRAGMA user_version = {FileKind.Log.Format}");
         _connection.Run($"PRAGMA journal_size_limit = {2 * _maxWalBytes}");
         _reservedWalBytes = share;

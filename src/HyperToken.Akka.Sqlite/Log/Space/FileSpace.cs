@@ -15,7 +15,7 @@ internal static class FileSpace
         return TryExtend(file, length);
     }
 
-    /// <summary>Whether a file could grow by the given number of bytes.</summary>
+    /// <summary>Extends a file by the given number of bytes, and truncates it again. Returns whether there was enough space.</summary>
     public static bool CanGrow(string path, long bytes)
     {
         using var file = Open(path);

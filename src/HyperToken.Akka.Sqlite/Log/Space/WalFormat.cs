@@ -24,39 +24,40 @@ internal static class WalFormat
         if (wal.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) < HeaderBytes || (ReadUInt32BigEndian(header) & ~1) != Magic)
             return 0;
 
-        var (first, second, committed) = (0u, 0u, 0L);
-        Add(header.AsSpan(..24));
-        if (!IsSum(header.AsSpan(24)))
+        var (sum1, sum2, committed) = (0u, 0u, 0L);
+        AddToChecksum(header.AsSpan(..24));
+        if (!MatchesChecksum(header.AsSpan(24)))
             return 0;
 
         var frame = new byte[FrameHeaderBytes + ReadUInt32BigEndian(header.AsSpan(8))];
         while (wal.ReadAtLeast(frame, frame.Length, throwOnEndOfStream: false) == frame.Length)
         {
-            Add(frame.AsSpan(..8));
-            Add(frame.AsSpan(FrameHeaderBytes));
-            var hasSalt = frame.AsSpan(8..16).SequenceEqual(header.AsSpan(16..24));
-            if (!hasSalt || !IsSum(frame.AsSpan(16)))
+            AddToChecksum(frame.AsSpan(..8));
+            AddToChecksum(frame.AsSpan(FrameHeaderBytes));
+            var saltMatches = frame.AsSpan(8..16).SequenceEqual(header.AsSpan(16..24));
+            if (!saltMatches || !MatchesChecksum(frame.AsSpan(16)))
                 break;
 
-            // Only the last frame of a commit names the size of the file.
+            // Only the last frame of a commit has a non-zero value here: the page count of the main file.
             if (ReadUInt32BigEndian(frame.AsSpan(4)) != 0)
                 committed = wal.Position;
         }
 
         return committed;
 
-        void Add(ReadOnlySpan<byte> bytes)
+        void AddToChecksum(ReadOnlySpan<byte> bytes)
         {
             for (; !bytes.IsEmpty; bytes = bytes[8..])
             {
-                first += Word(bytes) + second;
-                second += Word(bytes[4..]) + first;
+                sum1 += Word(bytes) + sum2;
+                sum2 += Word(bytes[4..]) + sum1;
             }
         }
 
         uint Word(ReadOnlySpan<byte> bytes) => (header[3] & 1) == 1 ? ReadUInt32BigEndian(bytes) : ReadUInt32LittleEndian(bytes);
 
-        bool IsSum(ReadOnlySpan<byte> stored) => (ReadUInt32BigEndian(stored), ReadUInt32BigEndian(stored[4..])) == (first, second);
+        bool MatchesChecksum(ReadOnlySpan<byte> stored) =>
+            (ReadUInt32BigEndian(stored), ReadUInt32BigEndian(stored[4..])) == (sum1, sum2);
     }
 
     private static uint ReadNumber(Stream wal, long position)

@@ -40,11 +40,11 @@ internal static class WalRescue
         if (!FileSpace.CanGrow(walPath, (PagesPerStep + 1) * pageBytes))
             return false;
 
-        File.Move(walPath, PathOfFrames(path));
+        File.Move(walPath, RescuePathOf(path));
         return true;
     }
 
-    public static bool HasBegun(string path) => File.Exists(PathOfFrames(path));
+    public static bool HasBegun(string path) => File.Exists(RescuePathOf(path));
 
     public static void Finish(string path)
     {
@@ -52,17 +52,17 @@ internal static class WalRescue
         if (!HasBegun(path))
             return;
 
-        using (FileStream file = FileSpace.Open(path), frames = FileSpace.Open(PathOfFrames(path)))
+        using (FileStream file = FileSpace.Open(path), frames = FileSpace.Open(RescuePathOf(path)))
         {
-            // An empty file is a new one: somebody has removed the file that the frames belong to.
+            // An empty main file is a new one: somebody has removed the main file that the frames belong to.
             if (file.Length > 0)
                 Move(frames, file);
         }
 
-        File.Delete(PathOfFrames(path));
+        File.Delete(RescuePathOf(path));
     }
 
-    private static string PathOfFrames(string path) => $"{path}-rescue";
+    private static string RescuePathOf(string path) => $"{path}-rescue";
 
     private static void Move(FileStream frames, FileStream file)
     {
@@ -88,7 +88,7 @@ internal static class WalRescue
     /// </summary>
     private static List<(long Position, uint Number)> KeepLatestFrames(FileStream frames, int frameBytes)
     {
-        // This makes the new name durable before the frames change.
+        // Make the rename from -wal to -rescue durable before the frames change.
         frames.Flush(flushToDisk: true);
 
         // Page number 0 marks a frame that an interrupted rescue has cleared.
