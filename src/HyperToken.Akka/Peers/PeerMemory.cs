@@ -40,6 +40,8 @@ internal sealed class PeerMemory
         _table = NeighbourSnapshot.Empty(self.Id, settings.Peer.Kademlia.K);
         SeenUnicasts = new SeenCache(settings.Peer.Broadcast.SeenWindow, settings.Peer.Broadcast.SeenCapacity);
         Messages = new MessageMemory(settings.Peer.Broadcast.Repair);
+
+        // A peer with an unsigned contact shares its envelopes with the other peers of its process, so an archive would save no memory.
         if (self.IsSigned)
             Messages.UseArchive();
 

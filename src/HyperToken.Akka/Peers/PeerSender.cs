@@ -55,12 +55,12 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
         return receipt;
     }
 
-    /// <summary>Queues broadcasts, in order, until a task ends, but for half of <c>hypertoken.ask-timeout</c> at most.</summary>
+    /// <summary>Holds broadcasts back, in order, until a task ends, but for half of <c>hypertoken.ask-timeout</c> at most.</summary>
     public async Task HoldBroadcastsAsync(Task until)
     {
         SetPaused(true);
 
-        // Their callers must get an answer before ask-timeout is over.
+        // The callers of the held broadcasts must get an answer within ask-timeout.
         await until.WaitAsync(_askTimeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         SetPaused(false);
 

@@ -27,7 +27,7 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     /// <summary>Whether the peer is a disconnected leaf, which may still hold messages for the next supernode that it finds.</summary>
     private bool IsLeafWithoutLinks => peer.Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !peer.HasLinks;
 
-    /// <summary>Leaves, and waits up to about this long for the acknowledgements of its last messages.</summary>
+    /// <summary>Leaves, and waits up to about <paramref name="wait"/> for the acknowledgements of its last messages.</summary>
     public Task LeaveAsync(TimeSpan wait)
     {
         IsRequested = true;

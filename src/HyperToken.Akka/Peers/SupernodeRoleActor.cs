@@ -49,7 +49,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
             seeds,
             _blueprint.Clock.Now,
             _output);
-        Continue();
+        ArmTimer();
     }
 
     protected override void OnReceive(object message)
@@ -69,10 +69,10 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
                 return;
         }
 
-        Continue();
+        ArmTimer();
     }
 
-    private void Continue() => _timer.Arm(_role.NextDeadline);
+    private void ArmTimer() => _timer.Arm(_role.NextDeadline);
 
     private void SaveMetrics()
     {

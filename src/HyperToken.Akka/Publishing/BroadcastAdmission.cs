@@ -6,7 +6,7 @@ namespace HyperToken.Publishing;
 
 /// <summary>
 /// Assigns a broadcast its sequence number on the caller's thread, so that the publish call completes at once. A caller that needs more,
-/// such as a commit or a count of receivers, waits for the actor.
+/// such as a write to a log file or a count of receivers, waits for the actor.
 /// </summary>
 internal sealed class BroadcastAdmission : IAdmission
 {
@@ -36,8 +36,8 @@ internal sealed class BroadcastAdmission : IAdmission
         var fanOut = _fanOut;
 
         // A receipt states the number of contacts, so its caller waits for the actor while that number is unknown.
-        var needsOnlyCapacity = publication is PlainPublication || (publication is ReceiptedPublication && fanOut != Unknown);
-        if (!needsOnlyCapacity || publication is not { RequiredDiskCopies: null, Progress: null, WaitsIndefinitely: false }
+        var isResultKnown = publication is PlainPublication || (publication is ReceiptedPublication && fanOut != Unknown);
+        if (!isResultKnown || publication is not { RequiredDiskCopies: null, Progress: null, WaitsIndefinitely: false }
             || _blueprint.Settings.Peer.HasLogFile
             || !_messageFactory.MayBuffer(publication.Type, publication.Payload))
             return false;

@@ -68,6 +68,7 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
             PullIfCapacity();
         }
 
+        /// <summary>Returns false, without pulling, if most links are full. A full link calls back when it has capacity again.</summary>
         private bool PullIfCapacity()
         {
             _links.RemoveAll(static link => !link.IsOpen);

@@ -31,7 +31,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     private Timer? _expiry;
     private bool _isBackPressured;
     private bool _isPaused;
-    private int _backlog;
+    private int _pauseBacklog;
     private string? _closedBecause;
 
     /// <summary>The number of publications, admitted or not.</summary>
@@ -55,7 +55,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// <summary>
     /// The limit on waiting publications. The backlog from a pause does not count against the limit while the peer drains it.
     /// </summary>
-    private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
+    private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _pauseBacklog);
 
     /// <summary>Admits a publication, queues it, or fails it.</summary>
     /// <param name="publication">The publication.</param>
@@ -64,7 +64,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// </param>
     public void Add(Publication publication, bool isAlreadyAccepted = false)
     {
-        IActorRef? peer;
+        IActorRef? actorToWake;
         lock (_lock)
         {
             if (RefusalOf(publication, isAlreadyAccepted) is { } refusal)
@@ -76,10 +76,10 @@ internal sealed class PublishQueue(PublishSettings settings)
             if (!TryAdmit(publication))
                 Enqueue(publication);
 
-            (peer, _idleActor) = (_idleActor, null);
+            (actorToWake, _idleActor) = (_idleActor, null);
         }
 
-        peer?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
+        actorToWake?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
     }
 
     /// <summary>
@@ -121,7 +121,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             publication = _waiting.TryDequeue(out var next) ? next.Publication
                 : _waitingIndefinitely.Count > 0 ? _waitingIndefinitely.Dequeue()
                 : null;
-            _backlog = Math.Min(_backlog, _waiting.Count);
+            _pauseBacklog = Math.Min(_pauseBacklog, _waiting.Count);
             return publication is not null;
         }
     }
@@ -160,7 +160,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             var excess = _waiting.Skip(MaxWaiting);
             _waiting = new(_waiting.Take(MaxWaiting));
             foreach (var (publication, _) in excess)
-                publication.Fail(Busy());
+                publication.Fail(BusyException());
         }
     }
 
@@ -173,7 +173,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         lock (_lock)
         {
             (_isPaused, _capacity) = (isPaused, PublishCapacity.None);
-            _backlog = _waiting.Count;
+            _pauseBacklog = _waiting.Count;
             _expiry?.Dispose();
             _expiry = ExpireAfter(settings.MaxWait);
             _idleActor?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
@@ -223,7 +223,9 @@ internal sealed class PublishQueue(PublishSettings settings)
         if (_closedBecause is not null || (_isLeaving && !isAlreadyAccepted))
             return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
 
-        return publication.WaitsIndefinitely || _waiting.Count - MaxWaiting < (_isBackPressured ? 0 : BurstCapacity) ? null : Busy();
+        return publication.WaitsIndefinitely || _waiting.Count - MaxWaiting < (_isBackPressured ? 0 : BurstCapacity)
+            ? null
+            : BusyException();
     }
 
     /// <summary>Starts the expiry timer. The timer is independent of the actor, so that calls time out even if the peer is stuck.</summary>
@@ -241,12 +243,12 @@ internal sealed class PublishQueue(PublishSettings settings)
                 if (left > TimeSpan.Zero)
                     _expiry = ExpireAfter(left + TimeSpan.FromMilliseconds(1));
                 else
-                    _waiting.Dequeue().Publication.Fail(Busy());
+                    _waiting.Dequeue().Publication.Fail(BusyException());
             }
         }
     }
 
-    private PeerBusyException Busy() =>
+    private PeerBusyException BusyException() =>
         new($"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
 
     /// <summary>The queue has something to take.</summary>

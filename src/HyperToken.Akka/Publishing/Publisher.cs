@@ -54,7 +54,7 @@ internal sealed class Publisher(
 
     /// <summary>
     /// Whether the next stream element is full. A link that reports capacity has half of its queue free, and one element must fit into that
-    /// half.
+    /// half. The limit is a quarter, because the element's last pack may overshoot it.
     /// </summary>
     private bool IsElementFull => _packs.Bytes >= Math.Min(ElementBytes, blueprint.Settings.Link.QueueBytes / 4)
         || _packs.Count >= Math.Max(1, blueprint.Settings.Link.QueueFrames / 4);
@@ -119,10 +119,10 @@ internal sealed class Publisher(
         var capacity = Capacity;
         _queue.StartAdmitting(_admission, capacity);
 
-        // Back-pressure must be the opposite of IsAvailable, so equal values need an update. Skip that until the stream's next notice: a
-        // send buffer that waits for demand is full only for a moment.
-        if (_lastNotice is not null && _queue.IsBackPressured == capacity.IsAvailable)
-            _queue.SetBackPressured(!capacity.IsAvailable);
+        // After a push, leave the back-pressure as it is until the stream responds: the send buffer may be full only for that moment.
+        var isBackPressured = !capacity.IsAvailable;
+        if (_lastNotice is not null && _queue.IsBackPressured != isBackPressured)
+            _queue.SetBackPressured(isBackPressured);
 
         // Wake this actor only if it can send more now. Otherwise the next demand or acknowledgement wakes it.
         _hasMore = _lastNotice is PackStream.Demand && capacity.IsAvailable && !_queue.RegisterWakeUpIfEmpty(self);

@@ -100,7 +100,7 @@ internal static class AddressFile
 
 /// <summary>The content of a file of addresses.</summary>
 /// <param name="Addresses">The addresses, each once.</param>
-/// <param name="Warning">Which lines were skipped, and why; null if none was.</param>
+/// <param name="Warning">One problem with the file, such as a skipped line; null if there is none.</param>
 internal sealed record AddressList(IReadOnlyList<string> Addresses, string? Warning)
 {
     /// <summary>Whether the file has unrelated content: no address, and no comment at its beginning.</summary>

@@ -19,8 +19,8 @@ internal sealed class BoundedLineReader
     private readonly StringBuilder _line = new();
     private int _next;
     private int _end;
-    private bool _isSkipping;
-    private bool _isAfterReturn;
+    private bool _isSkippingRestOfLine;
+    private bool _isAfterCarriageReturn;
 
     /// <param name="source">The text.</param>
     /// <param name="maxLength">How many characters of a line to return at most.</param>
@@ -36,7 +36,7 @@ internal sealed class BoundedLineReader
     public int LineNumber { get; private set; }
 
     /// <summary>Whether the last line was too long, and only its beginning was returned.</summary>
-    public bool IsTruncated => _isSkipping;
+    public bool IsTruncated => _isSkippingRestOfLine;
 
     /// <summary>Waits for the next line. Returns null at the end.</summary>
     /// <exception cref="IOException">The text cannot be read.</exception>
@@ -48,30 +48,30 @@ internal sealed class BoundedLineReader
             var read = _read.AsSpan(_next.._end);
             var length = read.IndexOfAny('\r', '\n');
             var part = length < 0 ? read : read[..length];
-            if (!_isSkipping && _line.Length + part.Length > _maxLength)
+            if (!_isSkippingRestOfLine && _line.Length + part.Length > _maxLength)
             {
                 var remaining = _maxLength - _line.Length;
                 _line.Append(part[..remaining]);
                 _next += remaining;
-                _isSkipping = true;
+                _isSkippingRestOfLine = true;
                 return Take();
             }
 
-            if (!_isSkipping)
+            if (!_isSkippingRestOfLine)
                 _line.Append(part);
 
             _next += part.Length;
             if (length < 0)
                 continue;
 
-            _isAfterReturn = _read[_next++] == '\r';
-            if (!_isSkipping)
+            _isAfterCarriageReturn = _read[_next++] == '\r';
+            if (!_isSkippingRestOfLine)
                 return Take();
 
-            _isSkipping = false;
+            _isSkippingRestOfLine = false;
         }
 
-        _isSkipping = false;
+        _isSkippingRestOfLine = false;
         return _line.Length > 0 ? Take() : null;
     }
 
@@ -84,14 +84,14 @@ internal sealed class BoundedLineReader
                 (_next, _end) = (0, _source.Read(_read, 0, _read.Length));
             if (_end == 0)
                 return false;
-            if (!_isAfterReturn || _read[_next] != '\n')
+            if (!_isAfterCarriageReturn || _read[_next] != '\n')
                 break;
 
-            _isAfterReturn = false;
+            _isAfterCarriageReturn = false;
             _next++;
         }
 
-        _isAfterReturn = false;
+        _isAfterCarriageReturn = false;
         return true;
     }
 

@@ -13,6 +13,7 @@ internal static partial class PeerAddress
     /// <summary>Characters that people, spreadsheets and programs put around and between addresses.</summary>
     private const string Separator = """[\s,;"']""";
 
+    /// <summary>Matches a known scheme, or a whole <c>host:port</c> whose host may be an IPv6 address in brackets.</summary>
     private const string StartOfAddress = $@"(wss?|dns)://|file:|([\w.@-]+|\[[\w:.%]+\]):[0-9]+({Separator}|$)";
 
     /// <summary>
@@ -56,6 +57,7 @@ internal static partial class PeerAddress
     /// <summary>Whether an address leads over a network, and not to a peer of this process.</summary>
     public static bool IsNetworkAddress(string address) => address.Contains("://", StringComparison.Ordinal);
 
+    /// <summary>Matches a whole run of separators at either end of the text, or before an address.</summary>
     [GeneratedRegex(
         $"^{Separator}+|(?<!{Separator})(?>{Separator}+)(?=$|{StartOfAddress})", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
     private static partial Regex SeparatorPattern();

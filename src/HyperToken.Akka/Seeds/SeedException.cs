@@ -1,6 +1,9 @@
 namespace HyperToken.Seeds;
 
-/// <summary>Thrown when a source cannot name any bootstrap peer. The message says which source, and why.</summary>
+/// <summary>
+/// Thrown when a source cannot name any bootstrap peer, or the file of saved contacts cannot be used. The message says which source or
+/// file, and why.
+/// </summary>
 public sealed class SeedException : Exception
 {
     /// <summary>Creates the exception.</summary>

@@ -40,14 +40,16 @@ public sealed class SeedKeeper : IAsyncDisposable
     /// <summary>Ensures that a restarted bootstrap peer is found within half a minute.</summary>
     private static readonly TimeSpan MaxDialBackoff = TimeSpan.FromSeconds(16);
 
+    /// <summary>Caps the back-off of <see cref="ForgetLostSeeds"/>, which has a bootstrap peer dialled again to check it.</summary>
     private static readonly TimeSpan MaxCheckBackoff = TimeSpan.FromMinutes(10);
+
     private readonly HyperTokenPeer _peer;
     private readonly ILoggingAdapter _log;
     private readonly SeedReporter _reporter;
     private readonly SeedAddresses _addresses;
     private readonly SavedContacts? _saved;
     private readonly PeerClock _clock = new();
-    private readonly DialBackoff _backoff = new(MaxAddresses, NewRandom()) { Limit = MaxDialBackoff };
+    private readonly DialBackoff _dialBackoff = new(MaxAddresses, NewRandom()) { Limit = MaxDialBackoff };
     private readonly DialBackoff _checkBackoff = new(MaxAddresses, NewRandom()) { Limit = MaxCheckBackoff };
     private readonly Dictionary<string, Contact> _seeds = [];
     private readonly FailedMembers _failedMembers = new();
@@ -135,7 +137,7 @@ public sealed class SeedKeeper : IAsyncDisposable
 
     private async Task PollAsync()
     {
-        if (await AskAsync(_peer.InspectAsync()).ConfigureAwait(false) is not { } report)
+        if (await AnswerOrNullAsync(_peer.InspectAsync()).ConfigureAwait(false) is not { } report)
             return;
 
         var isAlone = IsAlone(report);
@@ -169,6 +171,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         if (!_reporter.IsInNetwork)
             _reporter.OnAlone(isFirst: _addresses.HaveAllSourcesAnswered && named.All(HasNoOtherPeer));
 
+        // Unless a join has completed Tried already, report that no contacts were found.
         _tried.TrySetResult(new JoinCompleted(0, 0, 0));
     }
 
@@ -186,6 +189,7 @@ public sealed class SeedKeeper : IAsyncDisposable
                 || !_checkBackoff.MayDial(seed.Id.ToString(), now))
                 continue;
 
+            // No dial has failed: this only lengthens the wait before the next check.
             _checkBackoff.Failed(seed.Id.ToString(), now);
             _seeds.Remove(address);
         }
@@ -198,8 +202,8 @@ public sealed class SeedKeeper : IAsyncDisposable
     private async Task JoinThroughAsync(IEnumerable<string> addresses)
     {
         var now = _clock.Now;
-        var pending = new Queue<string>(
-            addresses.Where(address => !_seeds.ContainsKey(address) && !_ownAddresses.Contains(address) && _backoff.MayDial(address, now)));
+        var pending = new Queue<string>(addresses.Where(
+            address => !_seeds.ContainsKey(address) && !_ownAddresses.Contains(address) && _dialBackoff.MayDial(address, now)));
         var seedCountAtJoin = _seeds.Count;
         var remainingDials = MaxSeeds - _seeds.Count;
         var maxConcurrent = MaxSeeds;
@@ -229,7 +233,7 @@ public sealed class SeedKeeper : IAsyncDisposable
                 continue;
             }
 
-            _backoff.Succeeded(address);
+            _dialBackoff.Succeeded(address);
             _failedMembers.Forget(address);
             _seeds[address] = seed;
             maxConcurrent = MaxSeeds;
@@ -272,11 +276,11 @@ public sealed class SeedKeeper : IAsyncDisposable
     /// </summary>
     private async Task<JoinCompleted?> JoinThroughAllAsync()
     {
-        var joining = AskAsync(_peer.JoinAsync([.. _seeds.Values]));
+        var joining = AnswerOrNullAsync(_peer.JoinAsync([.. _seeds.Values]));
         while (await Task.WhenAny(joining, Task.Delay(PollInterval, _stopping)).ConfigureAwait(false) != joining)
         {
             _stopping.ThrowIfCancellationRequested();
-            if (await AskAsync(_peer.InspectAsync()).ConfigureAwait(false) is { } report && IsAlone(report))
+            if (await AnswerOrNullAsync(_peer.InspectAsync()).ConfigureAwait(false) is { } report && IsAlone(report))
                 return null;
         }
 
@@ -309,7 +313,7 @@ public sealed class SeedKeeper : IAsyncDisposable
             return;
         }
 
-        var retryAt = _backoff.Failed(address, _clock.Now);
+        var retryAt = _dialBackoff.Failed(address, _clock.Now);
         _nextPollAt = Instant.Min(_nextPollAt, retryAt);
         if (_addresses.IsMember(address) && _failedMembers.TryTolerateFailure(address, failure))
             _log.Debug("Peer {Peer} cannot use a member of its cluster now: {Cause}", _peer.Id.ShortId, failure.Message);
@@ -326,7 +330,7 @@ public sealed class SeedKeeper : IAsyncDisposable
             return;
 
         _log.Info("Peer {Peer} has found no other peer yet and begins alone; others can join through it", _peer.Id.ShortId);
-        _joiningAlone = AskAsync(_peer.JoinAsync());
+        _joiningAlone = AnswerOrNullAsync(_peer.JoinAsync());
     }
 
     private async Task SaveAsync(SavedContacts saved, PeerReport report)
@@ -344,7 +348,7 @@ public sealed class SeedKeeper : IAsyncDisposable
     /// <summary>
     /// Waits for an answer of the peer. Returns null if the peer has crashed or the request has timed out; the keeper then asks again.
     /// </summary>
-    private async Task<TAnswer?> AskAsync<TAnswer>(Task<TAnswer> answer)
+    private async Task<TAnswer?> AnswerOrNullAsync<TAnswer>(Task<TAnswer> answer)
         where TAnswer : class
     {
         try

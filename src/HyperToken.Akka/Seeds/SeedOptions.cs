@@ -19,6 +19,6 @@ public sealed record SeedOptions
     /// </summary>
     public Action<ISeedEvent>? Report { get; init; }
 
-    /// <summary>Whether events go only to <see cref="Report"/> and not to the log, because both write to the same stream.</summary>
+    /// <summary>Whether events go only to <see cref="Report"/> and not to the log. Set it if both print to the same output.</summary>
     internal bool SuppressesLogging { get; init; }
 }

@@ -25,6 +25,7 @@ internal sealed class Departure(Publisher publisher, NodeParts parts)
         _steps.Begin(deadline);
     }
 
+    /// <summary>Records that the hand-over of the log to other peers has ended.</summary>
     public void OnHandedOver() => _steps.OnHandedOver();
 
     /// <summary>Fails the pending request when the peer crashes, so that the caller does not keep waiting.</summary>

@@ -26,8 +26,8 @@ internal sealed record LeavePhase(string Name)
     public static TimeSpan MaxLeaveDuration(HyperTokenSettings settings) => settings.Publish.LeaveWait + Reserve;
 
     /// <summary>
-    /// Chooses the phase for a cluster member's peer. A configuration written for an earlier release may allow enough time only in the
-    /// earlier phase.
+    /// Chooses the phase for a cluster member's peer: <see cref="OfMembers"/>, unless its time-out is too short and that of
+    /// <see cref="OfPeers"/> is longer, as in a configuration written for an earlier release.
     /// </summary>
     public static LeavePhase ForMember(HyperTokenPeer peer)
     {
@@ -69,14 +69,14 @@ internal sealed record LeavePhase(string Name)
     {
         var (system, clock) = (peer.Extension.System, peer.Extension.Clock);
         var log = Logging.GetLogger(system, typeof(LeavePhase));
-        var phase = CoordinatedShutdown.Get(system).Timeout(Name);
-        var reserve = Shorter(Reserve, phase / 2);
+        var phaseTimeout = CoordinatedShutdown.Get(system).Timeout(Name);
+        var reserve = Shorter(Reserve, phaseTimeout / 2);
         var wanted = peer.Settings.Publish.LeaveWait;
-        var wait = Shorter(wanted, phase - reserve);
+        var wait = Shorter(wanted, phaseTimeout - reserve);
         var began = clock.Now;
         try
         {
-            await peer.LeaveAsync(wait).WaitAsync(phase - (reserve / 2)).ConfigureAwait(false);
+            await peer.LeaveAsync(wait).WaitAsync(phaseTimeout - (reserve / 2)).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

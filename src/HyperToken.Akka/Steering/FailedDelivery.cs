@@ -42,6 +42,8 @@ public sealed record FailedDelivery
     internal static FailedDelivery Of(FailedMessage failed, TopicReader? reader)
     {
         var message = failed.Payload.IsEmpty ? null : TopicMessage.TryRead(failed.Payload.Span);
+
+        // A broadcast of raw bytes has an empty topic, and no object.
         var isObject = message is { Topic.Length: > 0 };
         return new FailedDelivery
         {

@@ -36,7 +36,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     public Task DeleteAsync(SubscriptionId subscription) => AskAsync<object>(new DeleteSubscription(NameOf(subscription)));
 
     /// <summary>Lists the subscriptions, and the cluster members that have not responded.</summary>
-    public async Task<(IReadOnlyList<SubscriptionStatus> Subscriptions, IReadOnlyList<string> Unheard)> ListWithSilentNodesAsync()
+    public async Task<(IReadOnlyList<SubscriptionStatus> Subscriptions, IReadOnlyList<string> SilentNodes)> ListWithSilentNodesAsync()
     {
         var result = await AskAsync<SurveyResult>(new SurveySubscriptions()).ConfigureAwait(false);
         var subscriptions = result.Subscriptions.Select(SubscriptionStatus.Of)

@@ -22,7 +22,8 @@ public sealed record SubscriptionId
     public bool IsGroup { get; private init; }
 
     /// <summary>
-    /// Whether the topic is a pattern. <c>SubscribeNamed</c> and <c>SubscribeGroup</c> treat wildcards as ordinary characters.
+    /// Whether the topic is a pattern; by default, whether it has a wildcard. Set it to false for a subscription made with
+    /// <c>SubscribeNamed</c> or <c>SubscribeGroup</c>, which treat wildcards as ordinary characters.
     /// </summary>
     public bool IsPattern { get; init; }
 

@@ -33,7 +33,10 @@ public sealed record SubscriptionStatus
     /// <summary>Whether failed or parked messages block later messages.</summary>
     public bool IsStalled { get; init; }
 
-    /// <summary>Whether its subscriber has kept a message for two time-outs, without confirming or failing it.</summary>
+    /// <summary>
+    /// Whether its subscriber has kept a message, without confirming or failing it, for twice the log's confirmation time-out, or twice the
+    /// subscription's own time-out if that is longer.
+    /// </summary>
     public bool IsStuck { get; init; }
 
     internal static SubscriptionStatus Of(SurveyedSubscription found)
@@ -42,6 +45,7 @@ public sealed record SubscriptionStatus
         var id = name.IsGroup ? SubscriptionId.Group(topic, name.Name) : SubscriptionId.Named(topic, name.Name) with { Node = name.Node };
         return new SubscriptionStatus
         {
+            // Only a pattern's display name differs from its stored name.
             Id = id with { IsPattern = topic != name.Topic },
             HasSubscriber = info.SeemsToRun || info.State != (uint)SubscriptionState.NoSubscriber,
             RunsOn = info.RunsHere ? found.SourceName : null,

@@ -112,7 +112,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         if (_readers.TryDequeue(out var next))
             Start(new Job([.. _pending.Values.Where(key => key.Peer == next.Peer)], next.Peer, next.Asker));
         else if (_pending.Count > 0 && !Timers.IsTimerActive(Retry.Instance))
-            Start(new Job([.. _pending.Values.Take(MaxBatch)], null, ActorRefs.Nobody));
+            Start(new Job([.. _pending.Values.Take(MaxBatch)], peerToLoad: null, ActorRefs.Nobody));
     }
 
     private void Start(Job job)
@@ -128,8 +128,8 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     {
         if (job.Keys.Length > 0)
             database.Write(job.Keys);
-        if (job.Reader is not { } peer)
-            return new Done(job, [], 0);
+        if (job.PeerToLoad is not { } peer)
+            return new Done(job, Claims: [], Damaged: 0);
 
         // Parse in parallel, because verifying the signatures takes longer than reading them.
         var stored = database.Read(peer);
@@ -175,11 +175,11 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     internal sealed record Read(PeerId Peer) : IInternalMessage;
 
     /// <summary>One unit of disk I/O: writes some keys, then optionally reads the claims of one peer.</summary>
-    private sealed class Job(KeyClaims[] keys, PeerId? reader, IActorRef asker)
+    private sealed class Job(KeyClaims[] keys, PeerId? peerToLoad, IActorRef asker)
     {
         public KeyClaims[] Keys { get; } = keys;
 
-        public PeerId? Reader { get; } = reader;
+        public PeerId? PeerToLoad { get; } = peerToLoad;
 
         public IActorRef Asker { get; } = asker;
     }

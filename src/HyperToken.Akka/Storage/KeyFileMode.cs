@@ -39,7 +39,7 @@ internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)
             throw new KeyFileException($"The key file {path} is accessible to users other than its owner; 'chmod 600 {path}' fixes that.");
     }
 
-    /// <summary>Tests whether chmod works, then restores the mode: the owner must learn that the key was exposed.</summary>
+    /// <summary>Tests whether chmod works, then restores the mode: a silent fix would hide that the key was exposed.</summary>
     private Chmod TryChmod(string path, UnixFileMode mode)
     {
         try

@@ -35,7 +35,7 @@ public sealed class HyperTokenTopics : ITopics
         _durable = new DurableActorSubscriptions(peer, handle);
     }
 
-    /// <summary>How many objects arrived that no serializer of this node could read. The log and a metric name their types.</summary>
+    /// <summary>How many received objects no serializer of this node could read. Log messages and a metric name their types.</summary>
     public long Unreadable => Handle.Reader.UnreadableByType.Sum(each => each.Value);
 
     /// <inheritdoc />
@@ -157,7 +157,7 @@ public sealed class HyperTokenTopics : ITopics
     public void SubscribeNamed(string topic, string name, IActorRef subscriber) =>
         SubscribeNamed(topic, name, subscriber, SubscriptionStart.Now);
 
-    /// <summary>Like <see cref="SubscribeNamed(string, string, IActorRef)"/>, with the start of a new subscription.</summary>
+    /// <summary>Like <see cref="SubscribeNamed(string, string, IActorRef)"/>, and sets where a new subscription starts.</summary>
     public void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
         _durable.SubscribeNamed(topic, name, subscriber, start);
 
@@ -166,7 +166,7 @@ public sealed class HyperTokenTopics : ITopics
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber) =>
         SubscribeNamedAsync(topic, name, subscriber, SubscriptionStart.Now);
 
-    /// <summary>Like <see cref="SubscribeNamedAsync(string, string, IActorRef)"/>, with the start of a new subscription.</summary>
+    /// <summary>Like <see cref="SubscribeNamedAsync(string, string, IActorRef)"/>, and sets where a new subscription starts.</summary>
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
         _durable.SubscribeNamedAsync(topic, name, subscriber, start);
 
@@ -219,7 +219,7 @@ public sealed class HyperTokenTopics : ITopics
     /// <summary>Publishes an object. The task completes when enough nodes have it in their log files.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
-    /// <param name="copies">The number of files, 1 to 8. This node's own counts.</param>
+    /// <param name="copies">The number of files, 1 to 8. This node's own file counts as one.</param>
     /// <param name="limit">How long to wait for them, at most an hour.</param>
     /// <inheritdoc cref="HyperTokenPeer.BroadcastStoredAsync" path="/exception"/>
     public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) =>

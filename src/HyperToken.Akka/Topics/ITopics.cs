@@ -6,7 +6,7 @@ namespace HyperToken.Topics;
 /// <summary>Publishes and subscribes by topic. <see cref="HyperTokenTopics"/> implements it; tests can substitute a fake.</summary>
 public interface ITopics
 {
-    /// <summary>Lists the named subscriptions and groups of all nodes, and retries, skips, rewinds and deletes.</summary>
+    /// <summary>Lists and manages the named subscriptions and groups of all nodes, and their failed messages.</summary>
     ISubscriptionAdmin Subscriptions => throw new NotSupportedException($"{GetType()} does not implement {nameof(Subscriptions)}.");
 
     /// <summary>

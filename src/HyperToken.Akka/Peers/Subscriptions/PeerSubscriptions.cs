@@ -53,6 +53,7 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
         NamedSubscriber.CheckName(name, nameof(name));
         var rules = new HandlerRules { Backoff = TimeSpan.FromMilliseconds(100), MaxBackoff = peer.Log.Settings.ConfirmTimeout };
         var setup = new SubscriberSetup(rules, peer.Log.Settings.SubscriberWindow) { Start = start, IsStrictlyOrdered = true };
+        // A subscription to the peer's broadcasts has no topic.
         var subscriber = new NamedSubscriber(peer, topics: null, new SubscriptionKey(Topic: "", name), setup);
         return new HandlerRunner<EnvelopeBody>(subscriber, (message, _) => handler(message), onGap).StartAsync();
     }
