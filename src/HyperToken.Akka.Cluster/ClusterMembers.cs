@@ -5,8 +5,7 @@ using HyperToken.Seeds;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Provides the other members of an Akka cluster as bootstrap peers. Unreachable members are skipped until they are reachable again. A
-/// removed member never returns under the same identity.
+/// Provides the other members of an Akka cluster as bootstrap peers. Unreachable members are skipped until they are reachable again.
 /// </summary>
 /// <param name="system">This node.</param>
 /// <param name="role">The role that members must have; null for all members.</param>

@@ -34,8 +34,8 @@ public sealed class ClusterPeer : IAsyncDisposable
     public Task Tried => _keeper.Tried;
 
     /// <summary>
-    /// Returns the peer of a node. If the peer is starting, or Akka.Hosting has yet to start it, this blocks until it runs. It does not
-    /// wait for the cluster.
+    /// Returns the peer of a node. If Akka.Hosting has yet to start the peer, this starts it. It blocks until the peer runs, but does
+    /// not wait for the cluster.
     /// </summary>
     /// <exception cref="InvalidOperationException">No peer was started, and no host will start one.</exception>
     public static ClusterPeer Of(ActorSystem system)
@@ -150,8 +150,9 @@ public sealed class ClusterPeer : IAsyncDisposable
         var holder = HolderOf(system);
         lock (holder.Lock)
         {
-            // Start a peer unless one is running or starting. Otherwise take that one over, if it was only started on demand.
-            if (holder is not ({ Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false }))
+            // An existing peer can be taken over only if neither the application nor a host owns it.
+            var isRunningOrStarting = holder is { Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false };
+            if (!isRunningOrStarting)
                 (holder.Options, holder.Starting) = (options, StartPartsAsync(system, options, holder));
             else if (holder.HasOwner || HostedPeer.OptionsOf(system) is not null)
                 throw AlreadyRunningException(system);
@@ -205,6 +206,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         /// <summary>Whether <see cref="StartAsync"/> has started or taken over the peer, so that a second call must fail.</summary>
         public bool HasOwner { get; set; }
 
+        /// <summary>The task of the latest start. It remains set after it has completed.</summary>
         public Task<ClusterPeer>? Starting { get; set; }
     }
 

@@ -25,8 +25,8 @@ public static class HyperTokenServices
         ArgumentNullException.ThrowIfNull(services);
         services.Decorate<AkkaConfigurationBuilder>(Configure);
 
-        // Start the peer early: actors that inject ITopics would otherwise block the threads that it needs to start. A failure is reported
-        // when the host starts.
+        // Start the peer early: actors that inject ITopics would otherwise block the threads that it needs to start. WaitAny waits without
+        // throwing: a failure is reported when the host starts.
         services.Decorate<ActorSystem>((system, _) => Task.WaitAny(ClusterPeer.FindOrStartAsync(system, new ClusterPeerOptions())));
         services.AddOptions().TryAddSingleton<ITopics>(provider => ClusterPeer.Of(provider.GetRequiredService<ActorSystem>()).Topics);
         return services;

@@ -9,12 +9,12 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Notifies a peer of every change in the cluster's membership, and stops with that peer. An exited member still counts until its link
-/// closes, because its peer sends its last messages while the cluster removes it.
+/// Notifies a peer of every change in the cluster's membership, and stops with that peer. A member that has exited (left gracefully) is
+/// still reported until its link closes, because its peer sends its last messages while the cluster removes it.
 /// </summary>
 /// <param name="peer">The peer's actor.</param>
 /// <param name="linked">Lists the addresses of the peer's neighbours.</param>
-/// <param name="grace">The longest time for which a member counts after its removal.</param>
+/// <param name="grace">The longest time for which a member is reported after its removal.</param>
 internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);

@@ -74,6 +74,8 @@ internal static class HyperTokenPalette
             throw new InspectionException($"There is no text. Write it after {TextSwitch}.");
 
         var peer = invocation.Peer;
+
+        // "line" is the message type under which the command-line tool broadcasts a line of text.
         var reach = await peer.BroadcastAcknowledgedAsync("line", Encoding.UTF8.GetBytes(text), peer.CapReachTimeout(ReachTimeout))
             .ConfigureAwait(false);
         return new Reach(reach.Reached, reach.IsComplete);
@@ -99,5 +101,6 @@ internal static class HyperTokenPalette
 
     private sealed record Reach(long Reached, bool Everybody);
 
+    /// <param name="Left">The id of the peer that has left.</param>
     private sealed record Departed(string Left);
 }

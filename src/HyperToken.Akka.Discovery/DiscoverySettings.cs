@@ -70,6 +70,7 @@ internal sealed record DiscoverySettings
     }
 
     /// <summary>Parses an endpoint. Rejects an address without a port, which .NET would parse as port 0 (any port).</summary>
+    /// <remarks>"]:" marks an IPv6 address with a port, which <c>IPAddress.TryParse</c> accepts like one without.</remarks>
     private static IPEndPoint? ReadEndpoint(string text) =>
         (text.Contains("]:", StringComparison.Ordinal) || !IPAddress.TryParse(text, out _))
         && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint)
@@ -80,6 +81,7 @@ internal sealed record DiscoverySettings
     private static TValue? Read<TValue>(SettingsReader section, string name, string allowed, Func<string, TValue?> read)
         where TValue : class
     {
+        // List also accepts a single value, and throws if the callback returns null. It returns only texts, so capture the parsed value.
         TValue? value = null;
         _ = section.List(name, allowed, text => (value = read(text)) is null ? null : text);
         return value;

@@ -34,7 +34,7 @@ public sealed class ServiceDirectory : IExtension
         // Unregister instances before anything closes, while the peer still runs.
         _shutdownTask = new ShutdownTask(system, CoordinatedShutdown.PhaseBeforeServiceUnbind, "hypertoken-unregister");
 
-        // A host closes its web server before it shuts the actor system down.
+        // A host closes its web server before it shuts the actor system down, so unregister as soon as the host begins to stop.
         HostedShutdown.HostOf(system)?.ApplicationStopping.Register(() => _ = _shutdownTask.StopAllAsync());
     }
 
@@ -145,6 +145,7 @@ public sealed class ServiceDirectory : IExtension
     /// </summary>
     private async Task<ServiceDiscovery.ResolvedTarget[]?[]> FindInPageAsync(Lookup service, int page, CancellationToken stop)
     {
+        // The first page is always searched. A later page is in use only if an instance has marked it with a claim.
         if (page > 0)
         {
             if (await TryFindAsync(Keys.PageMarkKeyOf(service, page), stop).ConfigureAwait(false) is not { Answers: > 0 } mark)

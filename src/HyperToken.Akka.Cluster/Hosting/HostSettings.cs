@@ -52,6 +52,7 @@ internal sealed class HostSettings
             string.Join('\n', _settings.Select(setting => $"{setting.Key} = {JsonSerializer.Serialize(setting.Value.Value)}")));
         try
         {
+            // Called only to validate the values.
             HyperTokenSettings.Create(config.WithFallback(fallback));
             return config;
         }
@@ -102,7 +103,7 @@ internal sealed class HostSettings
 
     private static object? ValueOf(IConfigurationSection setting, string name, HoconValue defaultValue)
     {
-        // During a rotation, the setting lists both the new and the old secret.
+        // These two secrets default to a string, but list both the new and the old value while they are rotated.
         var mayBeList = !defaultValue.IsString() || name is "network-secret" or "client-token";
         if (mayBeList && setting.GetChildren().ToArray() is [_, ..] entries)
         {
@@ -111,7 +112,7 @@ internal sealed class HostSettings
                 : throw new HyperTokenConfigurationException(setting.Path, "a section, or both a value and a list", "a list, or one value");
         }
 
-        // Settings without a default are paths, names and secrets, which have to stay as they are.
+        // Settings without a default are paths, names and secrets, so their text is not converted.
         return TextOf(setting) is { } text && defaultValue.IsString() && defaultValue.GetString() is { Length: > 0 } defaultText
             ? ToHoconValue(setting.Path, text, defaultText)
             : setting.Value;

@@ -67,7 +67,7 @@ internal sealed class DirectLinks(ActorSystem system)
             return;
 
         lock (_lock)
-            NodeAt(remote.Node).Invited = (key, remote);
+            GetOrAddNode(remote.Node).Invited = (key, remote);
 
         remote.AnnounceDirectPort(Port!.Value);
     }
@@ -84,8 +84,8 @@ internal sealed class DirectLinks(ActorSystem system)
                 return;
             }
 
-            for (var (attempts, backoff) = (1, MinBackoff); await DialAsync(remote, port, key)
-                .ConfigureAwait(false) is { } failure; attempts++)
+            var backoff = MinBackoff;
+            for (var attempts = 1; await DialAsync(remote, port, key).ConfigureAwait(false) is { } failure; attempts++)
             {
                 if (attempts > UnloggedAttempts)
                     LogFallback(remote.Node, LogLevel.WarningLevel, $"its port {port} cannot be used: {failure}");
@@ -117,7 +117,8 @@ internal sealed class DirectLinks(ActorSystem system)
 
         await Task.Delay(grace, _peer.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // The node may have restarted and linked again. Abort that link too, so that it reconnects and its key is admitted again.
+        // If the node restarted before its removal, the forgotten key belongs to the new process. Aborting its Akka.Remote link makes it
+        // reconnect, which admits the key again.
         node.Invited?.Link.Abort();
         node.Channels.ForEach(channel => channel.Abort());
     }
@@ -135,7 +136,7 @@ internal sealed class DirectLinks(ActorSystem system)
             var channel = await _peer.Authentication.Tls
                 .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, deadline.Token).ConfigureAwait(false);
             await _peer.Authentication.RunAsync(channel, isDialler: true, key, deadline.Token).ConfigureAwait(false);
-            if (!TryAdd(channel, remote.Node))
+            if (!RegisterOrClose(channel, remote.Node))
                 return "it is no longer a member.";
 
             _peer.MoveLink(channel, key);
@@ -160,7 +161,7 @@ internal sealed class DirectLinks(ActorSystem system)
         if (channel is null)
             return;
 
-        if (TryAdd(channel, address: null))
+        if (RegisterOrClose(channel, address: null))
             await _peer.AcceptAsync(channel, deadline.Token).ConfigureAwait(false);
         else
             _log.Debug(
@@ -169,10 +170,10 @@ internal sealed class DirectLinks(ActorSystem system)
                 channel.Remote.ShortId);
     }
 
-    /// <summary>Registers a channel if it belongs to a member, and closes it otherwise.</summary>
+    /// <summary>Registers a channel if it belongs to a member, and closes it otherwise. Returns whether it was registered.</summary>
     /// <param name="channel">The channel.</param>
     /// <param name="address">The node that was dialled, or null to find the node that has announced the channel's key.</param>
-    private bool TryAdd(TlsChannel channel, Address? address)
+    private bool RegisterOrClose(TlsChannel channel, Address? address)
     {
         lock (_lock)
         {
@@ -181,7 +182,7 @@ internal sealed class DirectLinks(ActorSystem system)
                 : [address];
             if (candidates.FirstOrDefault(each => MemberAddress.IsMember(system, each)) is { } member)
             {
-                var node = NodeAt(member);
+                var node = GetOrAddNode(member);
                 node.Channels.RemoveAll(each => each.Ended.IsCompleted);
                 node.Channels.Add(channel);
                 (channel.IsClusterMember, node.IsFallbackLogged) = (true, false);
@@ -197,7 +198,7 @@ internal sealed class DirectLinks(ActorSystem system)
     {
         lock (_lock)
         {
-            var node = NodeAt(address);
+            var node = GetOrAddNode(address);
             if (!node.IsFallbackLogged)
                 _log.Log(level, cause: null, $"Akka.Remote carries the link to {address}: {reason}");
 
@@ -205,7 +206,7 @@ internal sealed class DirectLinks(ActorSystem system)
         }
     }
 
-    private Node NodeAt(Address address)
+    private Node GetOrAddNode(Address address)
     {
         if (_nodes.Count >= MaxNodes)
         {

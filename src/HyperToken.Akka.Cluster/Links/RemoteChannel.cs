@@ -15,6 +15,7 @@ namespace HyperToken.Clustering.Links;
 /// </summary>
 internal sealed class RemoteChannel : IByteChannel
 {
+    /// <summary>The maximum number of sent segments that are not yet acknowledged.</summary>
     private const int MaxSegments = 1024;
 
     private const int AckAfterSegments = MaxSegments / 4;
@@ -70,7 +71,7 @@ internal sealed class RemoteChannel : IByteChannel
     /// <summary>Completes when the other side has requested or accepted the link, or the channel is aborted.</summary>
     public Task Opened => _opened.Task;
 
-    /// <summary>Completes when the link on this channel is up. It may never complete.</summary>
+    /// <summary>Completes when the other peer's hello frame arrives, which brings the link up. It may never complete.</summary>
     public Task HelloReceived => _helloReceived.Task;
 
     /// <summary>
@@ -205,19 +206,19 @@ internal sealed class RemoteChannel : IByteChannel
 
     private async Task ConsumeSegmentsAsync()
     {
-        var read = new SegmentAck(0, 0);
+        var pendingAck = new SegmentAck(0, 0);
         await foreach (var bytes in _arrived.Reader.ReadAllAsync().ConfigureAwait(false))
         {
             var written = await _in.Writer.WriteAsync(bytes).ConfigureAwait(false);
             if (written.IsCompleted)
                 break;
 
-            read = new SegmentAck(read.Bytes + bytes.Length, read.Segments + 1);
-            if (_acceptsBatchedAcks && read.Bytes < _limits.AckAfterBytes && read.Segments < AckAfterSegments)
+            pendingAck = new SegmentAck(pendingAck.Bytes + bytes.Length, pendingAck.Segments + 1);
+            if (_acceptsBatchedAcks && pendingAck.Bytes < _limits.AckAfterBytes && pendingAck.Segments < AckAfterSegments)
                 continue;
 
-            _remoteActor.Tell(read, ActorRefs.NoSender);
-            read = new SegmentAck(0, 0);
+            _remoteActor.Tell(pendingAck, ActorRefs.NoSender);
+            pendingAck = new SegmentAck(0, 0);
         }
 
         await _in.Writer.CompleteAsync().ConfigureAwait(false);

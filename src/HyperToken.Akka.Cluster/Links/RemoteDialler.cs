@@ -47,6 +47,7 @@ internal sealed class RemoteDialler(
         var channel = new RemoteChannel(node, settings.PipeBytes);
         try
         {
+            // The null argument is openRequest, which only an incoming link has.
             system.SystemActorOf(
                 Props.Create<RemoteChannelActor>(channel, listener, null, direct is not null, settings.KeepAlive).WithDeploy(Deploy.Local));
             await channel.Opened.WaitAsync(deadline).ConfigureAwait(false);

@@ -46,6 +46,10 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
         _ => [],
     };
 
+    /// <remarks>
+    /// The flags of <see cref="OpenLink"/> and <see cref="LinkAccepted"/> take one byte each. A missing flag is false, and the later flags
+    /// count only if the first is set.
+    /// </remarks>
     public override object FromBinary(byte[] bytes, string manifest) => manifest switch
     {
         "O" =>
@@ -54,7 +58,7 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
         "A" => new LinkAccepted(
             AcceptsBatchedAcks: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], AcceptsWideSegments: bytes is [1, _, 1, ..]),
         "D" => new DirectPort((ushort)Read(bytes)),
-        "S" => new Segment(Checked(bytes)),
+        "S" => new Segment(RequireNumber(bytes)),
         "T" =>
             new SegmentAck(
                 (int)Read(bytes), bytes.Length < BatchedAckBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),
@@ -75,9 +79,9 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
         return bytes;
     }
 
-    private static long Read(byte[] bytes) => BinaryPrimitives.ReadInt64BigEndian(Checked(bytes));
+    private static long Read(byte[] bytes) => BinaryPrimitives.ReadInt64BigEndian(RequireNumber(bytes));
 
-    private static byte[] Checked(byte[] bytes) => bytes.Length >= sizeof(long)
+    private static byte[] RequireNumber(byte[] bytes) => bytes.Length >= sizeof(long)
         ? bytes
         : throw new SerializationException("A message of a link is too short.");
 }

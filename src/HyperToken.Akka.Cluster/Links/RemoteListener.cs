@@ -54,8 +54,9 @@ internal sealed class RemoteListener : UntypedActor
                     _direct?.LogNoDirectPort(channel.Node);
                 break;
             case ClusterEvent.MemberRemoved removed:
-                // An exiting node sees all members as removed. It keeps its links, because its peer must still announce that it leaves.
                 var grace = removed.HasExited() ? LeavePhase.MaxLeaveDuration(_peer.Settings) : TimeSpan.Zero;
+
+                // When this node exits, it sees all members as removed. It keeps its links, so that its peer can announce that it leaves.
                 if (!Cluster.Get(Context.System).IsTerminated)
                     _ = _direct!.CloseAsync(removed.Member.Address, grace);
                 break;

@@ -18,7 +18,7 @@ internal sealed record SegmentLimits(int SegmentBytes, int WindowBytes)
 
     /// <summary>
     /// The number of bytes read after which the receiver sends an acknowledgement, which costs a message. This value plus one segment must
-    /// not exceed half of the window, or the sender would deadlock.
+    /// not exceed half of the window, because a blocked sender resumes only when half of the window is free.
     /// </summary>
     public int AckAfterBytes => (WindowBytes / 2) - SegmentBytes;
 

@@ -61,25 +61,27 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
 
     private async Task DrainAsync((string, bool) key, List<PendingPublish> queue)
     {
-        for (var isSent = false; ;)
+        for (var isOldestFinished = false; ;)
         {
-            if (!isSent)
+            if (!isOldestFinished)
                 await Task.Delay(RetryInterval).ConfigureAwait(false);
 
             PendingPublish oldest;
             lock (_lock)
             {
-                if (isSent)
+                if (isOldestFinished)
                     queue.RemoveAt(0);
                 else
                     FailOverdueAndExcess(queue);
+
+                // The loop ends by removing the empty buffer, so that later messages are sent directly again.
                 if (queue.Count == 0 && _pending.Remove(key))
                     return;
 
                 oldest = queue[0];
             }
 
-            isSent = await TrySendAsync(oldest).ConfigureAwait(false);
+            isOldestFinished = await TrySendAsync(oldest).ConfigureAwait(false);
         }
     }
 

@@ -26,6 +26,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     /// <summary>
     /// Akka.NET's own mediator, during a migration from DistributedPubSub. Otherwise it is <c>Nobody</c>, which discards messages.
+    /// It gets a copy of each subscription. In the step <see cref="PubSubMigrationStep.Publish"/>, it also does all the sending.
     /// </summary>
     private readonly IActorRef _akkaMediator = migrationStep == PubSubMigrationStep.Off
         ? ActorRefs.Nobody
@@ -38,6 +39,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private bool RoutesToAll => settings.RoutingLogic is BroadcastRoutingLogic;
 
+    /// <summary>The route to the groups of DistributedPubSub, which routes and registrations call queues.</summary>
     private TopicRoute GroupRoute => RoutesToAll ? TopicRoute.AllOfEachQueue : TopicRoute.OneOfEachQueue;
 
     protected override void PreStart() => Self.Tell(new Start());
@@ -50,6 +52,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
             return;
         }
 
+        // From here on, _topics is null only if the peer has failed to start.
         if (_topics is null || IsMalformed(message))
             Context.System.DeadLetters.Tell(new DeadLetter(message, Sender, Self));
         else if (migrationStep == PubSubMigrationStep.Publish && message is IDistributedPubSubMessage or GetTopics or CountSubscribers)

@@ -19,7 +19,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
     private readonly ActorSystem _system = topics.Peer.Extension.System;
 
-    /// <summary>Whether the node does not know the remote subscribers yet. Until it does, calls must not overlap.</summary>
+    /// <summary>Whether the node does not know the remote subscribers yet. Until it does, sends must not overlap.</summary>
     public bool IsJoining => topics.Handle.Queue.IsPaused;
 
     /// <summary>Whether the node is in no cluster, so that all subscribers are local.</summary>
@@ -55,9 +55,9 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
         // The outcome is final after a local delivery, or if the node may never join because it has no seed nodes, as in a test.
         var isOutcomeFinal = localOutcome == SendOutcome.Sent || (IsOutsideCluster && Cluster.Get(_system).Settings.SeedNodes.IsEmpty);
-        var rest = SendToOtherNodesAsync(command, scope with { IsThisNode = false }, isOutcomeFinal);
+        var remoteSend = SendToOtherNodesAsync(command, scope with { IsThisNode = false }, isOutcomeFinal);
         if (topics.Handle.Queue.Count >= MaxQueuedWhileJoining)
-            await rest.ConfigureAwait(false);
+            await remoteSend.ConfigureAwait(false);
 
         // An outcome that is not final counts as sent here, because SendToOtherNodesAsync reports the real one later.
         return isOutcomeFinal ? localOutcome : SendOutcome.Sent;

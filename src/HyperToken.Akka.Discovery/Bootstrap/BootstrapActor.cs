@@ -67,7 +67,7 @@ internal sealed class BootstrapActor : UntypedActor
 
     /// <summary>
     /// Grants or denies this node's vote. A node votes for one founder at a time, and never if it knows of a cluster or its latest round
-    /// found a lower address.
+    /// found a candidate whose address is lower than that founder's.
     /// </summary>
     private bool TryGrantVote(Address founder)
     {

@@ -189,8 +189,10 @@ public sealed class ClusterBootstrap
 
     private void Join(HashSet<Address> members)
     {
-        // Akka.Cluster retries by itself, so give it new seed nodes only if none of the previous ones is still a member.
+        // In the log, this text follows "... is not in a cluster yet."
         ReportWaiting("It is joining one.");
+
+        // Akka.Cluster retries by itself, so give it new seed nodes only if none of the previous ones is still a member.
         if (_seedNodes.Overlaps(members))
             return;
 
@@ -210,7 +212,7 @@ public sealed class ClusterBootstrap
             return;
         }
 
-        // The process may have been suspended. Require half of the votes' lifetime, so that they last until the cluster exists.
+        // The process may have been suspended. Go on only if half of the votes' lifetime is left, so they last until the cluster exists.
         if (_time.GetElapsedTime(requestedAt) > BootstrapActor.VoteLifetime / 2)
             return;
 
