@@ -13,9 +13,9 @@ public sealed record PeerOptions
     public PeerId? Id { get; init; }
 
     /// <summary>
-    /// The key with which the peer proves its id to peers on the network. Keep it until the peer has stopped. A peer with a key and without
-    /// an <see cref="Address"/> can dial others but cannot be dialled, so it joins as a leaf. By default, a peer with an address gets a new
-    /// key.
+    /// The key with which the peer proves its id to peers on the network. Do not dispose it until the peer has stopped. A peer with a key
+    /// and without an <see cref="Address"/> can dial others but cannot be dialled, so it joins as a leaf. By default, a peer with an
+    /// address gets a new key.
     /// </summary>
     public KeyPair? Keys { get; init; }
 

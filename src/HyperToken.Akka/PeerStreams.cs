@@ -73,6 +73,8 @@ public static class PeerStreams
     {
         ArgumentNullException.ThrowIfNull(topics);
         ArgumentException.ThrowIfNullOrEmpty(topic);
+
+        // Several publications are pending at once, so that they can share a pack. They still start in order.
         return Flow.Create<T>()
             .SelectAsync(Math.Clamp(topics.Peer.Settings.Publish.MaxWaiting, 1, Pack.MaxMessages), async message =>
             {

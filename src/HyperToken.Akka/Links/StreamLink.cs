@@ -17,7 +17,8 @@ namespace HyperToken.Links;
 /// </summary>
 internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 {
-    private const int ClosedAsUnneeded = 1, ClosedOtherwise = 2;
+    // The values of _closeState.
+    private const int Open = 0, ClosedAsUnneeded = 1, ClosedOtherwise = 2;
 
     private readonly IByteChannel _channel;
     private readonly LinkQueue _queue;
@@ -32,7 +33,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private Contact? _remote;
     private Contact _announcedContact;
     private long _lastUsed;
-    private int _closed;
+    private int _closeState;
     private volatile bool _isEnded;
     private volatile bool _isFaulty;
     private volatile List<Frame?>? _sentBeforeHello = [];
@@ -75,6 +76,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     /// <summary>
     /// The frames to resend or to fail if the other side's hello never arrives; null once it has. Only the transport uses the list.
+    /// A null entry stands for a request that only opened the link.
     /// </summary>
     public List<Frame?>? SentBeforeHello => _sentBeforeHello;
 
@@ -83,10 +85,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public Contact Remote => KnownRemote ?? throw new InvalidOperationException("The other side has not identified itself.");
 
-    public bool IsOpen => Volatile.Read(ref _closed) == 0;
+    public bool IsOpen => Volatile.Read(ref _closeState) == Open;
 
     /// <summary>Whether this side closed the link gracefully because it did not need it.</summary>
-    public bool IsClosedAsUnneeded => Volatile.Read(ref _closed) == ClosedAsUnneeded;
+    public bool IsClosedAsUnneeded => Volatile.Read(ref _closeState) == ClosedAsUnneeded;
 
     public bool IsEnded => _isEnded;
 
@@ -198,7 +200,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public void Close(LinkCloseReason reason, LinkCloseReason? reported)
     {
         var isUnneeded = reported is null && reason is LinkCloseReason.Normal or LinkCloseReason.DuplicateLink or LinkCloseReason.Leaving;
-        if (Interlocked.CompareExchange(ref _closed, isUnneeded ? ClosedAsUnneeded : ClosedOtherwise, 0) != 0)
+        if (Interlocked.CompareExchange(ref _closeState, isUnneeded ? ClosedAsUnneeded : ClosedOtherwise, Open) != Open)
         {
             if (reason is LinkCloseReason.Gone)
                 Abort();
@@ -218,7 +220,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
                 _reader.Abort();
             }
 
-            if (_queue.Complete(reason))
+            var mustWakeWriter = _queue.Complete(reason);
+            if (mustWakeWriter)
                 WakeWriter();
 
             _ackDelay?.Release();
@@ -255,10 +258,12 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>The thread pool calls this after <see cref="WakeWriter"/>.</summary>
     void IThreadPoolWorkItem.Execute() => _ = WriteAsync();
 
+    /// <summary>Returns false only if the queue was closed already.</summary>
     private bool TryQueue(in EncodedFrame frame, Instant now)
     {
         switch (_queue.Add(frame))
         {
+            // An acknowledgement that may wait leaves the writer asleep, so that it can share a write with a later frame.
             case (LinkQueue.AddResult.Wake or LinkQueue.AddResult.Queued) and var result
                 when _ackDelay is not null && Abilities.HasFlag(LinkAbilities.LateAcks) && frame.Decoded is AckFrame { MayWait: true }:
                 _ackDelay.OnQueued(isFirst: result == LinkQueue.AddResult.Wake, now);
@@ -339,6 +344,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return true;
     }
 
+    /// <summary>Accepts the other side's hello and returns null, or returns the fault that ends the stream.</summary>
     private StreamEnd? OnHello(EncodedFrame first)
     {
         var error = FrameCodec.TryDecode(first, _maxFrameBytes, out var frame);

@@ -49,7 +49,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         _book = book;
         var dials = new Dials(_settings.Link.MaxDials, _settings.Link.MaxWaitingDials, new RandomSource(blueprint.RandomSeed).Fork());
         _connector = new Connector(blueprint.Diallers, dials, Self, HyperTokenExtension.For(Context.System).LimitLog);
-        _dialled = new DialledLinks(dials, id => OpenLinkTo(id) is not null);
+        _dialled = new DialledLinks(dials, id => FindOpenLink(id) is not null);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -94,7 +94,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                 _self.Detach(inbound.Channel);
                 break;
             case InboundChannel inbound:
-                // A channel within the process has no proven id, and its dialler has attached it already.
+                // A channel within the process has no proven id, and its dialler has already attached it to this peer's endpoint.
                 if (inbound.Proven is not null)
                     _self.TryAttach(inbound.Channel);
                 TryStart(inbound.Channel, dialled: null, inbound.Proven, frames: []);
@@ -144,12 +144,15 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
     private void Send(Contact contact, Frame? frame)
     {
-        if (!TrySend(OpenLinkTo(contact.Id), frame) && !TryConnect(contact, frame))
+        if (!TrySend(FindOpenLink(contact.Id), frame) && !TryConnect(contact, frame))
             Fail(contact, [frame]);
     }
 
-    /// <summary>Returns the link in use, or else an open link that the peer has not registered yet.</summary>
-    private ILink? OpenLinkTo(in PeerId id)
+    /// <summary>
+    /// Returns the link in use, or else an open link that the peer has not registered yet. The search drops registered links from
+    /// <see cref="_opening"/>.
+    /// </summary>
+    private ILink? FindOpenLink(in PeerId id)
     {
         if (_book.Find(id) is { IsOpen: true } link)
             return link;
@@ -174,7 +177,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
         // The peer may have replaced the link just now.
         if (frame is not null && !link.TrySend(FrameCodec.Encode(frame), _clock.Now))
-            return !link.IsOpen && TrySend(OpenLinkTo(link.Remote.Id), frame);
+            return !link.IsOpen && TrySend(FindOpenLink(link.Remote.Id), frame);
 
         if (link is StreamLink { SentBeforeHello: { Count: < MaxSentBeforeHello } sentBeforeHello })
             sentBeforeHello.Add(frame);
@@ -204,6 +207,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         var frames = replyTo is null ? _connector.CompleteDial(contact, isReached: true, _clock.Now) : [null];
         if (frames is null)
         {
+            // The dial began before this actor restarted.
             channel.Close(LinkCloseReason.Normal);
             return;
         }
@@ -216,7 +220,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (OpenLinkTo(contact.Id) is { } other)
+        if (FindOpenLink(contact.Id) is { } other)
         {
             // Both peers have dialled, and the other was faster.
             _self.Detach(channel);
@@ -238,7 +242,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// </summary>
     private void Move(IByteChannel channel, PeerId proven)
     {
-        if (_drainRequester is null && OpenLinkTo(proven) is { } current && _self.TryAttach(channel))
+        if (_drainRequester is null && FindOpenLink(proven) is { } current && _self.TryAttach(channel))
             TryStart(channel, current.Remote, proven, frames: []);
         else
             channel.Close(LinkCloseReason.DuplicateLink);
@@ -264,7 +268,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             return false;
         }
 
-        // The peer's record may have changed since the link put it into its first frame.
+        // This peer's contact may have changed since the link put it into its first frame.
         link.OnOwnContactChanged();
         if (dialled is not null && !link.IsInProcess)
             _dialled.Add(link, dialled, _clock.Now);
@@ -316,7 +320,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
         foreach (var frame in link.SentBeforeHello ?? [])
         {
-            if (!TrySend(OpenLinkTo(link.Remote.Id), frame))
+            if (!TrySend(FindOpenLink(link.Remote.Id), frame))
                 Fail(link.Remote, [frame]);
         }
 

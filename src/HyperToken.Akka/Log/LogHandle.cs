@@ -20,7 +20,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
 
     private readonly Overlay.Instant _startedAt = extension.Clock.Now;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private LogHost? _opened;
+    private LogHost? _unstartedHost;
     private IReadOnlyCollection<LogEntry> _ownRecent = [];
     private volatile bool _isStarted;
 
@@ -47,8 +47,8 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
         var store = LogFiles.Open(Settings, (kind, text) => extension.LimitLog.WarnOf($"log file {kind}", text));
         try
         {
-            _opened = NewHost(store);
-            _ownRecent = _opened.ReadOwnRecent();
+            _unstartedHost = NewHost(store);
+            _ownRecent = _unstartedHost.ReadOwnRecent();
         }
         catch
         {
@@ -58,7 +58,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
     }
 
     /// <summary>Releases the file of a peer that could not start.</summary>
-    public void CloseFile() => Interlocked.Exchange(ref _opened, null)?.ReleaseFile();
+    public void CloseFile() => Interlocked.Exchange(ref _unstartedHost, null)?.ReleaseFile();
 
     /// <inheritdoc cref="LogComponent.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> TakeOwnRecent() => Interlocked.Exchange(ref _ownRecent, []);
@@ -66,7 +66,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
     /// <summary>Starts the actor. The peer's actor calls this once.</summary>
     public IActorRef Start(IActorRef peer)
     {
-        var host = Interlocked.Exchange(ref _opened, null) ?? NewHost(store: null);
+        var host = Interlocked.Exchange(ref _unstartedHost, null) ?? NewHost(store: null);
         host.Outbox.AddPart(NodePart.Peer, peer);
         var actor = ComponentActor.Start(
             host, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);

@@ -36,7 +36,7 @@ internal sealed class PeerLog
 
     /// <summary>
     /// Whether the caller of a publication waits until the message is on disk. Relays (whose publications have <c>WaitsIndefinitely</c>)
-    /// and <c>status</c> do not, because they must work on a full disk.
+    /// and the questions of the <c>status</c> command do not, because they must work on a full disk.
     /// </summary>
     public static bool WaitsForCommit(Publication publication, bool hasFile) =>
         publication.RequiredDiskCopies is not null
@@ -58,6 +58,7 @@ internal sealed class PeerLog
             waiting.End(ended.Failure);
     }
 
+    /// <summary>Ends a turn: notes the recipient count for the receipts of its publications, and flushes the gateway.</summary>
     /// <param name="recipientCount">The number of contacts that got the peer's last pack.</param>
     public void Flush(int recipientCount)
     {

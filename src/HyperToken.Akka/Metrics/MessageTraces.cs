@@ -44,6 +44,7 @@ internal static class MessageTraces
     /// <summary>Begins the span in which the application handles a message. Returns null if no listener samples it.</summary>
     public static Activity? StartProcess(Confirmable message, SubscriptionKey subscription, in PeerId peer)
     {
+        // A peer's broadcast has an empty topic.
         if (!IsEnabled || message.Topic.Length == 0)
             return null;
 
@@ -64,6 +65,8 @@ internal static class MessageTraces
             _ when failure is not null => failure.GetType().FullName,
             { ParkReason: not null } => "parked",
             { RetryDelay: not null } => "retry",
+
+            // The attempt has already ended without a confirmation.
             { Receipt.Attempt: { AwaitsOutcome: false, Job.IsConfirmed: false } } => "unconfirmed",
             _ => null,
         };

@@ -16,7 +16,10 @@ internal sealed record PeerCounterInstrument(string Counter, Func<PeerCounters, 
     private const string Record = "{record}";
     private const string Claim = "{claim}";
 
-    /// <summary>All counters of a peer.</summary>
+    /// <summary>
+    /// All counters of a peer. A "region" is a subtree, a "locate record" names the supernodes of a leaf, and a "hand-in" is a leaf's
+    /// request that a supernode broadcast its message.
+    /// </summary>
     public static readonly IReadOnlyList<PeerCounterInstrument> All =
     [
         new(

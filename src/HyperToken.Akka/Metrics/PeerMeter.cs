@@ -69,8 +69,8 @@ internal static class PeerMeter
 
     /// <summary>Returns one <see cref="HostHealth"/> for each peer, the newest if the peer is registered twice.</summary>
     private static IEnumerable<(string Peer, HostHealth Host)> Hosts() =>
-        from peer in _peers.OrderByDescending(peer => peer.ReportRequestedAt).DistinctBy(peer => peer.Peer)
-        let report = peer.LastReport()
+        from metrics in _peers.OrderByDescending(each => each.ReportRequestedAt).DistinctBy(each => each.Peer)
+        let report = metrics.LastReport()
         where report is not null
-        select (peer.Name, new HostHealth(peer.Peer, report));
+        select (metrics.Name, new HostHealth(metrics.Peer, report));
 }

@@ -70,7 +70,7 @@ public sealed class PeerMetrics : IDisposable
     /// <summary>Stops measuring the peer.</summary>
     public void Dispose() => PeerMeter.Remove(this);
 
-    /// <summary>Returns the latest report, or null if the peer did not answer.</summary>
+    /// <summary>Returns the latest report, or null if the peer did not answer. Does not wait for the refresh.</summary>
     internal PeerReport? LastReport()
     {
         lock (_lock)

@@ -25,14 +25,16 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
         var error = FrameCodec.TryDecode(bytes, blueprint.Settings.MaxFrameBytes, out var frame);
         if (ContactIn(frame) is { } contact)
         {
+            // Follow returns the newer of the two contacts, or null if the received one has another id or a bad signature.
             if (link.Remote.Follow(contact) is { } remote)
                 link.OnRemoteContactChanged(remote);
             else
                 error = contact.Id == link.Remote.Id ? FrameError.Forged : FrameError.Malformed;
         }
 
-        if (error == FrameError.None && peer.Receive(link.Remote, frame!, link.Trust, now, output) is var verdict)
+        if (error == FrameError.None)
         {
+            var verdict = peer.Receive(link.Remote, frame!, link.Trust, now, output);
             if (verdict is FrameVerdict.Malformed or FrameVerdict.Forged)
                 error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;
             else if (frame is BroadcastFrame broadcast)

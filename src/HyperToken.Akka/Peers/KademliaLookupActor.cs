@@ -30,7 +30,7 @@ internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
     {
         _timer = new DeadlineTimer(Timers, _blueprint.Clock);
         _lookup.Start(_blueprint.Clock.Now, _output);
-        Continue();
+        StopOrArmTimer();
     }
 
     protected override void PostRestart(Exception reason) => Context.Stop(Self);
@@ -51,10 +51,10 @@ internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
                 return;
         }
 
-        Continue();
+        StopOrArmTimer();
     }
 
-    private void Continue()
+    private void StopOrArmTimer()
     {
         if (_lookup.IsCompleted)
             Context.Stop(Self);

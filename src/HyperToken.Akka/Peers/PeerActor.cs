@@ -99,7 +99,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (MessageTraces.IsEnabled)
             MessageTraces.RecordReceive(body, hops, _peer.Self.Id.ShortId);
 
-        if (!Parts.OnMessage(body))
+        var isOnlyForTopics = Parts.OnMessage(body);
+        if (!isOnlyForTopics)
             _requestHandler.Deliver(body, hops);
     }
 
@@ -280,8 +281,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             return;
         }
 
-        // Stop admitting publications first. An admitted one goes to the topics at once, and a new subscriber must get it either live or
-        // among the retained broadcasts.
+        // A new subscriber must get each publication either live or among the retained broadcasts. One that the PublishQueue admits goes
+        // to the topics at once, before this actor has seen it, so stop admitting and take those first.
         if (signal is GetRetainedBroadcasts)
             _publisher.StopAdmittingAndDrain();
 

@@ -17,11 +17,11 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     /// <summary>
     /// Opens TLS on a TCP connection that another peer has dialled. Returns null if that fails, and closes the connection.
     /// </summary>
-    public async Task<TlsChannel?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken limit)
+    public async Task<TlsChannel?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken deadline)
     {
         try
         {
-            return await peer.Authentication.Tls.OpenAsync(connection, remoteName, isDialler: false, limit).ConfigureAwait(false);
+            return await peer.Authentication.Tls.OpenAsync(connection, remoteName, isDialler: false, deadline).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is AuthenticationException or OperationCanceledException)
         {
@@ -32,11 +32,11 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
 
     /// <summary>Runs the handshake on a connection that another peer has opened, and makes a link of it.</summary>
     /// <returns>The link's channel and the remote id. If the handshake fails, closes the connection and returns null.</returns>
-    public async Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken limit)
+    public async Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken deadline)
     {
         try
         {
-            var (channel, remote) = await peer.Authentication.RunAsync(connection, isDialler: false, expected: null, limit)
+            var (channel, remote) = await peer.Authentication.RunAsync(connection, isDialler: false, expected: null, deadline)
                 .ConfigureAwait(false);
             HandOver(new TransportActor.InboundChannel(channel, remote), channel);
             return (channel, remote);
@@ -64,6 +64,8 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     private void HandOver(object message, IByteChannel channel)
     {
         peer.Actor.Tell(message, ActorRefs.NoSender);
+
+        // A stopped peer never gets the message, so nobody else would release the connection.
         if (peer.Stopped.IsCancellationRequested)
             channel.ReleaseConnection();
     }

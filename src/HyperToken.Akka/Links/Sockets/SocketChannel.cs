@@ -18,7 +18,7 @@ internal abstract class SocketChannel : IByteChannel
     private readonly CancellationTokenSource _stop = new();
     private long _received;
     private volatile bool _isReleaseRequested;
-    private volatile bool _isSent;
+    private volatile bool _hasSendingEnded;
 
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
     /// <param name="bufferBytes">The approximate buffer size for each direction.</param>
@@ -27,7 +27,7 @@ internal abstract class SocketChannel : IByteChannel
     {
         (RemoteName, _pieceBytes) = (remoteName, pieceBytes);
 
-        // Either reader only hands bytes on, which takes less time than waking another thread.
+        // The readers of both pipes run inline: they only hand bytes on, which takes less time than waking another thread.
         var options = new PipeOptions(
             readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bufferBytes, resumeWriterThreshold: bufferBytes / 2,
             minimumSegmentSize: pieceBytes,
@@ -49,7 +49,7 @@ internal abstract class SocketChannel : IByteChannel
     public void ReleaseConnection()
     {
         _isReleaseRequested = true;
-        _stop.CancelAfter(_isSent ? TimeSpan.Zero : FlushTimeout);
+        _stop.CancelAfter(_hasSendingEnded ? TimeSpan.Zero : FlushTimeout);
     }
 
     /// <summary>Closes a channel that no link uses yet.</summary>
@@ -92,7 +92,7 @@ internal abstract class SocketChannel : IByteChannel
         try
         {
             await SendAllAsync().ConfigureAwait(false);
-            _isSent = true;
+            _hasSendingEnded = true;
             if (_isReleaseRequested)
                 await _stop.CancelAsync().ConfigureAwait(false);
         }
@@ -107,7 +107,7 @@ internal abstract class SocketChannel : IByteChannel
     {
         try
         {
-            // Ask for at least half a buffer, because a smaller remainder is not worth a read.
+            // Ask for at least half a piece, because a smaller remainder of the pipe's segment is not worth a read.
             while (await ReceiveAsync(_in.Writer.GetMemory(_pieceBytes / 2), _stop.Token).ConfigureAwait(false) is { } count)
             {
                 Volatile.Write(ref _received, _received + count);

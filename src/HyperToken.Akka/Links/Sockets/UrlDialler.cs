@@ -14,7 +14,7 @@ namespace HyperToken.Links.Sockets;
 internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings settings) : IDialler
 {
     private const int MaxWebSocketHosts = 1024;
-    private static readonly TimeSpan TcpRetryInterval = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan DirectTlsRetryInterval = TimeSpan.FromMinutes(10);
 
     /// <summary>The hosts that accepted only a WebSocket, with timestamps. Further TLS attempts would only clutter their logs.</summary>
     private readonly ConcurrentDictionary<string, long> _webSocketHosts = new();
@@ -50,22 +50,23 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
 
     private async Task<IByteChannel> OpenAsync(Uri uri, CancellationTokenSource deadline)
     {
-        var triesTcp = uri.Scheme == Uri.UriSchemeWs && settings.Encryption != EncryptionPolicy.Off
-            && !(_webSocketHosts.TryGetValue(uri.Authority, out var since) && TimeProvider.System.GetElapsedTime(since) < TcpRetryInterval);
-        if (triesTcp && await TryTcpAsync(uri, deadline).ConfigureAwait(false) is { } encrypted)
+        var triesDirectTls = uri.Scheme == Uri.UriSchemeWs && settings.Encryption != EncryptionPolicy.Off
+            && !(_webSocketHosts.TryGetValue(uri.Authority, out var since)
+                && TimeProvider.System.GetElapsedTime(since) < DirectTlsRetryInterval);
+        if (triesDirectTls && await TryDirectTlsAsync(uri, deadline).ConfigureAwait(false) is { } encrypted)
             return encrypted;
 
         var socket = await new WebSocketDialler(Tcp, settings).OpenAsync(uri, deadline).ConfigureAwait(false);
         if (_webSocketHosts.Count >= MaxWebSocketHosts)
             _webSocketHosts.Clear();
-        if (triesTcp)
+        if (triesDirectTls)
             _webSocketHosts[uri.Authority] = TimeProvider.System.GetTimestamp();
 
         return socket;
     }
 
     /// <summary>Returns null if the server accepts the connection but does not complete a peer's TLS handshake.</summary>
-    private async Task<IByteChannel?> TryTcpAsync(Uri uri, CancellationTokenSource deadline)
+    private async Task<IByteChannel?> TryDirectTlsAsync(Uri uri, CancellationTokenSource deadline)
     {
         var connection = await Tcp.OpenAsync(new DnsEndPoint(uri.IdnHost, uri.Port), deadline).ConfigureAwait(false);
 

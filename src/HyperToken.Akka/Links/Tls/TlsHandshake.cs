@@ -82,7 +82,7 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
     // Session resumption is off, because a resumed session exchanges no certificates.
     private SslClientAuthenticationOptions ClientOptions() => new()
     {
-        TargetHost = "",
+        TargetHost = "", // A peer is identified by its key, so no server name is sent.
         ApplicationProtocols = [Protocol],
         EnabledSslProtocols = settings.TlsVersions,
         ClientCertificateContext = Certificate.Get(),

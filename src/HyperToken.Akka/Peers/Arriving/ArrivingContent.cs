@@ -22,7 +22,7 @@ internal sealed class ArrivingContent
         }
     }
 
-    /// <summary>Replaces the parts by the whole message, which its subscribers get too.</summary>
+    /// <summary>Replaces the parts by the whole payload. It shares its memory with the message that subscribers receive.</summary>
     public void Complete(ReadOnlyMemory<byte> whole)
     {
         lock (_lock)
