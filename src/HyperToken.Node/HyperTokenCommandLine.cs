@@ -59,6 +59,8 @@ internal static class HyperTokenCommandLine
                 Output = output,
                 Error = error,
                 EnableDefaultExceptionHandler = false,
+
+                // Turns off the signal handling of System.CommandLine. Verbs that shut down gracefully use StopSignals.
                 ProcessTerminationTimeout = null,
             });
         }

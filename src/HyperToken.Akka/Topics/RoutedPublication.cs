@@ -27,9 +27,12 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     public RouteScope? Scope { get; init; }
 
     public RoutedObject RoutedObject =>
-        new(route, name, Payload, _isDeliveredHere ? HostHandle.None : Own, IsBroadcastAnyway: Broadcast is not null) { Scope = Scope };
+        new(route, name, Payload, _isDeliveredHere ? HostHandle.None : ForLocalReceivers, IsBroadcastAnyway: Broadcast is not null)
+        {
+            Scope = Scope,
+        };
 
-    private HostHandle Own => new(new OwnObject(name, message, sender, Payload));
+    private HostHandle ForLocalReceivers => new(new OwnObject(name, message, sender, Payload));
 
     /// <summary>The number of nodes that get it, once it is routed.</summary>
     public int ReceiverCount { get; set; }
@@ -41,7 +44,7 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     {
         _isDeliveredHere = route == TopicRoute.Topic;
         if (_isDeliveredHere)
-            topics.DeliverLocally(new OwnObjectBroadcast(name, Own));
+            topics.DeliverLocally(new OwnObjectBroadcast(name, ForLocalReceivers));
 
         Succeed();
     }
@@ -49,13 +52,13 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     public void Succeed() => Result.TrySetResult(ReceiverCount);
 }
 
-/// <summary>The additional broadcast of a <see cref="RoutedPublication"/>, for logs and older peers.</summary>
+/// <summary>The additional broadcast of a <see cref="RoutedPublication"/>, for logs and peers of earlier releases.</summary>
 internal sealed class SelectiveBroadcast : Publication
 {
     private readonly RoutedPublication? _caller;
 
     /// <param name="payload">The object.</param>
-    /// <param name="caller">Waits for the broadcast; null if the object was published earlier.</param>
+    /// <param name="caller">The publication that completes with this broadcast; null if the object was published earlier.</param>
     public SelectiveBroadcast(ReadOnlyMemory<byte> payload, RoutedPublication? caller)
         : base(TopicMessage.MessageType, payload) => (_caller, WaitsIndefinitely) = (caller, true);
 

@@ -47,7 +47,11 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
         }
     }
 
-    public void OnStopped(IActorRef actor) => _ = actor is ActorRefWithCell local && _watched.TryRemove(local, out _);
+    public void OnStopped(IActorRef actor)
+    {
+        if (actor is ActorRefWithCell local)
+            _watched.TryRemove(local, out _);
+    }
 
     public void OnDropped(string topic, int bufferSize)
     {

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Topics;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// The topics that have ever had a plain subscriber on this node; after a pattern, or too many topics, every topic counts. This node's own
-/// objects for other topics skip local delivery. Any thread may use it.
+/// The topics that have ever had a plain subscriber on this node. This node's own objects for other topics skip local delivery.
+/// Once a pattern or too many topics have been added, the set includes every topic. Any thread may use it.
 /// </summary>
 internal sealed class SubscribedTopics
 {

@@ -4,7 +4,7 @@ namespace HyperToken.Topics;
 public enum TopicDelivery
 {
     /// <summary>
-    /// In the order in which its publisher published it. If an earlier message is missing, it waits for up to 15 seconds.
+    /// In the order in which its publisher published it. If an earlier message is missing, later ones wait for up to 15 seconds.
     /// </summary>
     InOrder = 0,
 

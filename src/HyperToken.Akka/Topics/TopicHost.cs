@@ -152,7 +152,8 @@ internal sealed class TopicHost : ComponentHost
 
         _queue.SetBackPressured(!_topics.HasCapacity);
         _admitted.UpdateAdmission(_topics.HasCapacity);
-        _hasMoreToRoute = (!_queue.RegisterWakeUpIfEmpty(Actor.Self) || _admitted.Count > 0) && _topics.HasCapacity;
+        var hasNothingToTake = _queue.RegisterWakeUpIfEmpty(Actor.Self);
+        _hasMoreToRoute = (!hasNothingToTake || _admitted.Count > 0) && _topics.HasCapacity;
     }
 
     public override void Signal(NodeSignal signal)
@@ -199,15 +200,15 @@ internal sealed class TopicHost : ComponentHost
         (publication.ReceiverCount, var broadcast) = _topics.Route(publication.RoutedObject, now);
         if (broadcast is not null)
         {
-            var own = publication.Broadcast
+            var toBroadcast = publication.Broadcast
                 ?? new SelectiveBroadcast(broadcast.Payload, publication)
                 {
-                    RequiredDiskCopies = _hasFile ? (1, TimeSpan.FromHours(1)) : null,
+                    RequiredDiskCopies = _hasFile ? (Copies: 1, Limit: TimeSpan.FromHours(1)) : null,
                 };
-            Broadcast(own, broadcast);
+            Broadcast(toBroadcast, broadcast);
         }
 
-        // A SelectiveBroadcast completes the publication itself. A caller that has brought its own broadcast awaits that next.
+        // A SelectiveBroadcast completes the publication itself. A caller that has set publication.Broadcast awaits that separately.
         if (broadcast is null || publication.Broadcast is not null)
             publication.Succeed();
     }

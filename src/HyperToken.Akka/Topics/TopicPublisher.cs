@@ -71,6 +71,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
         async Task<int> PublishToAllAsync()
         {
+            // PublishAsync would replace a null sender with the calling actor.
             await PublishAsync(name, message, sender ?? ActorRefs.Nobody).ConfigureAwait(false);
             return SessionTable.MaxNodes;
         }

@@ -32,6 +32,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
 
     /// <summary>
     /// Whether untrusted peers cannot connect: the peer has no key for network links, or a secret, an allow-list or a cluster protects it.
+    /// A peer counts as part of a cluster if it has an address that is not a WebSocket URL.
     /// </summary>
     public static bool IsPrivateNetwork(Contact self, HyperTokenSettings settings) =>
         !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0

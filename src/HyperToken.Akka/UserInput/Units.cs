@@ -9,7 +9,7 @@ internal static partial class Units
     /// <summary>Returns a size in bytes, or null if the text is invalid or ambiguous. As in HOCON, a kB is 1,000 bytes.</summary>
     public static long? ParseBytes(string text)
     {
-        // 1.500 kB may mean 1,500 kB, and Mb may mean megabits.
+        // With three decimals, as in 1.500 kB, the point may be a thousands separator. Mb may mean megabits.
         if (Split(text) is not var (number, unit) || number.Scale == 3 || unit is "Kb" or "Mb" or "Gb")
             return null;
 

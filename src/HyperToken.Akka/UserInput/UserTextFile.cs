@@ -2,7 +2,7 @@ using System.Text;
 
 namespace HyperToken.UserInput;
 
-/// <summary>Decodes users' text files. It supports UTF-8, and UTF-16 with a byte-order mark, and detects other encodings.</summary>
+/// <summary>Decodes users' text files. It supports UTF-8, and UTF-16 with a byte-order mark, and reports other encodings.</summary>
 internal static class UserTextFile
 {
     /// <summary>Marks bytes that are invalid in the file's encoding. It is a Unicode noncharacter, so no text contains it.</summary>

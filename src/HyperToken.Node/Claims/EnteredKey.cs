@@ -13,7 +13,7 @@ namespace HyperToken.Node.Claims;
 internal sealed class EnteredKey(string entered, TextWriter error)
 {
     /// <summary>
-    /// The key, trimmed and normalized to NFC. <see cref="string.Normalize()"/> does nothing in a program that runs without ICU.
+    /// The key, trimmed and normalized to NFC. It uses a library, because <see cref="string.Normalize()"/> does nothing without ICU.
     /// </summary>
     private readonly string _normalized = ENSNormalize.NF.NFC(entered.TrimStart('\uFEFF').Trim());
 

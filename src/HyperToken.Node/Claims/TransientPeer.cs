@@ -40,13 +40,14 @@ internal sealed class TransientPeer(SeedOptions seeds, Config config)
     private async Task JoinAsync(HyperTokenPeer peer, CancellationToken stop)
     {
         var lastFailure = "none of the peers after --join has accepted this one.";
-        await using var keeper = await SeedKeeper.StartAsync(peer, seeds with
+        await using var seedKeeper = await SeedKeeper.StartAsync(peer, seeds with
         {
             Report = seedEvent => lastFailure = seedEvent is SeedFailed failed ? failed.Message : lastFailure,
         });
         try
         {
-            if ((await keeper.Tried.WaitAsync(JoinTimeout, stop)).Contacts > 0)
+            var firstAttempt = await seedKeeper.Tried.WaitAsync(JoinTimeout, stop);
+            if (firstAttempt.Contacts > 0)
                 return;
         }
         catch (TimeoutException)

@@ -50,7 +50,8 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
         var parsed = ParseOnly(root, args);
         var verb = parsed.CommandResult.Command;
 
-        // Ignore the variables without a verb, and for --help. Continue after a parse error: a variable may supply a missing option.
+        // Ignore the variables if the command line has no verb or asks for help.
+        // Continue after a parse error: a variable may supply a missing option.
         if (verb == root || (parsed.Action != verb.Action && parsed.Action is not ParseErrorAction))
             return parsed;
 
@@ -59,25 +60,26 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
             .ToList();
 
         // Some options require another option, so retry the remaining ones after each addition.
-        while (SinglesAndPairs(pending).FirstOrDefault(options => ErrorWith(options) is null) is { } accepted)
+        while (SinglesAndPairs(pending).FirstOrDefault(options => NewErrorWith(options) is null) is { } accepted)
         {
             pending = [.. pending.Except(accepted)];
             _inUse.AddRange(accepted.Select(VariableOf));
-            args = With(accepted);
+            args = ArgumentsWith(accepted);
             parsed = ParseOnly(root, args);
         }
 
         foreach (var option in pending)
-            Warn(VariableOf(option), ErrorWith([option])!);
+            Warn(VariableOf(option), NewErrorWith([option])!);
 
         WarnAboutUnknownVariables(root, parsed);
         return parsed;
 
-        string[] With(Option[] options) => [args[0], .. options.Select(option => $"{option.Name}={ValueOf(option)}"), .. args[1..]];
+        string[] ArgumentsWith(Option[] options) =>
+            [args[0], .. options.Select(option => $"{option.Name}={ValueOf(option)}"), .. args[1..]];
 
-        string? ErrorWith(Option[] options) => options.Any(option => option is Option<bool> && !bool.TryParse(ValueOf(option), out _))
+        string? NewErrorWith(Option[] options) => options.Any(option => option is Option<bool> && !bool.TryParse(ValueOf(option), out _))
             ? "it is neither true nor false"
-            : ParseOnly(root, With(options))
+            : ParseOnly(root, ArgumentsWith(options))
                 .Errors.Select(wrong => wrong.Message)
                 .Except(parsed.Errors.Select(wrong => wrong.Message))
                 .FirstOrDefault();
@@ -117,11 +119,11 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
         // Do not warn about the variables of peer and relay: the other verbs often run in their container.
         var verb = parsed.CommandResult.Command;
         Command[] servers = [.. root.Subcommands.Where(command => command.Name is "peer" or "relay")];
-        Command[] readers = servers.Contains(verb) ? [verb] : [verb, .. servers];
+        Command[] relevantVerbs = servers.Contains(verb) ? [verb] : [verb, .. servers];
         var config = verb.Options.FirstOrDefault(option => option.Name == "--config") is { } option
             ? parsed.GetResult(option)?.Tokens
             : null;
-        foreach (var name in _variables.Keys.Except(readers.SelectMany(OptionsOf).Select(VariableOf)))
+        foreach (var name in _variables.Keys.Except(relevantVerbs.SelectMany(OptionsOf).Select(VariableOf)))
         {
             if (config is [var file] && ConfigFile.UsesVariable(file.Value, name))
                 continue;

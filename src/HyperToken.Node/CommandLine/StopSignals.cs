@@ -50,8 +50,11 @@ internal sealed class StopSignals : IDisposable
     private void OnStopSignal(PosixSignalContext signal)
     {
         var now = Stopwatch.GetTimestamp();
-        var first = Interlocked.CompareExchange(ref _firstSignalAt, now, 0);
-        signal.Cancel = first == 0 || Stopwatch.GetElapsedTime(first, now) < DuplicateSignalWindow;
+        var firstAt = Interlocked.CompareExchange(ref _firstSignalAt, now, 0);
+        var isFirst = firstAt == 0;
+
+        // Cancel suppresses the signal's default action, which is to end the process.
+        signal.Cancel = isFirst || Stopwatch.GetElapsedTime(firstAt, now) < DuplicateSignalWindow;
         _ = _stop.CancelAsync();
     }
 }

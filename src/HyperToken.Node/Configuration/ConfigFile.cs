@@ -42,7 +42,7 @@ internal static partial class ConfigFile
 
             if (syntax.FirstMistake is { } mistake)
             {
-                // If a setting is invalid, report the syntax mistake instead, because it is the likely cause.
+                // Throws if a setting is invalid. The catch block then reports the syntax mistake, which is the likely cause.
                 HyperTokenSettings.Create(config);
                 error.WriteLine($"hypertoken: --config {path} may be misread: {mistake}.");
             }
@@ -73,7 +73,7 @@ internal static partial class ConfigFile
             throw new UsageException($"--config {path} may be misread: {mistake}.");
     }
 
-    /// <summary>Whether a file refers to an environment variable.</summary>
+    /// <summary>Whether a file refers to an environment variable. Looks for the end of <c>${NAME}</c> or <c>${?NAME}</c>.</summary>
     public static bool UsesVariable(string path, string variable) => HasContent(path, $"{variable}}}");
 
     /// <summary>Whether a path names a readable, non-empty file that contains the given text.</summary>

@@ -47,7 +47,7 @@ internal sealed class EnvironmentSettings
 
     public Config Config { get; }
 
-    /// <summary>Returns the settings, and warns about each duration that lacks a unit.</summary>
+    /// <summary>Adds the unit to each duration in <see cref="Config"/> that lacks one, with a warning, and returns the settings.</summary>
     public Config Read(TextWriter error)
     {
         TimeUnits.AddMissing(Config, path => _names[path], error);

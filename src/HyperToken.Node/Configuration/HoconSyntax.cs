@@ -12,11 +12,17 @@ internal sealed partial class HoconSyntax
     private const string NoValue = "has no value; settings look like NAME = VALUE, sections like NAME { … }, and comments begin with #";
     private const string NeedsQuotes = "has a value with ':' or '='; put it in double quotes, as in \"https://a.example\"";
 
+    /// <summary>Matches the start of a line, unless an <c>=</c> or <c>:</c> before it still awaits its value.</summary>
     private const string StartOfKeyLine = @"^(?<![=:]\s*)[ \t]*";
+
     private static readonly (string Pattern, string Problem)[] MistakesOutsideLists =
     [
         (StartOfKeyLine + @"\[", "begins a section with [, as INI files do; write NAME { … }"),
+
+        // A name that no =, : or { follows.
         (StartOfKeyLine + @"(?!include\b)[^\s=:{}\[,][^\n=:{}\[]*$(?!\s*[=:{])", NoValue),
+
+        // A line that ends in = or :, followed by the next setting.
         (@"[=:][ \t]*\n\s*[\w.-]+[ \t]*[=:{]", NoValue),
         (@"[=:][^\n=:{}\[,]*[=:]", NeedsQuotes),
         (@"[=:][ \t]*['‘“„]", "has quotes that become a part of the value; write \"…\""),

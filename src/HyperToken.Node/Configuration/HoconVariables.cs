@@ -92,14 +92,17 @@ internal static class HoconVariables
 
         public string Result => _result.ToString();
 
+        /// <summary>Whether the current setting has had no <c>=</c> or <c>:</c> yet.</summary>
+        private bool IsBeforeSeparator => _valueStart == _settingStart;
+
         private bool HasValue => !string.IsNullOrWhiteSpace(_result.ToString(_valueStart, _result.Length - _valueStart));
 
         private void Next()
         {
             if (IsAt("\"\"\""))
-                CopyTo(_text.IndexOf("\"\"\"", _position + 3, StringComparison.Ordinal), 3);
+                CopyQuoted(_text.IndexOf("\"\"\"", _position + 3, StringComparison.Ordinal), quoteCount: 3);
             else if (IsAt("\""))
-                CopyTo(EndOfQuotes(), 1);
+                CopyQuoted(EndOfQuotes(), quoteCount: 1);
             else if (IsAt("#") || IsAt("//"))
                 _position = IndexOrEnd(_text.IndexOf('\n', _position));
             else if (IsAt("${") && _text.IndexOf('}', _position) is > 0 and var end)
@@ -118,10 +121,10 @@ internal static class HoconVariables
             if (character == '}' && --_depth < 0)
                 _rootEnd ??= _result.Length;
 
-            var isEnd = character is ',' or '{' or '}' or '[' or ']' || (character == '\n' && (_valueStart == _settingStart || HasValue));
-            if (isEnd)
+            var endsSetting = character is ',' or '{' or '}' or '[' or ']' || (character == '\n' && (IsBeforeSeparator || HasValue));
+            if (endsSetting)
                 _settingStart = _valueStart = _result.Length;
-            else if (character is '=' or ':' && _valueStart == _settingStart)
+            else if (character is '=' or ':' && IsBeforeSeparator)
                 _valueStart = _result.Length;
         }
 
@@ -167,9 +170,9 @@ internal static class HoconVariables
             return end < _text.Length ? end : -1;
         }
 
-        private void CopyTo(int end, int quotes)
+        private void CopyQuoted(int end, int quoteCount)
         {
-            var next = end < 0 ? _text.Length : end + quotes;
+            var next = end < 0 ? _text.Length : end + quoteCount;
             _result.Append(_text, _position, next - _position);
             _position = next;
         }

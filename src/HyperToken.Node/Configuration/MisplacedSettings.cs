@@ -34,8 +34,8 @@ internal static class MisplacedSettings
 
     private static string? CorrectPathOf(string name, HoconValue value)
     {
-        if (Array.Find(Sections, section => IsMisspellingOf(name, section)) is { } misspelt)
-            return misspelt;
+        if (Array.Find(Sections, section => IsMisspellingOf(name, section)) is { } intended)
+            return intended;
 
         // Another program may use the same section name. Treat the section as ours only if it contains one of our settings.
         if (value.GetObject() is { } section)

@@ -13,7 +13,7 @@ internal static class TimeUnits
     private static readonly Lazy<UnitlessDurations> Times = new(() =>
         new(AkkaNumbers.Defaults.Value.WithFallback(ClientSettings.DefaultConfig)));
 
-    /// <summary>Warns about each such duration and adds the unit, so that the peer does not warn again.</summary>
+    /// <summary>Warns about each duration without a unit and adds the unit, so that the peer does not warn again.</summary>
     /// <param name="given">The settings from one source.</param>
     /// <param name="nameOf">Returns the name under which the user knows a setting.</param>
     /// <param name="error">Receives the warnings.</param>

@@ -94,8 +94,8 @@ internal static class HealthCommand
         {
             return await http.GetAsync(new Uri($"http://{listener}/health"), stop);
         }
-        catch (HttpRequestException encrypted)
-            when (encrypted.GetBaseException() is not SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        catch (HttpRequestException failed)
+            when (failed.GetBaseException() is not SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
             return await http.GetAsync(new Uri($"https://{listener}/health"), stop);
         }

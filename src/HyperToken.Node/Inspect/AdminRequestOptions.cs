@@ -26,7 +26,7 @@ internal sealed class AdminRequestOptions
         HelpName = "TOKEN",
     };
 
-    private readonly Option<int?> _watch = NumberOption.Of("--watch", "Ask again every N seconds until Ctrl-C", 1, MaxWatchSeconds);
+    private readonly Option<int?> _watch = NumberOption.Of("--watch", "Ask again every N seconds until Ctrl-C", min: 1, MaxWatchSeconds);
 
     /// <summary>Adds the options to a verb.</summary>
     public void AddTo(Command command)
@@ -41,7 +41,7 @@ internal sealed class AdminRequestOptions
         command.Options.Add(_token);
     }
 
-    /// <summary>The argument that names the admin endpoint, for verbs that take no other.</summary>
+    /// <summary>The argument that names the admin endpoint, for verbs that take no other argument.</summary>
     public static Argument<string> Url() => new("URL")
     {
         Description = "The address that a peer or relay was given with --admin",

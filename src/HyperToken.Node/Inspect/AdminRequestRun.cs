@@ -12,14 +12,14 @@ internal sealed class AdminRequestRun
     private readonly AdminRequestSettings _settings;
     private readonly TextWriter _output;
     private readonly TextWriter _error;
-    private readonly bool _isTerminal;
+    private readonly bool _clearsScreen;
 
     public AdminRequestRun(AdminRequestSettings settings, TextWriter output, TextWriter error)
     {
         _settings = settings;
         _output = output;
         _error = error;
-        _isTerminal = !settings.Json
+        _clearsScreen = !settings.Json
             && ReferenceEquals(output, Console.Out)
             && !Console.IsOutputRedirected
             && AnsiConsole.Profile.Capabilities.Ansi;
@@ -38,7 +38,7 @@ internal sealed class AdminRequestRun
             {
                 await Task.Delay(interval, stop);
                 response = await client.AskAsync(stop);
-                if (_isTerminal)
+                if (_clearsScreen)
                     AnsiConsole.Clear();
                 else if (!_settings.Json)
                     _output.WriteLine();

@@ -42,7 +42,7 @@ internal static class ExactJson
             configured.BindToName(Creatable.GetOrAdd(serializedType, JsonCollections.CreatableFor), out assemblyName, out typeName);
     }
 
-    /// <summary>Finds the fields, items and dictionary values of type <c>object</c>.</summary>
+    /// <summary>Assigns <see cref="UntypedValue"/> to the fields, items and dictionary values of type <c>object</c>.</summary>
     private sealed class Resolver : DefaultContractResolver
     {
         protected override JsonProperty CreateProperty(MemberInfo member, MemberSerialization memberSerialization)
@@ -88,7 +88,10 @@ internal static class ExactJson
                 serializer.Serialize(writer, value);
         }
 
-        /// <summary>Finds the converter explicitly: Json.NET would report a second converter for one value as a reference loop.</summary>
+        /// <summary>
+        /// Finds a type's own converter, to be called directly. If Json.NET called it while this converter is writing the same value,
+        /// it would report a reference loop.
+        /// </summary>
         private static JsonConverter? ConverterOf(Type type, JsonSerializer serializer) =>
             Contracts.ResolveContract(type).Converter
             ?? serializer.Converters.FirstOrDefault(each => each.CanConvert(type))

@@ -40,7 +40,7 @@ internal static class JsonCollections
 
     public static void Adjust(JsonContract contract)
     {
-        // Json.NET gives every dictionary an $id, and then refuses to read one that it must create with its content.
+        // Json.NET gives every dictionary an $id, and then refuses to read one that has no parameterless constructor.
         if (contract is JsonDictionaryContract { DefaultCreator: null })
             contract.IsReference ??= false;
         if (Array.Exists(Stacks, stack => Is(contract.UnderlyingType, stack)))

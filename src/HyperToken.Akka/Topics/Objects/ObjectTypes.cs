@@ -25,12 +25,14 @@ internal static partial class ObjectTypes
     public static string? FindName(TopicMessage message)
     {
         if (message.Manifest is { Length: > 0 } manifest)
-            return Qualified(manifest) is { } type ? Printable(Plain(type)) : $"{Printable(manifest)} of serializer {message.SerializerId}";
+            return ParseAssemblyQualified(manifest) is { } type
+                ? Printable(DisplayName(type))
+                : $"{Printable(manifest)} of serializer {message.SerializerId}";
 
         // Our Hyperion serializer writes a length first, and that of Akka.NET does not.
         var start = message.Content.Span[..Math.Min(message.Content.Length, MaxSearched)];
         var name = InJson(start) ?? InHyperion(start[Math.Min(sizeof(int), start.Length)..]) ?? InHyperion(start);
-        return name is null ? null : Printable(Plain(name));
+        return name is null ? null : Printable(DisplayName(name));
     }
 
     /// <summary>Finds the outermost type name in JSON. It may lack an assembly, if an application's binder wrote it.</summary>
@@ -39,23 +41,26 @@ internal static partial class ObjectTypes
             ? Parse(found.Groups[1].Value)
             : null;
 
-    /// <summary>Finds the type name in Hyperion's format: the byte 255 (251 with version tolerance), the name's length, the name.</summary>
+    /// <summary>
+    /// Finds the type name in Hyperion's format: the byte 255 (251 with version tolerance), the name's length, the name. Hyperion writes
+    /// <c>%core%</c> in place of the core library's version, culture and key.
+    /// </summary>
     private static TypeName? InHyperion(ReadOnlySpan<byte> content) =>
         content is [255 or 251, _, _, _, _, .. var rest] && BinaryPrimitives.ReadUInt32LittleEndian(content[1..]) is var length
         && length <= rest.Length
-            ? Qualified(Encoding.UTF8.GetString(rest[..(int)length]).Replace(",%core%", "", StringComparison.Ordinal))
+            ? ParseAssemblyQualified(Encoding.UTF8.GetString(rest[..(int)length]).Replace(",%core%", "", StringComparison.Ordinal))
             : null;
 
-    private static TypeName? Qualified(string text) => Parse(text) is { AssemblyName: not null } name ? name : null;
+    private static TypeName? ParseAssemblyQualified(string text) => Parse(text) is { AssemblyName: not null } name ? name : null;
 
     private static TypeName? Parse(string text) =>
         text.Length <= MaxSearched && TypeName.TryParse(text, out var name, Parsing) ? name : null;
 
-    private static string Plain(TypeName name) => name switch
+    private static string DisplayName(TypeName name) => name switch
     {
-        { IsArray: true } => $"{Plain(name.GetElementType())}[{new string(',', name.GetArrayRank() - 1)}]",
+        { IsArray: true } => $"{DisplayName(name.GetElementType())}[{new string(',', name.GetArrayRank() - 1)}]",
         { IsConstructedGenericType: true } => Arity().Replace(name.GetGenericTypeDefinition().FullName, "")
-            + $"<{string.Join(", ", name.GetGenericArguments().Select(Plain))}>",
+            + $"<{string.Join(", ", name.GetGenericArguments().Select(DisplayName))}>",
         _ => name.FullName,
     };
 

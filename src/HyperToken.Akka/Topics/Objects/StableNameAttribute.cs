@@ -2,7 +2,7 @@ namespace HyperToken;
 
 /// <summary>
 /// Gives a type the name that messages carry in the place of its .NET name, so that it can be renamed or moved. It works with JSON in
-/// topics, and with the package HyperToken.Akka.Hyperion. Nested types follow the type that contains them.
+/// topics, and with the package HyperToken.Akka.Hyperion. A nested type's name begins with its outer type's stable name.
 /// </summary>
 /// <remarks>The attribute is recognized by its full name, so an assembly of messages can declare its own copy.</remarks>
 /// <param name="name">A name of the form <c>Namespace.Type, Assembly</c>. For a renamed type, this is the .NET name that it had.</param>

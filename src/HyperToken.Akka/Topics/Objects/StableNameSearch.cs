@@ -15,12 +15,13 @@ internal static class StableNameSearch
     private static readonly ConditionalWeakTable<Assembly, Type[]> Searched = [];
     private static readonly Lock Searching = new();
     private static Found? _found;
-    private static int _loads;
+    private static int _assemblyLoads;
 
-    static StableNameSearch() => AppDomain.CurrentDomain.AssemblyLoad += static (_, _) => Interlocked.Increment(ref _loads);
+    static StableNameSearch() => AppDomain.CurrentDomain.AssemblyLoad += static (_, _) => Interlocked.Increment(ref _assemblyLoads);
 
     /// <summary>The names in the application's assemblies, loaded or not, and in the plug-ins that are loaded by now.</summary>
-    public static StableNames Names => Volatile.Read(ref _found) is { } found && found.Loads == _loads ? found.Names : Search();
+    public static StableNames Names =>
+        Volatile.Read(ref _found) is { } found && found.AssemblyLoads == _assemblyLoads ? found.Names : Search();
 
     /// <summary>Loads those of the files that may use the attribute, judging by their metadata.</summary>
     public static void LoadAssembliesWithAttribute(IEnumerable<string> files)
@@ -29,7 +30,7 @@ internal static class StableNameSearch
         {
             try
             {
-                if (UsesAttribute(file))
+                if (MayUseAttribute(file))
                     AssemblyLoadContext.Default.LoadFromAssemblyPath(file);
             }
             catch (Exception failure) when (failure is IOException or BadImageFormatException)
@@ -46,7 +47,7 @@ internal static class StableNameSearch
             if (_found is null && AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") is string files)
                 LoadAssembliesWithAttribute(files.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries));
 
-            var loads = Volatile.Read(ref _loads);
+            var loads = Volatile.Read(ref _assemblyLoads);
             var types = AppDomain.CurrentDomain.GetAssemblies().SelectMany(assembly => Searched.GetValue(assembly, NamedTypesOf));
             var names = new StableNames(types);
             Volatile.Write(ref _found, new Found(names, loads));
@@ -56,7 +57,7 @@ internal static class StableNameSearch
 
     private static Type[] NamedTypesOf(Assembly assembly)
     {
-        if (assembly.IsDynamic || !MayHaveNames(assembly.GetName().Name ?? "") || !UsesAttribute(assembly.Location))
+        if (assembly.IsDynamic || !MayHaveNames(assembly.GetName().Name ?? "") || !MayUseAttribute(assembly.Location))
             return [];
 
         IEnumerable<Type> types;
@@ -76,7 +77,7 @@ internal static class StableNameSearch
         assembly.Split('.')[0] is not ("System" or "Microsoft") && assembly != typeof(StableNameAttribute).Assembly.GetName().Name;
 
     /// <summary>Reads only metadata, which is much cheaper than loading all types. Without a readable file, the answer is yes.</summary>
-    private static bool UsesAttribute(string file)
+    private static bool MayUseAttribute(string file)
     {
         try
         {
@@ -93,5 +94,5 @@ internal static class StableNameSearch
         }
     }
 
-    private sealed record Found(StableNames Names, int Loads);
+    private sealed record Found(StableNames Names, int AssemblyLoads);
 }

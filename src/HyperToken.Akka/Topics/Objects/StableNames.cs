@@ -25,14 +25,15 @@ internal sealed class StableNames
     private readonly ConcurrentDictionary<string, string> _written = new();
     private readonly ConcurrentDictionary<string, string> _read = new();
 
-    /// <param name="types">Types with stable names. A type without one claims its .NET name.</param>
+    /// <param name="types">Each type claims its stable name and aliases, or its .NET name if it declares none.</param>
     public StableNames(IEnumerable<Type> types)
     {
         foreach (var type in types)
         {
             var clrName = new Name(type.FullName!, type.Assembly.GetName().Name);
-            foreach (var name in DeclaredBy(type).Select(text => Parse(text, clrName)).DefaultIfEmpty(clrName))
+            foreach (var name in DeclaredBy(type).Select(text => ParseOrRecordProblem(text, clrName)).DefaultIfEmpty(clrName))
             {
+                // Only the first name is written. The others are aliases.
                 _stableByClr.TryAdd(clrName, name);
                 IsEmpty &= name == clrName;
                 if (!_clrByClaimed.TryAdd(name, clrName) && _clrByClaimed[name] != clrName)
@@ -116,7 +117,7 @@ internal sealed class StableNames
     /// Parses a stable name, or records it as malformed. The assembly is required. Without it, a former .NET name would silently match no
     /// message.
     /// </summary>
-    private Name Parse(string text, Name clrName)
+    private Name ParseOrRecordProblem(string text, Name clrName)
     {
         if (TypeName.TryParse(text, out var name) && name is { IsSimple: true, AssemblyName.Name: var assembly })
             return new Name(name.FullName, assembly);

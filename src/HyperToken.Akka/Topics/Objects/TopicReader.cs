@@ -66,7 +66,8 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     /// </summary>
     private IActorRef? SenderOf(TopicMessage message)
     {
-        // An actor system without Akka.Remote cannot be answered, and Akka.Remote would log a warning for each of its objects.
+        // A path with "akka://" but not our root is from another actor system that has no Akka.Remote. Its sender cannot be answered,
+        // and resolving the path would log a warning for each object.
         if (message.Sender.StartsWith("akka://", StringComparison.Ordinal)
             && !message.Sender.StartsWith(_localRoot, StringComparison.Ordinal))
             return system.DeadLetters;

@@ -15,7 +15,7 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
     private readonly SerializerSelector _selector = new(system);
     private ulong _lastId = (ulong)Random.Shared.NextInt64();
 
-    /// <summary>Returns a message's id and time of publication, or new ones if its publisher runs an earlier version.</summary>
+    /// <summary>Returns a message's id and time of publication, or new ones if its publisher runs a release that sends none.</summary>
     public ObjectStamp StampOf(TopicMessage message) => message.Stamp.Id == 0 ? NextStamp() : message.Stamp;
 
     /// <summary>Returns the payload. It includes the current span's id if tracing is on.</summary>

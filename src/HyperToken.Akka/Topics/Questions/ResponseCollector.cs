@@ -14,8 +14,7 @@ internal sealed class ResponseCollector<T> : MinimalActorRef
     private readonly List<T> _all = [];
     private readonly TaskCompletionSource<T> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The last response of another type.</summary>
-    private object? _other;
+    private object? _lastOfWrongType;
 
     public ResponseCollector(ExtendedActorSystem system, TopicReader reader, TimeSpan limit)
     {
@@ -40,13 +39,14 @@ internal sealed class ResponseCollector<T> : MinimalActorRef
 
     /// <summary>Describes lost responses and responses of other types, for the message of a time-out.</summary>
     public string TimeoutDetails =>
-        (_other is { } other ? $" One has answered {other}." : "") + (_inbox.LossReason is { } loss ? $" An answer is lost: {loss}" : "");
+        (_lastOfWrongType is { } other ? $" One has answered {other}." : "")
+        + (_inbox.LossReason is { } loss ? $" An answer is lost: {loss}" : "");
 
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is not T response)
         {
-            _other = message;
+            _lastOfWrongType = message;
             return;
         }
 
