@@ -3,5 +3,5 @@ using HyperToken.Node.Streams;
 
 StandardStreams.RedirectConsole();
 var exitCode = await HyperTokenCommandLine.RunAsync(args, Console.Out, Console.Error);
-var isComplete = StandardStreams.TryFlush();
-return exitCode == ExitCode.Success && !isComplete ? ExitCode.Failure : exitCode;
+var isOutputComplete = StandardStreams.TryFlush();
+return exitCode == ExitCode.Success && !isOutputComplete ? ExitCode.Failure : exitCode;

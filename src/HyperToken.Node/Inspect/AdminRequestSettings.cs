@@ -9,7 +9,7 @@ internal sealed record AdminRequestSettings
     /// <summary>The admin endpoint to ask if the user names none.</summary>
     public const string DefaultUrl = "127.0.0.1:9100";
 
-    private static readonly string[] PlainQueries =
+    private static readonly string[] QueriesWithoutArgument =
         ["peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "network", "cluster", "relay"];
 
     /// <summary>The admin endpoint: the URL before <c>admin</c>, with a slash at the end.</summary>
@@ -52,11 +52,12 @@ internal sealed record AdminRequestSettings
         + string.Concat(Parameters.Select((each, index) => $"{(index == 0 ? '?' : '&')}{each.Name}={Uri.EscapeDataString(each.Value)}")));
 
     /// <summary>
-    /// Puts the default URL before a query that stands alone, as in <c>inspect cluster</c>. If a host has that name, the word stays a URL.
+    /// Reads the first two command-line arguments as URL and query. A query that stands alone, as in <c>inspect cluster</c>, goes to
+    /// <see cref="DefaultUrl"/>, unless it also resolves as a host name: then it is taken as the URL.
     /// </summary>
     public static async Task<(string Url, string? Query)> ResolveUrlAndQueryAsync(
         string first, string? second, Func<string, Task<bool>> isHost) =>
-        second is null && PlainQueries.Contains(first) && !await isHost(first) ? (DefaultUrl, first) : (first, second);
+        second is null && QueriesWithoutArgument.Contains(first) && !await isHost(first) ? (DefaultUrl, first) : (first, second);
 
     /// <summary>Reads the admin endpoint's URL. It may lack http://.</summary>
     /// <exception cref="UsageException">The text is not a URL.</exception>

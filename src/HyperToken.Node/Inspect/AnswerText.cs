@@ -24,7 +24,7 @@ internal static class AnswerText
         _ => Printable.Of(value.GetRawText()),
     };
 
-    /// <summary>A short form for tables: the beginning of an id, the first items of a list.</summary>
+    /// <summary>A short form for tables: the beginning of an id, or the length and first items of a list.</summary>
     public static string InCell(JsonElement value)
     {
         if (value.ValueKind != JsonValueKind.Array)

@@ -13,7 +13,7 @@ public sealed class StandardErrorLogger : MinimalLogger
     private static readonly string[] SourceRoots = ["/user/hypertoken/", "/user/", "/system/"];
 
     /// <summary>
-    /// With <c>--log-json</c>, receives the log instead of standard error. Static because the actor system logs during its creation.
+    /// With <c>--log-json</c>, the log goes here and not to standard error. Static because the actor system logs during its creation.
     /// </summary>
     internal static EventWriter? Events { get; set; }
 

@@ -11,8 +11,8 @@ namespace HyperToken.Node.MessageLog;
 internal static class LogCommand
 {
     /// <summary>
-    /// The environment variable with the default file. A peer reads it as <c>--message-log</c>, so the command finds the file in the peer's
-    /// container.
+    /// The environment variable with the default file. It also sets a peer's <c>--message-log</c>, so this verb needs no FILE when it is
+    /// run inside that peer's container.
     /// </summary>
     private const string Variable = "HYPERTOKEN_MESSAGE_LOG";
 

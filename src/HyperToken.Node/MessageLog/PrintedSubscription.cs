@@ -19,6 +19,7 @@ internal sealed class PrintedSubscription(string name, string? since)
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
+    // "--since all" is parsed as the Unix epoch.
     private readonly SubscriptionStart _start = PastTime.TryParse(since, DateTimeOffset.UtcNow) is not { } time ? SubscriptionStart.Now
         : time > DateTimeOffset.UnixEpoch ? SubscriptionStart.At(time)
         : SubscriptionStart.Beginning;
@@ -28,23 +29,23 @@ internal sealed class PrintedSubscription(string name, string? since)
     /// <summary>Subscribes until the peer stops. The task completes when the subscription has started.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="output">Standard output.</param>
-    /// <param name="eventsOf">Returns the events that a message is printed as.</param>
-    public async Task StartAsync(HyperTokenPeer peer, EventWriter output, Func<Confirmable<EnvelopeBody>, ProgramEvent[]> eventsOf)
+    /// <param name="handle">Processes a message, which may save a file, and returns the events to print for it.</param>
+    public async Task StartAsync(HyperTokenPeer peer, EventWriter output, Func<Confirmable<EnvelopeBody>, ProgramEvent[]> handle)
     {
         peer.StallReason = () => _stallReason;
         try
         {
+            // An empty topic in the key means a subscription to broadcasts.
             var subscriber = NamedStreams.SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), _start, OnGap)
                 .To(Sink.ForEachAsync<Confirmable<EnvelopeBody>>(
-                    parallelism: 1, message => PrintAsync(message, eventsOf(message), peer, output)))
+                    parallelism: 1, message => PrintAsync(message, handle(message), peer, output)))
                 .Run(peer.Extension.Materializer);
             await subscriber.WaitUntilStartedAsync();
             if (since is not null && subscriber.HadCursor)
             {
                 output.Report(new PeerWarningEvent(
                     $"--since has no effect, because subscription '{name}' exists and resumes from its cursor. To move it, start the peer "
-                    +
-                    $"with --admin and run 'hypertoken subscriptions rewind {SubscriptionTroubles.ShellSafeName(name)} TIME'."));
+                    + $"with --admin and run 'hypertoken subscriptions rewind {SubscriptionTroubles.ShellSafeName(name)} TIME'."));
             }
 
             output.Report(new SubscribedEvent(name));

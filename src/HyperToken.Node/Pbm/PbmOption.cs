@@ -34,7 +34,7 @@ internal sealed class PbmOption
         });
     }
 
-    /// <summary>The address at which pbm's host will listen; null for no host.</summary>
+    /// <summary>Returns the address for pbm's host, or null for no host. Binds it briefly, to test it and to resolve port 0.</summary>
     /// <exception cref="UsageException">The address cannot be used.</exception>
     public IPEndPoint? Read(ParseResult parsed) =>
         EndpointOption.TryParse(parsed.GetValue(_option)) is { } given ? PbmHost.Probe(given) : null;

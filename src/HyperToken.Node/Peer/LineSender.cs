@@ -28,11 +28,11 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
         var leaveWait = peer.Settings.Publish.LeaveWait;
         await using var stopping = stop.Register(() => drainDeadline.CancelAfter(leaveWait > DrainTimeout ? leaveWait : DrainTimeout));
 
-        // The writer of a pipe considers its lines sent, so read them all. The pipe closes itself on shutdown.
+        // The writer of a pipe considers its lines sent, so read to the end even after a stop: InputPipe then ends the input itself.
         var pipe = InputPipe.Open(stop);
         var lines = new LineReader(pipe ?? StandardStreams.OpenInput(), peer.Extension.Settings.Peer.Broadcast.MaxPayloadBytes);
         var unsent = 0;
-        while (await lines.ReadAsync(Report, pipe is null ? stop : CancellationToken.None) is { } line)
+        while (await lines.ReadAsync(ReportError, pipe is null ? stop : CancellationToken.None) is { } line)
         {
             if (drainDeadline.IsCancellationRequested)
                 unsent++;
@@ -42,7 +42,7 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
 
         await Task.WhenAll(_inFlight);
         if (unsent > 0)
-            Report($"{NumberFormatter.Count(unsent, "line")} at the end of the input could not be broadcast before the peer stopped.");
+            ReportError($"{NumberFormatter.Count(unsent, "line")} at the end of the input could not be broadcast before the peer stopped.");
     }
 
     private async Task BeginBroadcastAsync(string line)
@@ -62,9 +62,9 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
         catch (Exception refused)
             when (refused is PeerBusyException or ArgumentException or PeerUnavailableException or AskTimeoutException or LogFileException)
         {
-            Report(refused.Message);
+            ReportError(refused.Message);
         }
     }
 
-    private void Report(string error) => output.Report(new ErrorEvent(error));
+    private void ReportError(string error) => output.Report(new ErrorEvent(error));
 }

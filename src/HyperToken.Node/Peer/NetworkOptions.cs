@@ -23,8 +23,8 @@ internal sealed class NetworkOptions
         """;
 
     /// <summary>
-    /// The environment variable with the default of <c>--advertise</c>. Docker Swarm can put the name of a task there, but not into a
-    /// command.
+    /// The environment variable with the default of <c>--advertise</c>. Docker Swarm expands templates, such as the container's task name,
+    /// in environment variables but not on the command line.
     /// </summary>
     public const string AdvertiseVariable = "HYPERTOKEN_ADVERTISE";
 
@@ -96,7 +96,7 @@ internal sealed class NetworkOptions
         {
             if (result.GetValue(_advertise) is { } address && !IsAddress(FirstOf(address)))
                 result.AddError(
-                    $"{AdvertiseName(result)} is '{address}'; allowed: an address of at most {Contact.MaxAddressLength} characters that "
+                    $"{AdvertiseSource(result)} is '{address}'; allowed: an address of at most {Contact.MaxAddressLength} characters that "
                     + "begins with ws:// or wss://, as in ws://127.0.0.1:4100/overlay");
         });
     }
@@ -167,12 +167,12 @@ internal sealed class NetworkOptions
         var first = FirstOf(given);
         if (first != given)
             parsed.InvocationConfiguration.Error.WriteLine(
-                $"hypertoken: {AdvertiseName(parsed.GetResult(_advertise))} has several addresses; only the first is used, {first}.");
+                $"hypertoken: {AdvertiseSource(parsed.GetResult(_advertise))} has several addresses; only the first is used, {first}.");
 
         return first;
     }
 
-    private static string AdvertiseName(OptionResult? result) => result is { Implicit: false } ? "--advertise" : AdvertiseVariable;
+    private static string AdvertiseSource(OptionResult? result) => result is { Implicit: false } ? "--advertise" : AdvertiseVariable;
 
     private static string FirstOf(string addresses) => PeerAddress.Split(addresses) is [var first, _, ..] ? first : addresses;
 

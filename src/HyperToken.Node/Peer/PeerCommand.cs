@@ -61,6 +61,8 @@ internal sealed class PeerCommand
         var config = _network.Configure(
             parsed,
             UpSettings.MergeConfig(_network.ConfigPath(parsed), parsed.GetValue(_strategy), links: null, k: null, alpha: null, ttl: null));
+
+        // Called only because it throws if a setting is invalid.
         OverlayListenerSettings.Create(config);
         return config;
     }

@@ -65,6 +65,8 @@ internal sealed record PeerMessageEvent(string From, string Type, string Text, i
     public static string TextOf(EnvelopeBody body)
     {
         var text = body.Payload;
+
+        // TryRead returns an error, so null means success.
         if (body.ClientId is { } client && ClientMessage.FormatOf(text.Span) == MessageFormat.Binary
             && ClientMessage.TryRead(text, out var message, MaxUnpackedBytes) is null)
             text = message!.From(client).In(MessageFormat.Json);

@@ -68,7 +68,8 @@ internal sealed class PeerRun
             if (!_isLeaf)
                 PeerSetup.WarnAboutListenAddress(_settings, HyperTokenExtension.For(system).Settings, _output);
 
-            var subscribing = _subscription?.StartAsync(peer, _output, message => EventsOf(message, peer)) ?? Task.CompletedTask;
+            var subscribing =
+                _subscription?.StartAsync(peer, _output, message => HandleSubscriptionMessage(message, peer)) ?? Task.CompletedTask;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, peer.Stopped);
             await WorkAsync(system, peer, end.Token);
             if (peer.Stopped.IsCancellationRequested)
@@ -115,10 +116,10 @@ internal sealed class PeerRun
     }
 
     /// <summary>
-    /// Returns the events to print for a message of the subscription; none for the peer's own broadcasts. The hop count is 0, because the
-    /// log does not record it.
+    /// Returns the events to print, after passing a file to <see cref="Save"/>. Ignores the peer's own broadcasts. The hop count is 0,
+    /// because the log does not record it.
     /// </summary>
-    private ProgramEvent[] EventsOf(Confirmable<EnvelopeBody> received, HyperTokenPeer peer) =>
+    private ProgramEvent[] HandleSubscriptionMessage(Confirmable<EnvelopeBody> received, HyperTokenPeer peer) =>
         received.Message.Origin == peer.Id ? []
         : IsFile(received.Message) ? Save(received.Message)
         : [PeerMessageEvent.Of(received.Message, hops: 0) with { MayBeRepeated = received.MayBeRepeated }];

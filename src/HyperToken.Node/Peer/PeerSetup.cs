@@ -66,7 +66,7 @@ internal static class PeerSetup
         }
     }
 
-    /// <summary>Leaves the cluster, if there is one. Otherwise the other nodes would wait for this node.</summary>
+    /// <summary>In a cluster, terminates the actor system, which leaves the cluster so that no other node waits for this one.</summary>
     public static async Task StopAsync(PeerSettings settings, ActorSystem system)
     {
         if (settings.IsInCluster)
@@ -171,7 +171,9 @@ internal static class PeerSetup
         }
     }
 
-    /// <summary>Returns why a peer or relay stopped without a signal; null if an operator made it leave, for example through pbm.</summary>
+    /// <summary>
+    /// Returns why a peer or relay stopped without Ctrl-C or another OS signal; null if an operator made it leave, for example through pbm.
+    /// </summary>
     public static string? FailureOf(ActorSystem system, HyperTokenPeer peer) => CoordinatedShutdown.Get(system).ShutdownReason switch
     {
         CoordinatedShutdown.ClusterLeavingReason => null,

@@ -9,8 +9,8 @@ namespace HyperToken.Node.Relay;
 
 /// <summary>
 /// Authenticates and authorizes clients by their JWTs. <c>sub</c> names the user, and <c>rooms</c> lists the rooms that the user may enter.
-/// <c>publish</c> and <c>write</c> restrict these actions to some rooms. <c>*</c> matches every room and the lobby, which holds the clients
-/// that are in no room.
+/// <c>publish</c> and <c>write</c>, if present, list the rooms in which the user may broadcast and change the room's state.
+/// <c>*</c> matches every room and the lobby, which holds the clients that are in no room.
 /// </summary>
 internal sealed class JwtAccess(string keyFile, string? issuer, string? audience)
 {
@@ -23,7 +23,7 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
     /// <summary>The thumbprints of the signing keys that were read last. A reload compares them to detect a change.</summary>
     public string Thumbprints { get; private set; } = "";
 
-    /// <summary>Reads the keys, and returns settings that authenticate clients with them.</summary>
+    /// <summary>Reads the keys, updates <see cref="Thumbprints"/>, and returns settings that authenticate clients with the keys.</summary>
     /// <exception cref="UsageException">The file cannot be used, or the settings have a token already.</exception>
     public ClientSettings ApplyTo(ClientSettings settings)
     {
@@ -52,8 +52,8 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
         if (await Handler.ValidateTokenAsync(text, rules) is not { IsValid: true, SecurityToken: JsonWebToken token })
             return null;
 
-        // A missing list falls back to "rooms", but an empty one grants nothing. Only the payload tells them apart. Room names are
-        // normalized with ENSNormalize, because .NET does not normalize without ICU.
+        // A missing list falls back to "rooms", but an empty one grants nothing. Neither appears in token.Claims, so check the payload.
+        // Room names are normalized with ENSNormalize, because .NET does not normalize without ICU.
         IEnumerable<Claim> RoomsFor(string right) => token.Claims
             .Where(claim => claim.Type == (token.TryGetPayloadValue<object>(right, out _) ? right : Enter))
             .Select(claim => new Claim(right, ENSNormalize.NF.NFC(claim.Value)));

@@ -110,6 +110,8 @@ internal static class JwtKeyFile
     private static bool IsBareKey(string text)
     {
         var bytes = Base64.IsValid(text) ? Convert.FromBase64String(text) : [];
+
+        // A key is one DER sequence whose first element is a sequence (SubjectPublicKeyInfo) or an integer (PKCS #1).
         return AsnDecoder.TryReadEncodedValue(bytes, AsnEncodingRules.DER, out var tag, out var content, out _, out var length)
             && tag == Asn1Tag.Sequence && length == bytes.Length
             && Asn1Tag.TryDecode(bytes.AsSpan(content), out var first, out _) && (first == Asn1Tag.Sequence || first == Asn1Tag.Integer);

@@ -130,6 +130,8 @@ internal sealed class RelayCommand
             + SecretFile.ToHocon("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)
             + (parsed.GetValue(_roomFolder) is { } folder ? $"hypertoken.relay.room.folder = {HoconVariables.Quote(folder)}\n" : "");
         var config = ConfigurationFactory.ParseString(clientHocon).WithFallback(baseConfig);
+
+        // Called only because they throw if a setting is invalid.
         HyperTokenSettings.Create(config);
         OverlayListenerSettings.Create(config);
         return config;

@@ -35,6 +35,8 @@ internal sealed class RelayRun
         using var system = ActorSystem.Create(peerSettings.SystemName, peerSettings.Config);
         var scheme = _settings.Certificate is null ? "ws" : "wss";
         var clientAddress = $"{scheme}://{server.Endpoint}";
+
+        // With TLS, advertise a host name from the certificate, if one fits, instead of the IP address.
         var address = peerSettings.Advertise ?? server.CertifiedAddress(PeerSetup.AdvertisedAddress(peerSettings, server.Endpoint, scheme));
         var peer = await PeerSetup.StartAsync(peerSettings, system, new PeerOptions { Keys = keys, Address = address });
         await using var telemetry = await Telemetry.StartAsync(peer, peerSettings.Name);
@@ -66,7 +68,7 @@ internal sealed class RelayRun
         {
             return await RelayServer.StartAsync(endpoint, _settings.Certificate);
         }
-        // Do not catch a failure to bind the port: PeerSetup.ListenAsync reports that.
+        // Do not catch a failure to bind the port (a SocketException, or an IOException with a cause): PeerSetup.ListenAsync reports it.
         catch (Exception wrong)
             when (_settings.Certificate is { } certificate && wrong is not (IOException { InnerException: not null } or SocketException))
         {

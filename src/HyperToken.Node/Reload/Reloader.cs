@@ -76,7 +76,9 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
         // Switching between an open and a private network needs a restart: the peer decides at startup who may read its log.
         var keepsPrivacy = IsPrivate(network) == IsPrivate(peer.Settings);
         var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Secret or AllowedPeers))).ToArray();
-        var jwtKeys = Jwt?.Thumbprints;
+        var oldThumbprints = Jwt?.Thumbprints;
+
+        // In a relay, this also rereads the JWT keys and so updates Jwt.Thumbprints.
         applyLimits(newSettings.Config);
         if (keepsPrivacy)
             peer.ReloadAdmission(network);
@@ -86,7 +88,7 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
         foreach (var name in applied)
             _inEffect[name] = values[name];
 
-        var reloaded = jwtKeys == Jwt?.Thumbprints ? applied : [JwtKeyFile.Option, .. applied];
+        var reloaded = oldThumbprints == Jwt?.Thumbprints ? applied : [JwtKeyFile.Option, .. applied];
         var result = new ReloadedEvent(reloaded, [.. changed.Except(applied)]);
         output.Report(result);
         return result;
@@ -108,7 +110,7 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
         foreach (var config in (Config[])[settings.Config, HyperTokenSettings.DefaultConfig, ClientSettings.DefaultConfig])
         {
             for (var layer = config; layer is not null; layer = layer.Fallback)
-                Add(layer.Root?.GetObject()?.Items ?? [], "");
+                Add(layer.Root?.GetObject()?.Items ?? [], prefix: "");
         }
 
         // This setting only duplicates the log level.

@@ -16,10 +16,11 @@ internal sealed class TelemetryVariables
 
         // Without a common endpoint, the SDK uses its default one.
         var isCommonUsable = CheckEndpoint($"{Otlp}ENDPOINT") ?? true;
-        SendsMetrics = IsExported("METRICS") && (CheckEndpoint($"{Otlp}METRICS_ENDPOINT") ?? isCommonUsable);
-        SendsTraces = IsExported("TRACES") && (CheckEndpoint($"{Otlp}TRACES_ENDPOINT") ?? isCommonUsable);
+        SendsMetrics = CheckExporter("METRICS") && (CheckEndpoint($"{Otlp}METRICS_ENDPOINT") ?? isCommonUsable);
+        SendsTraces = CheckExporter("TRACES") && (CheckEndpoint($"{Otlp}TRACES_ENDPOINT") ?? isCommonUsable);
 
-        // The parent of every span is its message, which always counts as sampled. So use the root sampler, not a parent-based one.
+        // A span's parent context comes from its message and is always flagged as sampled, so a parent-based sampler would keep every
+        // span. Use the sampler that it wraps.
         if (Value(Sampler) is { } sampler)
             Corrected[Sampler] = sampler.Replace("parentbased_", "", StringComparison.OrdinalIgnoreCase);
     }
@@ -40,7 +41,8 @@ internal sealed class TelemetryVariables
     private bool IsSetForAnySignal(string name) =>
         (Value($"{Otlp}{name}") ?? Value($"{Otlp}METRICS_{name}") ?? Value($"{Otlp}TRACES_{name}")) is not null;
 
-    private bool IsExported(string signal)
+    /// <summary>Returns whether a signal (METRICS or TRACES) is exported. Adds a warning if its exporter is unsupported.</summary>
+    private bool CheckExporter(string signal)
     {
         var variable = $"OTEL_{signal}_EXPORTER";
         var exporter = Value(variable)?.ToLowerInvariant();
@@ -50,7 +52,7 @@ internal sealed class TelemetryVariables
         return exporter is not "none";
     }
 
-    /// <summary>Returns whether an endpoint can be used; null if the variable is not set.</summary>
+    /// <summary>Returns whether an endpoint can be used, or null if it is not set. Records any warning and correction.</summary>
     private bool? CheckEndpoint(string variable)
     {
         if (Value(variable) is not { } text)

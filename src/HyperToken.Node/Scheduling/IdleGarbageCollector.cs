@@ -12,8 +12,8 @@ internal sealed class IdleGarbageCollector
     private const long IdleBytes = 4 << 20;
 
     /// <summary>
-    /// The most checks between two collections, about three hours. Retained messages expire later, so an idle process collects again after
-    /// 2, 4, 8 … checks.
+    /// The most checks between two collections, about three hours. Retained messages keep expiring while the process is idle, so it
+    /// collects again after 2, 4, 8 … checks.
     /// </summary>
     private const int MaxBackoffChecks = 1024;
 
@@ -32,7 +32,7 @@ internal sealed class IdleGarbageCollector
         }
     }
 
-    /// <summary>Returns whether to collect now. Call it once per check.</summary>
+    /// <summary>Records one check. If a collection is due, schedules the next one and returns true: the caller then collects.</summary>
     public bool IsDue(long totalAllocated)
     {
         var isIdle = totalAllocated - _allocated < IdleBytes;

@@ -40,8 +40,8 @@ internal static partial class OptionWarnings
             + $"Write {time}s for seconds, or {time}ms to keep it.";
 
     /// <summary>
-    /// Returns the shortest duration that makes sense for a setting. Peers hardly notice a shorter partition, and a shorter crash window is
-    /// over before most frames have made one hop.
+    /// Returns the shortest duration that makes sense for a setting. Peers hardly notice a shorter network partition, and a shorter crash
+    /// window is over before most frames have made one hop.
     /// </summary>
     private static double MinPlausibleMs(SimulationSetting setting) => setting.Name switch
     {
@@ -79,6 +79,7 @@ internal static partial class OptionWarnings
     {
         try
         {
+            // Set returns a changed copy, so this only validates the text.
             setting.Set(Defaults, text);
             return true;
         }

@@ -5,7 +5,7 @@ namespace HyperToken.Node.Simulate;
 /// <param name="option">The option that names it, with its value.</param>
 internal sealed class ResultFolder(string path, string option)
 {
-    /// <summary>Checks that the folder can be written to, before the runs start.</summary>
+    /// <summary>Creates the folder and checks that it can be written to, before the runs start.</summary>
     /// <exception cref="UsageException">The folder is not writable.</exception>
     public void Prepare()
     {

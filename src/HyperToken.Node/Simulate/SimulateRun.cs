@@ -24,8 +24,8 @@ internal sealed class SimulateRun(
         output.Write(Format(results));
         output.Flush();
         var check = new ExpectationCheck(settings.Runs, results);
-        var isDrawn = settings.Plots is not { } plots || TryWrite("plots", () => Draw(plots, results));
-        var isReported = settings.Report is not { } report || TryWrite("the report", () => Write(report, results, check));
+        var plotsSucceeded = settings.Plots is not { } plots || TryWrite("plots", () => Draw(plots, results));
+        var reportSucceeded = settings.Report is not { } report || TryWrite("the report", () => Write(report, results, check));
         var isWithinLimits = ReportLimits(check);
         var done = results.Count(result => !result.IsPartial);
         if (done < settings.Runs.Count)
@@ -34,7 +34,7 @@ internal sealed class SimulateRun(
             return ExitCode.Interrupted;
         }
 
-        return isDrawn && isReported && isWithinLimits ? ExitCode.Success : ExitCode.Failure;
+        return plotsSucceeded && reportSucceeded && isWithinLimits ? ExitCode.Success : ExitCode.Failure;
     }
 
     private IReadOnlyList<SimulationOptions> Options => [.. settings.Runs.Select(run => run.Options)];
@@ -57,6 +57,8 @@ internal sealed class SimulateRun(
             var results = simulator is null
                 ? SimulationBatch.RunSimulationBatch(Options, progress, stop)
                 : SimulationBatch.RunSimulationBatch(Options, simulator, progress, stop);
+
+            // Label each result with its values of the swept settings: those that differ between the runs.
             var swept = Sweep.Of(settings.Runs);
             return [.. results.Select((result, i) =>
                 result with { Case = settings.Runs[i].Case, Swept = Sweep.ValuesOf(settings.Runs[i], swept) })];

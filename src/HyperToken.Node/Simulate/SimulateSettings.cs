@@ -40,7 +40,7 @@ internal sealed record SimulateSettings
             if (scenario is null)
                 return new SimulateSettings
                 {
-                    Runs = [.. run.ToOptions().Select(options => new PlannedRun(options, null, Expectations.None))],
+                    Runs = [.. run.ToOptions().Select(options => new PlannedRun(options, Case: null, Expectations.None))],
                     Format = format,
                     Plots = plotFolder,
                 };

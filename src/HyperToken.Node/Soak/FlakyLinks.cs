@@ -12,13 +12,13 @@ internal static class FlakyLinks
     private const int MaxLifetimeMillis = 60_000;
 
     /// <inheritdoc cref="PipeChannel.CreatePair"/>
-    public static (PipeChannel AtNear, PipeChannel AtFar) CreatePair(string near, string far, int bytes)
+    public static (PipeChannel AtNear, PipeChannel AtFar) CreatePair(string near, string far, int bufferBytes)
     {
         if (Random.Shared.Next(FlakyOneIn) > 0)
-            return PipeChannel.CreatePair(near, far, bytes);
+            return PipeChannel.CreatePair(near, far, bufferBytes);
 
-        var (atNear, nearHalf) = PipeChannel.CreatePair(near, far, bytes);
-        var (farHalf, atFar) = PipeChannel.CreatePair(near, far, bytes);
+        var (atNear, nearHalf) = PipeChannel.CreatePair(near, far, bufferBytes);
+        var (farHalf, atFar) = PipeChannel.CreatePair(near, far, bufferBytes);
         _ = RunUntilBrokenAsync(nearHalf, farHalf);
         return (atNear, atFar);
     }

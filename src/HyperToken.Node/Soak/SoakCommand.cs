@@ -26,9 +26,9 @@ internal static class SoakCommand
 
     public static Command Create()
     {
-        var peers = NumberOption.Of("--peers", "Number of peers to run in this process", 10, 10_000, 100);
-        var minutes = NumberOption.Of("--minutes", "Duration of the measurement, in minutes", 1, 100_000, 10);
-        var seed = NumberOption.OfUInt64("--seed", "Random seed", 1);
+        var peers = NumberOption.Of("--peers", "Number of peers to run in this process", min: 10, max: 10_000, defaultValue: 100);
+        var minutes = NumberOption.Of("--minutes", "Duration of the measurement, in minutes", min: 1, max: 100_000, defaultValue: 10);
+        var seed = NumberOption.OfUInt64("--seed", "Random seed", defaultValue: 1);
         var command = new Command(
             "soak",
             "Checks for leaks: runs a network in this process with crashes, joins and unreliable links, and verifies that memory, handles, "

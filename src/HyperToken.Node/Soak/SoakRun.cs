@@ -38,12 +38,12 @@ internal sealed class SoakRun
         _duration = duration;
         _output = output;
         _repairWindow = TimeSpan.FromSeconds(Math.Clamp(duration.TotalSeconds / 6, 10, MaxRepairWindow.TotalSeconds));
-        var window = string.Create(
+        var repairHocon = string.Create(
             CultureInfo.InvariantCulture,
             $"hypertoken.broadcast.repair {{ window = {_repairWindow.TotalSeconds:0} s, retention = "
             + $"{2 * _repairWindow.TotalSeconds:0} s }}");
-        var config = ConfigurationFactory.ParseString(window)
-            .WithFallback(UpSettings.MergeConfig(null, strategy: null, links: "pipe", null, null, null));
+        var config = ConfigurationFactory.ParseString(repairHocon)
+            .WithFallback(UpSettings.MergeConfig(path: null, strategy: null, links: "pipe", k: null, alpha: null, ttl: null));
         _settings = new UpSettings
         {
             Peers = peerCount,
@@ -78,9 +78,11 @@ internal sealed class SoakRun
 
     private async Task SoakAsync(UpNetwork network, CancellationToken stop)
     {
-        using var window = new BroadcastWindow(_tracker, _totals, static _ => { });
+        using var window = new BroadcastWindow(_tracker, _totals, report: static _ => { });
         using var timer = new PeriodicTimer(PublishInterval);
         var startedAt = Stopwatch.GetTimestamp();
+
+        // Sampling starts after one retention period (two repair windows), when the number of retained messages has levelled off.
         var (lastChurnAt, nextSampleAt) = (TimeSpan.Zero, 2 * _repairWindow);
         for (var line = 0; Stopwatch.GetElapsedTime(startedAt) is var now && now < (2 * _repairWindow) + _duration; line++)
         {

@@ -14,7 +14,7 @@ internal sealed class DownloadFolder(string path, FolderQuota quota)
         try
         {
             Directory.CreateDirectory(path);
-            File.Delete(WriteTemporary(path, default));
+            File.Delete(WriteTemporary(path, content: ReadOnlyMemory<byte>.Empty));
             return new DownloadFolder(path, new FolderQuota(path, maxBytes));
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException or ArgumentException)

@@ -56,6 +56,8 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
     private static async Task<bool> IsAloneAsync(HyperTokenPeer peer)
     {
         var report = await peer.InspectAsync();
+
+        // A leaf that has a primary supernode is not alone, even if its routing table is empty.
         return report.Table.Count == 0 && report.Role?.Snapshot.Primary is null;
     }
 }

@@ -22,9 +22,9 @@ internal static partial class SafeFileName
     private static string Shorten(string name)
     {
         var runes = name.EnumerateRunes().ToList();
-        var extension = Path.GetExtension(name).EnumerateRunes().Count();
+        var extensionLength = Path.GetExtension(name).EnumerateRunes().Count();
         while (runes.Sum(rune => rune.Utf8SequenceLength) > MaxBytes)
-            runes.RemoveAt(Math.Max(0, runes.Count - extension - 1));
+            runes.RemoveAt(Math.Max(0, runes.Count - extensionLength - 1));
 
         return string.Concat(runes);
     }

@@ -18,7 +18,7 @@ internal sealed class SearchRun(SearchSettings settings, FaultSearcher search, I
     {
         var findings = Search(stop);
         output.Write(
-            settings.Json ? SearchJson.Format(_done, settings.FirstSeed, findings) : SearchText.Format(_done, ScenarioShown, findings));
+            settings.Json ? SearchJson.Format(_done, settings.FirstSeed, findings) : SearchText.Format(_done, SeedToDescribe, findings));
         output.Flush();
         if (_done < settings.SeedCount)
         {
@@ -37,7 +37,7 @@ internal sealed class SearchRun(SearchSettings settings, FaultSearcher search, I
     }
 
     /// <summary>The seed whose scenario to print; null for several seeds, because their scenarios would hide the findings.</summary>
-    private ulong? ScenarioShown => settings.SeedCount == 1 ? settings.FirstSeed : null;
+    private ulong? SeedToDescribe => settings.SeedCount == 1 ? settings.FirstSeed : null;
 
     private IReadOnlyList<FaultFinding> Search(CancellationToken stop)
     {

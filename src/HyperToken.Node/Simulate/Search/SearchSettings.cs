@@ -36,7 +36,7 @@ internal sealed record SearchSettings
             throw new UsageException(
                 $"--search generates its own scenarios, so it does not take {name}; it takes --seed, --threads and --json.");
 
-        var runs = SimulateSettings.Compose(null, given, OutputFormat.Tables, null).Runs;
+        var runs = SimulateSettings.Compose(scenario: null, given, OutputFormat.Tables, plotFolder: null).Runs;
         if (runs.Count > 1)
             throw new UsageException("--search runs one random seed after the other, starting with --seed; give only one.");
 
