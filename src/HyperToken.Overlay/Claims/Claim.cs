@@ -55,7 +55,7 @@ public sealed class Claim
     /// <summary>The date at which the claim expires, in whole seconds.</summary>
     public DateTimeOffset Until => DateTimeOffset.FromUnixTimeSeconds(UntilUnixSeconds);
 
-    /// <summary>The id that belongs to the author's key.</summary>
+    /// <summary>The id derived from the author's public key.</summary>
     public PeerId Author { get; }
 
     /// <summary>The author's public key as SubjectPublicKeyInfo.</summary>

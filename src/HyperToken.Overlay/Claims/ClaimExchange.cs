@@ -222,7 +222,7 @@ internal sealed class ClaimExchange : IPeerFeature
     /// <returns>The outcome for the last claim, or <see cref="ClaimOutcome.BadSignature"/> if any is forged.</returns>
     private ClaimOutcome Keep(IReadOnlyList<Claim> claims, in PeerId from, Turn turn, bool areRequested = false)
     {
-        // Searches never query a leaf.
+        // A leaf accepts no claims, because searches never query it.
         if (turn.Neighbours.IsLeaf)
         {
             _counters.ClaimsRefused += claims.Count;

@@ -6,8 +6,8 @@ namespace HyperToken.Overlay.Claims;
 
 /// <summary>
 /// Fetches missing claims from the keepers whose digests list them. It requests a few keys at a time, because all responses at once would
-/// overflow a link. If a keeper does not respond, its whole list is dropped, so that it cannot delay other keepers. They list the same keys
-/// in this round or a later one.
+/// overflow a link. If a keeper does not respond, its whole list is dropped, so that it cannot delay other keepers. Their digests list the
+/// dropped keys too, now or later.
 /// </summary>
 /// <param name="store">This peer's claims.</param>
 /// <param name="counters">The peer's counters.</param>

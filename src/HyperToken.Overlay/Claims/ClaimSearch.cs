@@ -48,7 +48,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     public override LookupRange Range =>
         new(radius, Claim is null ? new FindClaimsFrame(LookupNumber, Key) : new KeepClaimFrame(LookupNumber, Claim), PlanSet.Claims)
         {
-            // A read need not wait for the last keeper, which has nothing new and has probably just left.
+            // A read need not wait for the last keeper, which rarely adds anything and has probably just left.
             WaitsForAll = Claim is not null,
         };
 
@@ -58,12 +58,12 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
         {
             // If the lookup has timed out, the keepers are unknown, so all responses count.
             var responses = (_keepers ?? [.. _responses.Keys]).Where(_responses.ContainsKey).Select(keeper => _responses[keeper]).ToList();
-            var keepers = responses.Count(response => response.Claims.Any(IsWanted));
-            var counted = Math.Min(keepers, ClaimResult.MaxKeepers);
+            var withClaim = responses.Count(response => response.Claims.Any(IsWanted));
+            var cappedKeepers = Math.Min(withClaim, ClaimResult.MaxKeepers);
             var refusals = responses.Where(response => response.Outcome != ClaimOutcome.Kept)
                 .CountBy(response => response.Outcome)
                 .ToList();
-            return new ClaimResult(Key, _claims, counted, counted + responses.Count - keepers)
+            return new ClaimResult(Key, _claims, cappedKeepers, cappedKeepers + responses.Count - withClaim)
             {
                 PeersQueried = PeersQueried,
                 ClockSkew = _clockSkew,
@@ -109,7 +109,9 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
             // Two claims prove the conflict, so a third is not verified. If keepers report different expiry dates, the latest counts, but
             // the claim that this search stores is never replaced.
             var same = _claims.FindIndex(other.HasSameStatement);
-            if (same < 0 ? _claims.Count == 2 : _claims[same] == Claim || _claims[same].UntilUnixSeconds >= other.UntilUnixSeconds)
+            var isThirdClaim = same < 0 && _claims.Count == 2;
+            var keepsKnownClaim = same >= 0 && (_claims[same] == Claim || _claims[same].UntilUnixSeconds >= other.UntilUnixSeconds);
+            if (isThirdClaim || keepsKnownClaim)
                 continue;
             if (!other.Verify())
                 return false;
@@ -141,8 +143,8 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
 /// <param name="Key">The key.</param>
 /// <param name="Claims">No claim, one claim, or two conflicting claims. A claim that this request made comes first.</param>
 /// <param name="Keepers">
-/// The number of peers that keep the claim until it expires. In a conflict, either claim counts. The number is capped at
-/// <see cref="MaxKeepers"/>.
+/// The number of peers that keep the claim until it expires. If a read finds a conflict, either claim counts. The number is capped
+/// at <see cref="MaxKeepers"/>.
 /// </param>
 /// <param name="Answers"><paramref name="Keepers"/> plus the number of peers that responded without the claim.</param>
 public sealed record ClaimResult(PeerId Key, IReadOnlyList<Claim> Claims, int Keepers, int Answers)

@@ -8,7 +8,8 @@ namespace HyperToken.Overlay.Claims;
 /// <summary>
 /// The claims that a peer stores as a keeper until they expire: one for each key, or two that conflict.
 /// <list type="bullet">
-/// <item><description>A claim is never replaced by another. Two prove the conflict, so a third is rejected.</description></item>
+/// <item><description>No conflicting claim replaces a claim, unless that is about to expire. Two claims prove the conflict, so a third is
+/// rejected.</description></item>
 /// <item><description>Claims are not evicted by age, and new claims of an author at the limit are rejected. Otherwise authors could flush
 /// out their own first claim, and then contradict it undetected.</description></item>
 /// <item>
@@ -18,7 +19,7 @@ namespace HyperToken.Overlay.Claims;
 /// </summary>
 internal sealed class ClaimStore
 {
-    /// <summary>The maximum remaining lifetime. It exceeds the limit for authors to allow for clock skew.</summary>
+    /// <summary>The maximum remaining lifetime. It exceeds <see cref="Claim.MaxLifetime"/> to allow for clock skew.</summary>
     public static readonly TimeSpan MaxTimeLeft = Claim.MaxLifetime + TimeSpan.FromDays(1);
 
     /// <summary>This close to its expiry, a claim may be replaced by another: an author whose clock is ahead sees it as expired.</summary>
@@ -122,13 +123,14 @@ internal sealed class ClaimStore
     public void Restore(Claim claim, DateTimeOffset date)
     {
         var before = ClaimsOf(claim.Key);
-        var isKnown = before.Length == 2 || before.Any(claim.HasSameStatement);
-        if (isKnown || claim.Until <= date || claim.Until - date > MaxTimeLeft || !claim.Verify())
+        var isRedundant = before.Length == 2 || before.Any(claim.HasSameStatement);
+        if (isRedundant || claim.Until <= date || claim.Until - date > MaxTimeLeft || !claim.Verify())
             return;
 
         var after = new KeptClaims([.. before, claim]);
         if (!_kept.HasCapacityFor(after.Key, after.Length))
         {
+            // Report the key as changed, so that the host deletes its saved copy of the claim.
             _changed.Add(claim.Key);
             return;
         }

@@ -36,10 +36,10 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
     /// <summary>The known conflicts, and whether they were broadcast.</summary>
     private Dictionary<(PeerId, PeerId), (bool WasBroadcast, DateTimeOffset Expiry)> _recent = [];
     private Dictionary<(PeerId, PeerId), (bool WasBroadcast, DateTimeOffset Expiry)> _earlier = [];
-    private Instant _nextAt;
+    private Instant _pausedUntil;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _toAnnounce.TryPeek(out _, out var due) ? (due > _nextAt ? due : _nextAt) : Instant.Never;
+    public Instant NextDeadline => _toAnnounce.TryPeek(out _, out var due) ? (due > _pausedUntil ? due : _pausedUntil) : Instant.Never;
 
     /// <summary>Reports a conflict to the application, unless it was reported before.</summary>
     /// <param name="first">The first claim.</param>
@@ -100,7 +100,7 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
                 continue;
 
             Remember(first, second, wasBroadcast: true, ExpiryOf(first, second));
-            _nextAt = turn.Now + MinBroadcastInterval;
+            _pausedUntil = turn.Now + MinBroadcastInterval;
             broadcast(ConflictCodec.Write([first, second]), turn);
         }
     }

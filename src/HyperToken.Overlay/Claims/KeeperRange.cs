@@ -8,15 +8,15 @@ namespace HyperToken.Overlay.Claims;
 /// Sybil attacks: an attacker can generate 20 ids that are closest to a key, and could hide its claims if only the closest peers kept them.
 /// A range keeps its honest peers however many hostile ids enter it.
 /// </summary>
-/// <param name="Density">The expected number of keepers in the whole id space, as estimated by one peer.</param>
+/// <param name="Density">The number of peers in the whole id space that can keep claims, as estimated by one peer.</param>
 internal readonly record struct KeeperRange(double Density)
 {
     /// <summary>The maximum number of peers that are asked for one key.</summary>
     public const int MaxPeers = 5 * ClaimResult.MaxKeepers;
 
     /// <summary>
-    /// The expected number of peers in the range that a search reads. That range is smaller than the range that an author writes to,
-    /// because peers estimate the density differently, and a search should query only peers that the author has reached.
+    /// The expected number of peers in the range that a read queries. That range is smaller than the range that an author writes to,
+    /// because peers estimate the density differently, and a read should query only peers that the author has reached.
     /// </summary>
     private const double SearchedPeers = 0.6 * ClaimResult.MaxKeepers;
 
@@ -24,7 +24,7 @@ internal readonly record struct KeeperRange(double Density)
     private const int SampleSize = 20;
 
     /// <summary>
-    /// The number of closest contacts to estimate from. There are more than the estimate needs, because some may be hostile.
+    /// The number of closest contacts from which the sample is taken. It exceeds <see cref="SampleSize"/>, because some may be hostile.
     /// </summary>
     public const int CandidateCount = 8 * SampleSize;
 
@@ -41,7 +41,7 @@ internal readonly record struct KeeperRange(double Density)
     /// <summary>The distance from the key, in its first 64 bits, within which an author asks all peers to keep a claim.</summary>
     public ulong Radius => RadiusFor(ClaimResult.MaxKeepers);
 
-    /// <summary>The distance within which a search asks all peers.</summary>
+    /// <summary>The distance within which a read asks all peers.</summary>
     public ulong SearchRadius => RadiusFor(SearchedPeers);
 
     /// <summary>
@@ -83,7 +83,8 @@ internal readonly record struct KeeperRange(double Density)
     public int RankOf(in PeerId key, in PeerId peer, int closerCount)
     {
         var expected = ExpectedCloser(key, peer);
-        return closerCount <= 4 + (2 * expected) ? closerCount : (int)expected;
+        var isPlausible = closerCount <= 4 + (2 * expected);
+        return isPlausible ? closerCount : (int)expected;
     }
 
     private ulong RadiusFor(double keepers) => (ulong)Math.Min(keepers / Density * TwoTo64, ulong.MaxValue);
@@ -101,7 +102,7 @@ internal readonly record struct KeeperRange(double Density)
         if (count < 2)
             return double.MaxValue;
 
-        // The part of the id space that belongs to the bucket is left out, too.
+        // The part of the id space that belongs to the bucket is left out, too: 2^bucket ids, scaled to 64-bit prefixes.
         var covered = last.Prefix + 1.0 - (last.BucketIndex > bucket ? Math.ScaleB(1, bucket - PeerId.Bits + 64) : 0);
         return (count - 1) * TwoTo64 / covered;
     }

@@ -30,6 +30,8 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     public const int NeighbourCount = 2 * ClaimResult.MaxKeepers;
 
     private const int KeepersForNewcomers = 2;
+
+    /// <summary>When each neighbour was last compared with, and its contact's sequence number then, which a restart raises.</summary>
     private readonly Dictionary<PeerId, (Instant At, ulong Sequence)> _compared = [];
     private Instant _roundAt = Instant.Never;
     private NeighbourSnapshot? _table;
@@ -153,9 +155,10 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     /// <summary>Whether this peer is one of a key's closest keepers, which list the key for newcomers.</summary>
     private bool IsAmongClosest(in PeerId key, Contact newcomer, Contact[] nearby, KeeperRange range)
     {
-        // The first few contacts rule out most keys. An exact count is needed only to detect too many ids around a key.
-        var isNear = range.ExpectedCloser(key, self) < KeepersForNewcomers;
-        var closer = CountCloser(key, self, nearby, isNear ? int.MaxValue : KeepersForNewcomers, except: newcomer);
+        // Two closer contacts rule this peer out, so counting stops there, unless its distance suggests that it is among the closest.
+        // Then RankOf needs the exact count, to detect hostile ids that crowd around the key.
+        var isExpectedAmongClosest = range.ExpectedCloser(key, self) < KeepersForNewcomers;
+        var closer = CountCloser(key, self, nearby, isExpectedAmongClosest ? int.MaxValue : KeepersForNewcomers, except: newcomer);
         return range.RankOf(key, self, closer) < KeepersForNewcomers;
     }
 

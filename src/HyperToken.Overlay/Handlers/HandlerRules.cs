@@ -7,7 +7,7 @@ internal sealed record HandlerRules
     public int MaxConcurrency { get; init; } = 1;
 
     /// <summary>
-    /// The maximum number of delivered but unconfirmed messages. An actor or a loop may take the next message before it confirms.
+    /// The maximum number of delivered but unconfirmed messages. A subscriber may take the next message before it confirms the last.
     /// </summary>
     public int MaxUnconfirmed { get; init; } = 1;
 

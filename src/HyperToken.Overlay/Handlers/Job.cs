@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Handlers;
 
 /// <summary>A message in a <see cref="Worker"/>, over all its attempts there.</summary>
 /// <param name="id">Identifies the message to its subscription or group.</param>
-/// <param name="content">The object or the gap for the subscriber.</param>
+/// <param name="content">What the subscriber receives: the deserialized message, or a notice such as a gap.</param>
 internal sealed class Job(HostHandle id, HostHandle content) : QueuedJob
 {
     public HostHandle Id => id;
@@ -58,7 +58,8 @@ internal sealed class Attempt(Job job, Instant at)
     public Instant TimeoutStart { get; set; } = at;
 
     /// <summary>
-    /// The time at which the preceding attempt was confirmed. Until then, this attempt and all later ones may merely have been queued.
+    /// The time at which the preceding attempt was confirmed. Until then, this attempt and all later ones may have waited in the
+    /// subscriber's router or stash, so their time-outs start no earlier.
     /// </summary>
     public Instant PreviousConfirmedAt { get; set; }
 

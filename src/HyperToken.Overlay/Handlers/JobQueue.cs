@@ -13,11 +13,11 @@ internal sealed class JobQueue<TJob>
     /// <summary>For each key with an unfinished job, the jobs queued behind that job.</summary>
     private readonly Dictionary<object, Queue<TJob>?> _waitingByKey = [];
 
-    /// <summary>The jobs that wait at or behind a barrier. See <see cref="QueuedJob.UnknownKey"/>.</summary>
-    private readonly Queue<TJob> _fromBarrier = [];
+    /// <summary>Every job enters here, and stays only if a barrier holds it up. See <see cref="QueuedJob.UnknownKey"/>.</summary>
+    private readonly Queue<TJob> _awaitingAdmission = [];
     private long _added;
 
-    /// <summary>The number of unfinished jobs that have left <c>_fromBarrier</c>.</summary>
+    /// <summary>The number of unfinished jobs that have left <c>_awaitingAdmission</c>.</summary>
     private int _admitted;
     private bool _isBarrierAdmitted;
 
@@ -29,7 +29,7 @@ internal sealed class JobQueue<TJob>
     public void Add(TJob job)
     {
         job.Order = ++_added;
-        _fromBarrier.Enqueue(job);
+        _awaitingAdmission.Enqueue(job);
         Admit();
     }
 
@@ -70,9 +70,11 @@ internal sealed class JobQueue<TJob>
     public void Finish(TJob job)
     {
         (var state, job.State) = (job.State, JobState.Finished);
-        _ = state == JobState.Ready
-            ? _ready.Remove(job, out _, out _)
-            : state == JobState.AwaitingRetry && _awaitingRetry.Remove(job, out _, out _);
+        if (state == JobState.Ready)
+            _ready.Remove(job, out _, out _);
+        else if (state == JobState.AwaitingRetry)
+            _awaitingRetry.Remove(job, out _, out _);
+
         if (state is JobState.Ready or JobState.AwaitingRetry or JobState.Taken && job.OrderingKey is { } key)
             ReleaseNext(key);
         if (state is not (JobState.AtBarrier or JobState.Finished))
@@ -81,14 +83,15 @@ internal sealed class JobQueue<TJob>
         Admit();
     }
 
+    /// <summary>Admits jobs in order. A barrier waits until all admitted jobs have finished, and later jobs wait for it.</summary>
     private void Admit()
     {
-        while (_fromBarrier.TryPeek(out var job))
+        while (_awaitingAdmission.TryPeek(out var job))
         {
             var isBarrier = job.OrderingKey == QueuedJob.UnknownKey;
             if (job.State != JobState.Finished && _admitted > 0 && (isBarrier || _isBarrierAdmitted))
                 return;
-            if (_fromBarrier.Dequeue().State == JobState.Finished)
+            if (_awaitingAdmission.Dequeue().State == JobState.Finished)
                 continue;
 
             (_admitted, _isBarrierAdmitted, job.State) = (_admitted + 1, isBarrier, JobState.BehindSameKey);

@@ -8,7 +8,8 @@ namespace HyperToken.Overlay.Handlers;
 internal static class SubscriptionJobs
 {
     /// <summary>
-    /// Creates the job for a message. If the subscriber cannot read the message, it gets a notice with the same id instead.
+    /// Creates the job for a message. If the subscriber cannot read the message, the host adds a notice for that delivery instead, and
+    /// <see cref="SignalOf"/> reports the confirmation of that notice as <see cref="Outcome.Unreadable"/>.
     /// </summary>
     public static Job Of(MessageDelivered delivered, HostHandle content, object? orderingKey, Instant now) =>
         new(new HostHandle(delivered.DeliveryNumber), content)

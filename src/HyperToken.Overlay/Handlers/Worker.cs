@@ -50,7 +50,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     /// <summary>
     /// Whether a waiting subscriber should call <see cref="Take"/>. If the worker is stuck, it should do so even without a ready message,
-    /// because that call ends the state.
+    /// because that call clears <see cref="_isStuck"/> and so restores the capacity.
     /// </summary>
     public bool HasWork => MayBeginAttempt && (_queue.HasReady || _isStuck);
 
@@ -76,12 +76,14 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <summary>Begins the next attempt. Returns null if no message is ready, or if the subscriber is at its limit.</summary>
     public Attempt? Take(Instant now)
     {
-        _isStuck &= !MayBeginAttempt;
+        if (MayBeginAttempt)
+            _isStuck = false;
+
         var attempt = MayBeginAttempt && _queue.Take() is { } job ? job.LatestAttempt = new Attempt(job, now) : null;
         if (attempt?.Job.IsNotice == true)
         {
             (attempt.AwaitsOutcome, attempt.IsRunning) = (false, false);
-            Finish(attempt.Job, Outcome.Confirmed);
+            FinishJob(attempt.Job, Outcome.Confirmed);
         }
         else if (attempt is not null)
         {
@@ -129,7 +131,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             Change(attempt, awaitsOutcome: false, attempt.IsRunning);
         }
 
-        Finish(attempt.Job, Outcome.Confirmed);
+        FinishJob(attempt.Job, Outcome.Confirmed);
     }
 
     /// <param name="attempt">The attempt.</param>
@@ -137,11 +139,12 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <param name="retryDelay">The time before the next attempt, or null for the back-off.</param>
     /// <param name="now">The time.</param>
     public void Fail(Attempt attempt, string cause, TimeSpan? retryDelay, Instant now) =>
-        End(attempt, now, attempt.Number >= rules.MaxAttempts
+        EndFailedAttempt(attempt, now, attempt.Number >= rules.MaxAttempts
             ? new Outcome(OutcomeKind.Parked) { Cause = cause }
             : new Outcome(OutcomeKind.Failed) { Cause = cause, RetryDelay = retryDelay ?? rules.BackoffAfter(attempt.Number) });
 
-    public void Park(Attempt attempt, string cause, Instant now) => End(attempt, now, new Outcome(OutcomeKind.Parked) { Cause = cause });
+    public void Park(Attempt attempt, string cause, Instant now) =>
+        EndFailedAttempt(attempt, now, new Outcome(OutcomeKind.Parked) { Cause = cause });
 
     /// <summary>
     /// Fails the unconfirmed messages that the subscriber has moved on from, because a restarted subscriber has lost them.
@@ -156,7 +159,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     public void Withdraw(HostHandle id)
     {
         if (_jobs.TryGetValue(id, out var job))
-            Finish(job, outcome: null);
+            FinishJob(job, outcome: null);
     }
 
     /// <summary>Ends the retry delay of a failed message.</summary>
@@ -187,6 +190,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             return;
 
         _checkAt = Instant.Never;
+
+        // A confirmation restarts the time-outs of all later attempts. Confirm has recorded it only on the next attempt.
         var confirmedAt = Instant.Zero;
         foreach (var attempt in _attempts)
             attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, confirmedAt = Instant.Max(confirmedAt, attempt.PreviousConfirmedAt));
@@ -234,7 +239,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
                 now);
     }
 
-    private void End(Attempt attempt, Instant now, Outcome outcome)
+    private void EndFailedAttempt(Attempt attempt, Instant now, Outcome outcome)
     {
         if (!attempt.AwaitsOutcome)
             return;
@@ -244,7 +249,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         Change(attempt, awaitsOutcome: false, attempt.IsRunning);
         if (job.IsGroupJob || outcome.Kind == OutcomeKind.Parked)
         {
-            Finish(job, outcome);
+            FinishJob(job, outcome);
             return;
         }
 
@@ -259,7 +264,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private void TryAgain(Job job)
     {
         if (IsStopping)
-            Finish(job, Outcome.Abandoned);
+            FinishJob(job, Outcome.Abandoned);
         else
             _queue.PutBack(job, job.NotBefore);
     }
@@ -267,10 +272,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private void GiveBack(Func<Job, bool> which)
     {
         foreach (var job in _jobs.Values.Where(which).OrderByDescending(job => job.Order).ToArray())
-            Finish(job, job.LatestAttempt is null ? Outcome.Returned : Outcome.Abandoned);
+            FinishJob(job, job.LatestAttempt is null ? Outcome.Returned : Outcome.Abandoned);
     }
 
-    private void Finish(Job job, Outcome? outcome)
+    private void FinishJob(Job job, Outcome? outcome)
     {
         if (job.LatestAttempt is { AwaitsOutcome: true } latest)
         {
@@ -325,16 +330,16 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// </summary>
     private void ReportCapacity()
     {
-        var free = rules.MaxConcurrency - _counts.Cancelled;
+        var usableSlots = rules.MaxConcurrency - _counts.Cancelled;
         var wanted = _averageHandlingTime is { } average
-            ? Math.Min(free * PrefetchTime.Ticks / Math.Max(1, average.Ticks), MaxPrefetch)
+            ? Math.Min(usableSlots * PrefetchTime.Ticks / Math.Max(1, average.Ticks), MaxPrefetch)
             : 0;
 
         // Each change costs a message, and a power of two changes rarely.
         var prefetch = wanted == 0 ? 0 : 1 << BitOperations.Log2((ulong)wanted);
         var capacity = IsStopping ? 0
             : _isStuck ? _counts.AwaitingOutcome
-            : Math.Min(rules.MaxUnconfirmed, _counts.Held + free) + prefetch;
+            : Math.Min(rules.MaxUnconfirmed, _counts.Held + usableSlots) + prefetch;
         if (capacity != Capacity)
             output.OnCapacityChanged(Capacity = capacity);
     }

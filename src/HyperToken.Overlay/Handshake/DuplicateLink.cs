@@ -21,7 +21,8 @@ internal static class DuplicateLink
     }
 
     /// <summary>
-    /// If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead.
+    /// If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead,
+    /// unless the second is inbound from another address: see <see cref="Verdict.DuplicateIdentity"/>.
     /// </summary>
     public static Verdict Decide(in PeerId self, (Contact Remote, bool IsOutbound) first, (Contact Remote, bool IsOutbound) second)
     {

@@ -104,6 +104,8 @@ public sealed class LinkHandshake
     private HandshakeError OnChallenge(ReadOnlySpan<byte> frame, out ReadOnlyMemory<byte> reply)
     {
         reply = default;
+
+        // Bytes 2 and 3 are the lowest and the highest protocol version that the sender supports.
         if (frame.Length < NonceAt || frame[0] != FrameCodec.Version || frame[1] != ChallengeKind || frame[2] > frame[3])
             return HandshakeError.Malformed;
         if (frame[2] > FrameCodec.Version || frame[3] < FrameCodec.Version)

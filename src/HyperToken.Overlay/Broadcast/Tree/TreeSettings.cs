@@ -17,8 +17,8 @@ public sealed record TreeSettings
     public int Offers { get; init; } = 3;
 
     /// <summary>
-    /// The minimum number of responsive contacts in each half of a subtree that is not known completely: 1 to 255. Otherwise the subtree is
-    /// not halved.
+    /// The number of responsive contacts that each half needs for a subtree to be halved: 1 to 255. It applies only to subtrees in which
+    /// this peer may not know all peers.
     /// </summary>
     public int MinPerHalf { get; init; } = 4;
 

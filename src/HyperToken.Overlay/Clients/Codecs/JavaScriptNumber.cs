@@ -41,6 +41,8 @@ internal static class JavaScriptNumber
         var (count, point) = Digits(shortest[..length], digits);
         var shown = digits[..count];
         var zeros = point - count;
+
+        // The value is 0.digits * 10^point. JavaScript writes no exponent from 1e-6 to just below 1e21.
         if (point is > 0 and <= 21)
         {
             if (zeros < 0)

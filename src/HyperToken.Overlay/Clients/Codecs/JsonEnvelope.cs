@@ -13,6 +13,7 @@ namespace HyperToken.Overlay.Clients;
 /// </summary>
 internal static class JsonEnvelope
 {
+    /// <summary>Returns an error text, or null. <paramref name="hasModule"/> says whether the sender uses <c>hypertoken.js</c>.</summary>
     public static string? TryRead(ReadOnlyMemory<byte> bytes, bool hasModule, [NotNullWhen(true)] out ClientMessage? message)
     {
         message = null;
@@ -27,8 +28,8 @@ internal static class JsonEnvelope
             var fields = new EnvelopeFields { HasModule = hasModule };
             var scan = new SenderScan();
             body = body[..Read(body.Span, ref fields, ref scan)];
-            if (scan.PartsToRemove is { } surplus)
-                body = Without(body.Span, surplus);
+            if (scan.PartsToRemove is { } partsToRemove)
+                body = Without(body.Span, partsToRemove);
 
             message = fields.Message(MessageFormat.Json, bytes, body, scan.Slot);
             return null;
@@ -58,6 +59,7 @@ internal static class JsonEnvelope
         return message;
     }
 
+    /// <summary>Scans the message, and returns its length without trailing white space.</summary>
     private static int Read(ReadOnlySpan<byte> bytes, ref EnvelopeFields fields, ref SenderScan scan)
     {
         var reader = new Utf8JsonReader(bytes, new JsonReaderOptions { MaxDepth = ClientMessage.MaxDepth });
@@ -127,7 +129,8 @@ internal static class JsonEnvelope
     private static void RemoveField(in Utf8JsonReader reader, ref SenderScan scan, int previousEnd)
     {
         // Keep the field if it is the first, because removing it would leave a leading comma.
-        if (previousEnd > 1)
+        var isFirstField = previousEnd <= 1;
+        if (!isFirstField)
             scan.Remove(previousEnd, (int)reader.BytesConsumed);
     }
 

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Clients;
 /// </summary>
 internal static class JsonText
 {
-    /// <summary>The keys of interest have at most 13 characters, and each may be written as an escape of 6.</summary>
+    /// <summary>Fits a key of 13 characters, each written as a 6-byte escape. A longer string with escapes matches no name.</summary>
     private const int MaxEscapedNameLength = 13 * 6;
 
     private static ReadOnlySpan<byte> Replacement => "\uFFFD"u8;
@@ -71,7 +71,7 @@ internal static class JsonText
             }
             else
             {
-                text[written++] = Simple(escaped[plain + 1]);
+                text[written++] = UnescapeLetter(escaped[plain + 1]);
                 escaped = escaped[(plain + 2)..];
             }
         }
@@ -104,7 +104,7 @@ internal static class JsonText
         return value;
     }
 
-    private static byte Simple(byte escape) => escape switch
+    private static byte UnescapeLetter(byte escape) => escape switch
     {
         (byte)'b' => (byte)'\b',
         (byte)'f' => (byte)'\f',

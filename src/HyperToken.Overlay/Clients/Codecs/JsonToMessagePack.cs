@@ -81,7 +81,7 @@ internal static class JsonToMessagePack
 
     private static void Write(ReadOnlySpan<byte> json, List<int> counts, ref MessagePackWriter writer)
     {
-        // The first count belongs to the level around the value.
+        // counts[0] is a placeholder for the top level, outside any array or object.
         var next = 1;
         var reader = new Utf8JsonReader(json, Options);
         while (reader.Read())

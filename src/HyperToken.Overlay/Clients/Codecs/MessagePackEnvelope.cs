@@ -16,6 +16,7 @@ internal static class MessagePackEnvelope
     /// <summary>The key for the sender's id, encoded as a short string of ten bytes.</summary>
     private static readonly byte[] Key = [0xaa, .. "fromPeerId"u8];
 
+    /// <summary>Returns an error text, or null. <paramref name="hasModule"/> says whether the sender uses <c>hypertoken.js</c>.</summary>
     public static string? TryRead(ReadOnlyMemory<byte> frame, int maxBytes, bool hasModule, [NotNullWhen(true)] out ClientMessage? message)
     {
         message = null;
@@ -36,8 +37,8 @@ internal static class MessagePackEnvelope
                 return repairError;
         }
 
-        if (scan.PartsToRemove is { } surplus)
-            body = MessagePackRepair.WithoutPairs(body, surplus);
+        if (scan.PartsToRemove is { } partsToRemove)
+            body = MessagePackRepair.WithoutPairs(body, partsToRemove);
 
         message = fields.Message(MessageFormat.Binary, frame, body, scan.Slot);
         return null;
@@ -90,7 +91,7 @@ internal static class MessagePackEnvelope
             var value = reader.CreatePeekReader();
             var error = name.SequenceEqual("payload"u8)
                 ? ReadPayload(ref reader, ref fields, ref hasBrokenText)
-                : MessagePackValue.Skip(ref reader, 1, ref hasBrokenText);
+                : MessagePackValue.Skip(ref reader, depth: 1, ref hasBrokenText);
             if (error is not null)
                 return error;
 
@@ -119,7 +120,7 @@ internal static class MessagePackEnvelope
         fields.IsSignal = false;
         fields.PayloadRoomCode = null;
         if (reader.NextMessagePackType != MessagePackType.Map)
-            return MessagePackValue.Skip(ref reader, 1, ref hasBrokenText);
+            return MessagePackValue.Skip(ref reader, depth: 1, ref hasBrokenText);
 
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
@@ -127,7 +128,7 @@ internal static class MessagePackEnvelope
                 return badKey;
 
             var value = reader.CreatePeekReader();
-            if (MessagePackValue.Skip(ref reader, 2, ref hasBrokenText) is { } error)
+            if (MessagePackValue.Skip(ref reader, depth: 2, ref hasBrokenText) is { } error)
                 return error;
 
             if (name.SequenceEqual("type"u8))
@@ -223,7 +224,8 @@ internal static class MessagePackRepair
         var left = reader.ReadMapHeader() - pairs.Count;
         var head = body.Span[..(int)reader.Consumed].ToArray();
 
-        // Keep the length of the map's header, so that offsets before the removed pairs stay valid.
+        // Keep the length of the map's header, so that offsets before the removed pairs stay valid. Write the new count into it: a
+        // one-byte header is 0x80 | count, and a longer one is a type byte followed by the big-endian count.
         for (var (at, count) = (head.Length - 1, left); at >= 0; at--, count >>= 8)
             head[at] = at > 0 ? (byte)count : head.Length == 1 ? (byte)(0x80 | count) : head[0];
 

@@ -15,7 +15,8 @@ internal static class MessagePackToJson
     private const int MaxTextOfByte = 14;
 
     /// <summary>
-    /// Converts a value. Returns null if the MessagePack is invalid, or the output passes 64 MiB before its last element.
+    /// Converts a value. Returns null if the MessagePack is invalid or the JSON grows beyond 64 MiB. The length is checked before each
+    /// element is written, so the last element may take the result over that limit.
     /// </summary>
     public static byte[]? TryConvert(ReadOnlyMemory<byte> body)
     {
@@ -23,7 +24,7 @@ internal static class MessagePackToJson
         {
             var reader = new MessagePackReader(body);
             var writer = new JsonWriter(body.Length + (body.Length / 2) + 16);
-            return TryWrite(ref reader, writer, 0) && reader.End ? writer.Written.ToArray() : null;
+            return TryWrite(ref reader, writer, depth: 0) && reader.End ? writer.Written.ToArray() : null;
         }
         catch (Exception exception) when (MessagePackValue.IsMalformed(exception))
         {

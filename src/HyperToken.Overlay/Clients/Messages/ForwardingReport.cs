@@ -38,7 +38,7 @@ internal sealed record ForwardingReport(long LastConfirmed, IReadOnlyList<PageLi
         Math.Clamp(fields.GetProperty("loss").GetDouble(), 0, 1));
 }
 
-/// <summary>An event on one link. The text is the signal, or the browser's description of a failure.</summary>
+/// <summary>An event on one link. The text is a WebRTC signalling message, or the browser's description of a failure.</summary>
 internal readonly record struct PageLinkEvent(long Link, PageLinkEventKind Kind, string Text);
 
 internal enum PageLinkEventKind

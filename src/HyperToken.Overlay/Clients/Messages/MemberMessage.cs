@@ -14,7 +14,7 @@ internal static class MemberMessage
     /// <summary>The limit for a request to enter a room. It fits the longest profile, and a position in each relay's stream.</summary>
     public const int MaxEnterRequestBytes = 256 << 10;
 
-    /// <summary>Limited because pages parse values recursively.</summary>
+    /// <summary>The maximum nesting depth of a JSON value. It is limited because pages parse values recursively.</summary>
     public const int MaxValueDepth = 512;
 
     private const int MaxWritesBytes = 8 << 20;
@@ -100,6 +100,8 @@ internal static class MemberMessage
         try
         {
             var options = new JsonDocumentOptions { MaxDepth = ClientMessage.MaxDepth };
+
+            // From is called only to convert a binary message to JSON, so the sender's id does not matter.
             using var document = JsonDocument.Parse(message.From(fromPeerId: "").In(MessageFormat.Json), options);
             return read(document.RootElement);
         }

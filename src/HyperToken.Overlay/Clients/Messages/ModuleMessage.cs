@@ -53,13 +53,14 @@ internal static class ModuleMessage
         if (message.Length > maxBytes)
             return false;
 
+        // From is called only to convert a binary message to JSON, so the sender's id does not matter.
         fields = new Utf8JsonReader(
             message.From(fromPeerId: "").In(MessageFormat.Json).Span, new JsonReaderOptions { MaxDepth = ClientMessage.MaxDepth });
         return fields.Read();
     }
 
     /// <summary>Moves a reader from the start of an object to the value of one of its fields.</summary>
-    /// <returns>False if the field is missing, or the value is not an object.</returns>
+    /// <returns>False if the field is missing, or the reader is not at the start of an object.</returns>
     public static bool TryFind(ref Utf8JsonReader fields, ReadOnlySpan<byte> name)
     {
         if (fields.TokenType != JsonTokenType.StartObject)

@@ -162,6 +162,8 @@ internal static class RoomNotices
             writer.Raw(isFirst ? "["u8 : ",["u8);
             writer.String(entry.Key);
             writer.WriteField(","u8, entry.Stamp);
+
+            // WriteField skips an empty value, so null takes its place.
             writer.WriteField(","u8, entry.Value);
             writer.Raw(entry.Value.Length > 0 ? "]"u8 : ",null]"u8);
             isFirst = false;

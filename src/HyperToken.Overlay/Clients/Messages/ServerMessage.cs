@@ -56,11 +56,14 @@ public sealed class ServerMessage
     private byte[]? FromJson() =>
         JsonToMessagePack.TryConvert(_bytes.Span, BinaryFrame.HeadBytes) is { } frame ? BinaryFrame.Compress(frame) : null;
 
-    private byte[]? FromBinary() =>
-        BinaryFrame.TryUnpack(_bytes, ClientMessage.DefaultMaxBytes, out var body) is null ? MessagePackToJson.TryConvert(body) : null;
+    private byte[]? FromBinary()
+    {
+        var error = BinaryFrame.TryUnpack(_bytes, ClientMessage.DefaultMaxBytes, out var body);
+        return error is null ? MessagePackToJson.TryConvert(body) : null;
+    }
 }
 
-/// <summary>Converts messages of peers that are not relays for the clients of relays.</summary>
+/// <summary>Converts a message from an ordinary peer (not a relay) into a message for clients.</summary>
 internal static class PeerMessage
 {
     private static readonly JsonReaderOptions Options = new() { MaxDepth = ClientMessage.MaxDepth - 1 };
@@ -80,7 +83,7 @@ internal static class PeerMessage
         writer.Raw("{\"type\":"u8);
         writer.String(type);
         writer.Raw(",\"payload\":"u8);
-        if (IsJson(payload.Span))
+        if (IsJsonObjectOrArray(payload.Span))
             writer.Raw(payload.Span);
         else
             writer.String(payload.Span);
@@ -97,7 +100,7 @@ internal static class PeerMessage
         return new ServerMessage(MessageFormat.Json, writer.Written);
     }
 
-    private static bool IsJson(ReadOnlySpan<byte> text)
+    private static bool IsJsonObjectOrArray(ReadOnlySpan<byte> text)
     {
         if (text.IsEmpty || text[0] is not ((byte)'{' or (byte)'['))
             return false;

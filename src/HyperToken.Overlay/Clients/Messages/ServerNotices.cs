@@ -40,7 +40,7 @@ public static class ServerNotices
 
     /// <summary>Announces a client that has joined, and whether it uses <c>hypertoken.js</c>.</summary>
     /// <param name="peerId">The client's id.</param>
-    /// <param name="moduleVersion">The version that the client uses, or 0 if it does not use it.</param>
+    /// <param name="moduleVersion">The client's version of <c>hypertoken.js</c>, or 0 for any other client.</param>
     internal static ServerMessage Joined(string peerId, int moduleVersion)
     {
         var joined = PeerJoined(peerId);
