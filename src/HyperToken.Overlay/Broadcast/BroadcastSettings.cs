@@ -69,8 +69,8 @@ public sealed record PublishSettings
     private const int DefaultUnacknowledged = 1024;
 
     /// <summary>
-    /// The default in a cluster. It is higher because members delay their acknowledgements. <see cref="MaxReceiverBacklog"/> protects their
-    /// links.
+    /// The default in a cluster. It is higher because members delay their acknowledgements. That is safe, since
+    /// <see cref="MaxReceiverBacklog"/> keeps the links' queues from overflowing.
     /// </summary>
     private const int UnacknowledgedInCluster = 16_384;
 

@@ -224,17 +224,19 @@ internal sealed class EnvelopeIds
         Count = messages.Length;
     }
 
+    /// <summary>The id of the envelope's last message. It identifies the whole envelope.</summary>
     public MessageId Id { get; }
 
     public StreamId Stream { get; }
 
+    /// <summary>The number of the envelope's first message.</summary>
     public ulong Sequence { get; }
 
     public int Count { get; }
 
     public SequenceRange Range => new(Sequence, Sequence + (ulong)(Count - 1));
 
-    /// <summary>Whether the envelope was sealed in this process, so that thousands of peers may list it in their digests.</summary>
+    /// <summary>Whether the envelope was sealed in this process, where thousands of simulated peers may share it.</summary>
     public bool IsShared { get; init; }
 
     /// <summary>An array that contains only <see cref="Range"/>. Peers that share the envelope share the array.</summary>

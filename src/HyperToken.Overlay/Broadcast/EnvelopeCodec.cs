@@ -162,7 +162,7 @@ internal static class EnvelopeCodec
     public static bool TrySplit(ReadOnlyMemory<byte> envelope, out ReadOnlyMemory<byte> body, out MessageProof? proof)
     {
         (body, proof) = (default, null);
-        ReadOnlyMemory<byte> point = default, signature = default, path = default;
+        ReadOnlyMemory<byte> originKey = default, signature = default, path = default;
         var (index, count) = (0UL, 1UL);
         while (!envelope.IsEmpty)
         {
@@ -175,7 +175,7 @@ internal static class EnvelopeCodec
                     body = content;
                     break;
                 case Messages.Envelope.OriginKeyFieldNumber:
-                    point = content;
+                    originKey = content;
                     break;
                 case Messages.Envelope.SignatureFieldNumber:
                     signature = content;
@@ -195,7 +195,7 @@ internal static class EnvelopeCodec
         if (count is 0 or > MessageProof.MaxCount || index >= count)
             return false;
 
-        proof = signature.IsEmpty ? null : new MessageProof(point, signature, (int)index, (int)count, path);
+        proof = signature.IsEmpty ? null : new MessageProof(originKey, signature, (int)index, (int)count, path);
         return true;
     }
 

@@ -26,7 +26,7 @@ internal sealed class Forwarder(
 
     /// <summary>
     /// Returns whether this peer has to acknowledge a broadcast and forward it to a subtree. A payload sent to a leaf goes no further, and
-    /// its sender takes care of retries. If this peer is a former supernode, it responds here that it cannot serve subtrees, so that the
+    /// its sender takes care of retries. If <see cref="CannotServeSubtrees"/> holds, this method also sends a refusal, so that the
     /// sender can choose another peer at once.
     /// </summary>
     public static bool AcceptOrDecline(Contact from, in HopHeader header, Turn turn)
@@ -82,7 +82,7 @@ internal sealed class Forwarder(
             tree.Own.TakeOverFromLeaf(held);
     }
 
-    /// <summary>Sends a message by one of the plans without acknowledgements.</summary>
+    /// <summary>Sends a message by one of the plans without acknowledgements, and returns the number of receivers.</summary>
     public int Gossip(HeldMessage held, in HopHeader header, in PeerId origin, Contact? from, Turn turn)
     {
         if (PlanOf(header.Plan) is not { } plan)

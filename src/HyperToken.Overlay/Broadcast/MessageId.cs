@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
 /// A message's id: the first 16 bytes of the SHA-256 of its origin, <see cref="EnvelopeBody.Incarnation"/> and sequence number. Every peer
-/// can recompute it from the envelope, so two messages cannot share an id.
+/// can recompute it from the envelope, so a message cannot claim an id that does not match these fields.
 /// </summary>
 /// <param name="High">The first 8 bytes, most significant first.</param>
 /// <param name="Low">The last 8 bytes, most significant first.</param>

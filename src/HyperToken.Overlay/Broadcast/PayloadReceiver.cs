@@ -69,7 +69,7 @@ internal sealed class PayloadReceiver(
         if (isTooLong)
             return RefuseTooLong(from, frame, messages[0], turn);
 
-        // The sender may have received the forged chunks first, and this peer the real ones, or the other way round.
+        // If a chunk contradicts earlier chunks of its message, either may be the forgery, so the sender is not blamed.
         if (messages[0].Chunk is not null && !large.Accepts(messages[0]))
             return Refuse(count: 1, isSendersFault: false);
 
@@ -83,6 +83,9 @@ internal sealed class PayloadReceiver(
     {
         if (memory.Signatures is not { } signatures || message.Chunk is not null)
             return null;
+
+        // Cluster members need no check. But peers outside the cluster may reject a message that lacks an expected signature, so it is
+        // stored as Unsigned, which is forwarded only to members.
         if (trust == LinkTrust.Cluster && memory.Cluster?.Includes(from.Id) == true)
             return message.Proof is null && (message.Origin == from.Id || signatures.IsOriginKnownToSign(message))
                 ? MessageForm.Unsigned
@@ -213,6 +216,7 @@ internal sealed class PayloadReceiver(
         turn.Output.Deliver(whole, header.Hops);
     }
 
+    /// <summary>Returns the message's age. A repair header carries it in the <c>TimeToLive</c> field.</summary>
     private static TimeSpan AgeIn(in HopHeader header) =>
         TimeSpan.FromSeconds((long)(header.Plan == BroadcastPlan.Repair ? header.TimeToLive : header.Age));
 

@@ -13,7 +13,9 @@ public enum ReceiveOutcome
     /// <summary>The sender is at fault: the envelope is unreadable, forged or too long, or does not match the id in the header.</summary>
     Malformed,
 
-    /// <summary>The message was new and came by repair. It was delivered, and forwarded only to this peer's leaves.</summary>
+    /// <summary>
+    /// The message was new and came by repair. It was delivered and forwarded to this peer's leaves. Other peers get at most an offer.
+    /// </summary>
     Repaired,
 
     /// <summary>

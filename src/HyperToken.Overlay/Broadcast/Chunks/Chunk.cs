@@ -9,8 +9,10 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 /// <param name="Index">The position of the chunk, from 0. Parity chunks follow after the last position.</param>
 /// <param name="Count">The number of chunks without parity chunks, at least 2.</param>
 /// <param name="MessageLength">The length of the large message's payload in bytes.</param>
-/// <param name="MerkleRoot">The root of the <see cref="HashTree"/> over all chunks. It is the same in each of them.</param>
-/// <param name="MerklePath">The hashes that connect this chunk with the root. In a parity chunk, its own hash.</param>
+/// <param name="MerkleRoot">The root of the <see cref="HashTree"/> over the payload. It is the same in all chunks.</param>
+/// <param name="MerklePath">
+/// The hashes that connect this chunk with the root. A parity chunk is not in the tree, and has its own hash here.
+/// </param>
 internal sealed record Chunk(
     ulong MessageSequence, int Index, int Count, int MessageLength, ReadOnlyMemory<byte> MerkleRoot, ReadOnlyMemory<byte> MerklePath)
 {
@@ -74,7 +76,7 @@ internal sealed record Chunk(
         && (IsParity
             ? Index < Count + ParityChunks.CountFor(Count)
                 && bytes.Length == ChunkSize
-                && HashTree.VerifyPath(bytes, index: 0, count: 1, path: [], MerklePath.Span)
+                && HashTree.VerifyPath(bytes, index: 0, count: 1, path: [], root: MerklePath.Span)
             : bytes.Length == Math.Min(ChunkSize, MessageLength - (Index * ChunkSize))
                 && HashTree.VerifyPath(bytes, Index, Count, MerklePath.Span, MerkleRoot.Span));
 

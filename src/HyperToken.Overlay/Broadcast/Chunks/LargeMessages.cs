@@ -50,7 +50,7 @@ internal sealed class LargeMessages
             ? ParityChunks.Of(chunks)
             : [];
 
-        // Parity goes first: the last chunk counts the peers reached, so every peer must support it.
+        // Parity goes first: the number of peers reached is measured with the last chunk, and some peers may not support parity chunks.
         OwnChunks.Add(new OwnLargeMessage(whole.Id, [.. parity, .. chunks], plan, reachLimit));
         return true;
     }

@@ -47,7 +47,8 @@ internal static class ParityChunks
         var groups = chunks.Length - count;
         for (var i = 0; i < count; i++)
         {
-            if (chunks[i].IsEmpty && (groups == 0 || chunks[count + (i % groups)].IsEmpty || IsAnotherMissing(chunks[..count], i, groups)))
+            if (chunks[i].IsEmpty
+                && (groups == 0 || chunks[count + (i % groups)].IsEmpty || IsLaterInGroupMissing(chunks[..count], i, groups)))
                 return null;
         }
 
@@ -65,7 +66,7 @@ internal static class ParityChunks
         return whole;
     }
 
-    private static bool IsAnotherMissing(ReadOnlySpan<ReadOnlyMemory<byte>> chunks, int missing, int groups)
+    private static bool IsLaterInGroupMissing(ReadOnlySpan<ReadOnlyMemory<byte>> chunks, int missing, int groups)
     {
         for (var i = missing + groups; i < chunks.Length; i += groups)
         {

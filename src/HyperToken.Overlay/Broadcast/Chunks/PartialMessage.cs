@@ -79,9 +79,10 @@ internal sealed class PartialMessage
     public EnvelopeBody Reassemble() => Reassemble(Join());
 
     /// <summary>
-    /// Recovers the missing chunks from parity chunks. If the result proves a forgery, it drops all parity chunks and counts a rejection.
+    /// Recovers the missing chunks from parity chunks. If the result does not match the Merkle root, a parity chunk is forged:
+    /// all parity chunks are then dropped, and a rejection is counted.
     /// </summary>
-    /// <returns>The chunks that were missing, or none if too few parity chunks have arrived.</returns>
+    /// <returns>The chunks that were missing, or none if too few parity chunks have arrived or one is forged.</returns>
     public EnvelopeBody[] RecoverFromParity(PeerCounters counters)
     {
         if (Missing == 0
@@ -123,7 +124,7 @@ internal sealed class PartialMessage
                 ranges.Add(new SequenceRange(sequence, sequence));
         }
 
-        return new StreamRanges(Stream, 0, ranges);
+        return new StreamRanges(Stream, AgeMillis: 0, ranges);
     }
 
     private ulong FirstSequence => _first.Sequence - (ulong)Header.Index;

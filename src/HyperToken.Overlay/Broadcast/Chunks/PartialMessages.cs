@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 
 /// <summary>
 /// Reassembles large messages. If a message stalls after half of its chunks have arrived, this class requests the rest from a contact.
-/// Chunks spread along different trees, so a contact that one tree missed was most likely reached by the other trees.
+/// Each chunk spreads along a different tree, so the contact is unlikely to miss the same chunks as this peer.
 /// </summary>
 internal sealed class PartialMessages
 {
@@ -183,7 +183,10 @@ internal sealed class PartialMessages
         return nearest;
     }
 
-    /// <summary>Evicts the oldest messages until a new one fits. One origin cannot use more than half of the capacity.</summary>
+    /// <summary>
+    /// Evicts the oldest messages until a new one fits. Also evicts older messages of its origin if the origin would otherwise use more
+    /// than half of the byte limit.
+    /// </summary>
     private void EvictToFit(int length, in PeerId origin, Instant now, IPeerOutput? output)
     {
         while (_messages!.Count >= MaxMessages || (_bytes > 0 && _bytes + length > _maxBytes))

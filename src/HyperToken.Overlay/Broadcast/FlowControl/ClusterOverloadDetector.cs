@@ -20,7 +20,10 @@ internal sealed class ClusterOverloadDetector
     private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long an overload stays in effect. Longer packs drain the queues, but short packs would refill them at once.</summary>
+    /// <summary>
+    /// How long packs are delayed after an overload was detected. If the delay ended as soon as the queues had drained, short packs would
+    /// refill them at once.
+    /// </summary>
     private static readonly TimeSpan OverloadDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>Clocks drift, so the minimum delay is measured again after this time.</summary>
@@ -57,6 +60,7 @@ internal sealed class ClusterOverloadDetector
         if (_fastest.Count == MaxMembers && !_fastest.ContainsKey(message.Origin))
             _fastest.Clear();
 
+        // The difference between the two clocks minus the travel time, so the fastest message has the largest value.
         var clockOffset = message.CreatedMicros - now.Micros;
         if (!_fastest.TryGetValue(message.Origin, out var fastest)
             || clockOffset > fastest.ClockOffset

@@ -1,6 +1,9 @@
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>A peer's remaining capacity for its own broadcasts. The last message may exceed the remaining bytes.</summary>
+/// <summary>
+/// A peer's remaining capacity for its own broadcasts. While any is left, a message of any length may be sent, so <c>Bytes</c> can
+/// become negative.
+/// </summary>
 internal readonly record struct PublishCapacity(int Messages, int Bytes)
 {
     public static PublishCapacity None => default;

@@ -18,7 +18,10 @@ internal sealed class PublishWindow
     /// <summary>Slow start ends when a delay exceeds the minimum delay by this much.</summary>
     private static readonly TimeSpan SlowStartTolerance = TimeSpan.FromMilliseconds(62.5);
 
-    /// <summary>The upper limit of the minimum delay. A higher value was measured in a network that was already busy.</summary>
+    /// <summary>
+    /// The cap on the minimum delay, which estimates the delay of an idle network. If even the fastest acknowledgement takes longer, the
+    /// network is assumed to have been busy from the start.
+    /// </summary>
     private static readonly TimeSpan MaxBaseDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>

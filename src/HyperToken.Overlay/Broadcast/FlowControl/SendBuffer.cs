@@ -47,6 +47,8 @@ internal sealed class SendBuffer
     }
 
     /// <summary>Returns the earliest time to send the next pack. A pack that is not full waits for the longer of the two delays.</summary>
+    /// <param name="linger">The minimum interval between packs.</param>
+    /// <param name="pause">The interval that the current load calls for.</param>
     public Instant DueAt(TimeSpan linger, TimeSpan pause)
     {
         var wait = linger > pause ? linger : pause;

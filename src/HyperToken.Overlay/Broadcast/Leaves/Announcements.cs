@@ -81,7 +81,7 @@ internal sealed class Announcements
 
             var responseTimeout =
                 (_deliveryTimeout.Current > MinResponseTimeout ? _deliveryTimeout.Current : MinResponseTimeout) * (1 << announced.Rounds);
-            turn.Send(announced.Next(turn.Now), new WantFrame(id));
+            turn.Send(announced.StartNextRequest(turn.Now), new WantFrame(id));
             _due.Enqueue(id, (turn.Now + responseTimeout).Micros);
         }
     }
@@ -103,7 +103,8 @@ internal sealed class Announcements
                 _contacts.Add(contact);
         }
 
-        public Contact Next(Instant now)
+        /// <summary>Counts a request and returns the supernode to send it to.</summary>
+        public Contact StartNextRequest(Instant now)
         {
             if (Requests == 0)
                 _firstRequestAt = now;

@@ -46,7 +46,7 @@ internal sealed class LeafService
         if (held.IsChunk)
             return sent;
 
-        var have = new HaveFrame(held.Id, 0);
+        var have = new HaveFrame(held.Id, Served: 0);
         foreach (var leaf in role.StandbyLeaves)
         {
             if (leaf.Id != origin && leaf.Id != from && held.MaySendTo(leaf.Plans))
@@ -59,8 +59,8 @@ internal sealed class LeafService
     /// <summary>Sends an announced message to a leaf that requests it, within the leaf's rate limit.</summary>
     public void OnWant(Contact leaf, MessageId id, Turn turn)
     {
-        // Count messages, not requests: each request names one message, and after a crash a leaf may request every message that is
-        // published.
+        // Apply the budget's limit for messages, but not its limit for requests: a leaf whose primary supernode has crashed sends one
+        // request for every message that is published.
         _budget.Renew(turn.Now);
         if (_memory.Find(id) is not { } held || !_budget.TryConsume(leaf.Id, held.Length) || !_memory.MayForward(held))
         {
@@ -73,7 +73,7 @@ internal sealed class LeafService
         turn.Send(leaf, PayloadOf(held, turn.Now));
     }
 
-    /// <summary>Builds the frame for a leaf. An old message must have arrived here by repair, so it gets a repair header too.</summary>
+    /// <summary>Builds the frame for a leaf. An old message must have arrived here by repair, so it gets a repair header.</summary>
     private static BroadcastFrame PayloadOf(HeldMessage held, Instant now) => held.AgeAt(now) >= RepairAgeThreshold
         ? new(held.RepairHeader(now), held.Envelope)
         : new(new HopHeader(held.Id, BroadcastPlan.Supernode, TimeToLive: 0, (byte)Math.Min(byte.MaxValue, held.Hops + 1)), held.Envelope);

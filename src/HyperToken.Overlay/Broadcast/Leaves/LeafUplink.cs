@@ -164,7 +164,7 @@ internal sealed class LeafUplink
             return;
 
         foreach (var pending in _waiting.Where(pending => pending.ReachDue <= turn.Now || pending.ShouldGiveUp(turn.Now)).ToList())
-            EndReachWait(pending, turn);
+            GiveUpOrStopCounting(pending, turn);
 
         NextDeadline = Instant.Never;
         foreach (var pending in _waiting)
@@ -209,10 +209,10 @@ internal sealed class LeafUplink
     private static Instant Earlier(Instant time, Instant? limit) => limit is { } known ? Instant.Min(time, known) : time;
 
     /// <summary>
-    /// Ends the wait for the number of reached peers. If no supernode has acknowledged the message yet, delivery continues without
-    /// counting, unless its attempts or its time have run out.
+    /// Gives up on a message whose attempts or time have run out, or that only awaits an overdue count of reached peers. For any other
+    /// message it reports an incomplete count, and delivery continues.
     /// </summary>
-    private void EndReachWait(PendingMessage pending, Turn turn)
+    private void GiveUpOrStopCounting(PendingMessage pending, Turn turn)
     {
         if (pending.IsAcknowledged || pending.ShouldGiveUp(turn.Now))
         {
@@ -228,7 +228,7 @@ internal sealed class LeafUplink
     {
         _counters.HandInsGivenUp += pending.IsAcknowledged ? 0 : pending.Held.Count;
         if (pending.ReachDue is not null)
-            turn.Signal(new ReachKnown(pending.Held.WholeId, pending.IsAcknowledged ? 1 : 0, IsComplete: false));
+            turn.Signal(new ReachKnown(pending.Held.WholeId, Reached: pending.IsAcknowledged ? 1 : 0, IsComplete: false));
 
         Remove(pending, turn.Now);
     }
@@ -249,10 +249,10 @@ internal sealed class LeafUplink
         var header = new HopHeader(
             pending.Held.Id,
             BroadcastPlan.Supernode,
-            MaxHops - 1,
-            1,
-            PeerId.Bits,
-            pending.ReachDue is not null,
+            TimeToLive: MaxHops - 1,
+            Hops: 1,
+            Height: PeerId.Bits,
+            WantsReach: pending.ReachDue is not null,
             pending.Held.AgeForHeader(turn.Now));
         turn.Send(to, new BroadcastFrame(header, pending.Held.Envelope));
     }
@@ -263,6 +263,7 @@ internal sealed class LeafUplink
 
         public HeldMessage Held { get; } = held;
 
+        /// <summary>The deadline for reporting how many peers were reached, or null if no report is owed.</summary>
         public Instant? ReachDue { get; set; } = reachDue;
 
         public Contact? To { get; set; }

@@ -52,7 +52,8 @@ internal static class PackCodec
     {
         messages = null;
 
-        // An envelope with a body is a single message, whatever else it holds: older peers forward it as one.
+        // An envelope with a body is a single message, whatever else it holds: older peers forward it as one. A pack's signature
+        // covers exactly its messages, so its proof must have no Merkle path.
         if (!LooksLikePack(envelope.Span)
             || !ProtobufReader.TryReadField(ref envelope, out _, out _, out var pack)
             || !EnvelopeCodec.TrySplit(envelope, out var body, out var proof)
@@ -108,6 +109,8 @@ internal static class PackCodec
                 case Messages.Pack.OriginFieldNumber:
                     origin = reader.Content;
                     break;
+
+                // The first guard also reads the incarnation. The stream field is reserved: only 0, the origin's broadcasts, is valid.
                 case Messages.Pack.IncarnationFieldNumber when !BinaryPrimitives.TryReadUInt64LittleEndian(reader.Content, out incarnation):
                 case Messages.Pack.StreamFieldNumber when reader.ValueOrLength != 0:
                     return false;

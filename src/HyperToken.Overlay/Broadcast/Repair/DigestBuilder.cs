@@ -10,6 +10,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal sealed class DigestBuilder
 {
+    /// <summary>The ages in one entry may differ by the youngest age divided by this, or by <see cref="MinAgeSpread"/>.</summary>
     private const int AgeSpreadDivisor = 4;
 
     /// <summary>Messages of a stream whose ages differ by less than this share one entry.</summary>

@@ -62,7 +62,7 @@ internal sealed class DigestComparer
     public TimeSpan LocalLag(DigestFrame digest, MessageRing window, Instant receivedAt)
     {
         Index(digest.Streams);
-        var lag = Lag(digest.Streams, window, receivedAt, isOfSender: false);
+        var lag = Lag(digest.Streams, window, receivedAt, measuresSenderLag: false);
         _entriesByStream.Clear();
         return lag;
     }
@@ -86,7 +86,7 @@ internal sealed class DigestComparer
             // Messages may arrive late at the sender, for example on a busy machine. They are not missing, so allow for its delay.
             // This is computed only once something seems to be missing.
             if (lacking is null)
-                before += -Lag(digest.Streams, window, now, isOfSender: true);
+                before += -Lag(digest.Streams, window, now, measuresSenderLag: true);
             if (message.ReceivedAt >= before || lacking?.Count >= maxCount)
                 break;
 
@@ -98,11 +98,11 @@ internal sealed class DigestComparer
     }
 
     /// <summary>
-    /// Returns how much later messages arrive at one peer than at the other: the 75th percentile, or the maximum of up to four samples. A
+    /// Returns how much later messages arrive at one peer than at the other: the 75th percentile over the latest shared messages. A
     /// busy machine delays many messages. A hostile peer delays only a few, which must not hold up the repair of the rest. A digest entry
-    /// carries the age of its oldest message, which is most likely its first.
+    /// carries the age of its oldest message, which is most likely its first, so only the first message of each entry is compared.
     /// </summary>
-    private TimeSpan Lag(IReadOnlyList<StreamRanges> streams, MessageRing window, Instant at, bool isOfSender)
+    private TimeSpan Lag(IReadOnlyList<StreamRanges> streams, MessageRing window, Instant at, bool measuresSenderLag)
     {
         Span<TimeSpan> lags = stackalloc TimeSpan[SampleSize];
         var count = 0;
@@ -118,7 +118,7 @@ internal sealed class DigestComparer
                     continue;
 
                 var later = TimeSpan.FromMilliseconds(streams[i].AgeMillis) - message.AgeAt(at);
-                lags[count++] = isOfSender ? -later : later;
+                lags[count++] = measuresSenderLag ? -later : later;
                 break;
             }
         }
@@ -206,13 +206,13 @@ internal static class AscendingRanges
 {
     /// <summary>Whether one of the ascending ranges contains any of these numbers.</summary>
     public static bool Overlap(IReadOnlyList<SequenceRange> ranges, SequenceRange numbers) =>
-        FirstReaching(ranges, numbers.First)?.First <= numbers.Last;
+        FirstEndingAtOrAfter(ranges, numbers.First)?.First <= numbers.Last;
 
     /// <summary>Whether one of the ascending ranges contains all of these numbers.</summary>
     public static bool Cover(IReadOnlyList<SequenceRange> ranges, SequenceRange numbers) =>
-        FirstReaching(ranges, numbers.Last)?.First <= numbers.First;
+        FirstEndingAtOrAfter(ranges, numbers.Last)?.First <= numbers.First;
 
-    private static SequenceRange? FirstReaching(IReadOnlyList<SequenceRange> ranges, ulong sequence)
+    private static SequenceRange? FirstEndingAtOrAfter(IReadOnlyList<SequenceRange> ranges, ulong sequence)
     {
         var (low, high) = (0, ranges.Count);
         while (low < high)

@@ -6,9 +6,9 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// Chooses the contacts that get this peer's digests: a random contact, or the closest contacts in turn. Few other routing tables contain
-/// this peer's closest contacts. So a peer that a broadcast skipped most likely learns of the message from its closest neighbour, then from
-/// the second closest. Suspects (contacts that have failed to respond) are left out.
+/// Chooses the contacts that get this peer's digests: a random contact, or the closest contacts in turn. A peer may be in few routing
+/// tables, but it is in those of the peers closest to it. So a peer that a broadcast skipped most likely learns of the message from them.
+/// Suspects (contacts that have failed to respond) are left out.
 /// </summary>
 internal static class DigestPartnerSelector
 {

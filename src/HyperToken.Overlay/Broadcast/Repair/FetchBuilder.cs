@@ -20,7 +20,7 @@ internal struct FetchBuilder
     /// <summary>The number of missing messages, including those that were not requested.</summary>
     public ulong Missing { get; private set; }
 
-    /// <summary>Requests missing messages, except those that were requested before.</summary>
+    /// <summary>Requests missing messages, except those that must wait for the outcome of an earlier request.</summary>
     public void Request(in StreamId stream, SequenceRange missing, Instant publishedAt, PendingFetches pending, Instant now)
     {
         CountMissing(missing);
@@ -68,7 +68,7 @@ internal struct FetchBuilder
         if (_ranges is not { Count: > 0 })
             return;
 
-        (_streams ??= []).Add(new StreamRanges(_stream, 0, _ranges));
+        (_streams ??= []).Add(new StreamRanges(_stream, AgeMillis: 0, _ranges));
         _ranges = null;
     }
 }

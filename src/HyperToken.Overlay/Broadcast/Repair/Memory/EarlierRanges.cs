@@ -10,7 +10,7 @@ internal sealed class EarlierRanges
 
     public int Count { get; private set; }
 
-    /// <summary>Sequence numbers up to this one are rejected. It is 0 if no gap was abandoned.</summary>
+    /// <summary>Sequence numbers up to this one are rejected. It is 0 until the set stops waiting for missing numbers.</summary>
     public ulong Floor { get; private set; }
 
     /// <summary>

@@ -22,7 +22,7 @@ public sealed class HeldMessage
     /// <summary>The message's id.</summary>
     public MessageId Id => _envelope.Id;
 
-    /// <summary>The encoded message.</summary>
+    /// <summary>The encoded message. If its bytes are in the archive of older messages, reading this property copies them out.</summary>
     public Envelope Envelope => RestoreFromArchive();
 
     /// <summary>The message's stream.</summary>
@@ -36,8 +36,8 @@ public sealed class HeldMessage
 
     /// <summary>Whether the message is whole, a chunk or a reassembled copy, and the state of its signature.</summary>
     /// <remarks>
-    /// The form <see cref="MessageForm.Whole"/> must be final, because <see cref="RingEntry"/> caches that all contacts may get the
-    /// message.
+    /// <see cref="RingEntry"/> caches that all contacts may get a <see cref="MessageForm.Whole"/> message. So that form must never change
+    /// to one that <see cref="MaySendTo"/> restricts.
     /// </remarks>
     internal MessageForm Form { get; private set; }
 
@@ -132,13 +132,14 @@ public sealed class HeldMessage
     };
 
     /// <summary>
-    /// Returns the header for sending the message by repair. It carries the age, so that no peer treats the message as new.
+    /// Returns the header for sending the message by repair. Its <c>TimeToLive</c> field carries the age in seconds, so that no peer
+    /// treats the message as just published.
     /// </summary>
     internal HopHeader RepairHeader(Instant now) =>
         new(Id, BroadcastPlan.Repair, (byte)Math.Min(byte.MaxValue, (long)Math.Ceiling(AgeAt(now).TotalSeconds)), Hops: 1);
 
     /// <summary>
-    /// Returns the age for the header of a payload, in seconds. A peer that gets the message late must not treat it as new.
+    /// Returns the age for the header of a payload, in seconds. A peer that gets the message late must not treat it as just published.
     /// </summary>
     internal byte AgeForHeader(Instant now)
     {

@@ -26,6 +26,7 @@ public sealed class MessageMemory
     /// </summary>
     private static readonly TimeSpan AgeResolution = TimeSpan.FromSeconds(1);
 
+    /// <summary>It is a flood if <see cref="MaxInFlood"/> envelopes arrive within this time.</summary>
     private static readonly TimeSpan FloodSpan = TimeSpan.FromMilliseconds(500);
 
     private readonly RepairSettings _settings;
@@ -95,7 +96,7 @@ public sealed class MessageMemory
     /// <summary>The time at which the peer was started, or null. Earlier messages are not meant for it.</summary>
     internal Instant? StartedAt { get; set; }
 
-    /// <summary>The time since which no message was removed early, so that the kept messages are complete.</summary>
+    /// <summary>No message that arrived after this time was evicted before it expired.</summary>
     internal Instant CompleteSince => StartedAt is { } startedAt && startedAt > _evictedUntil ? startedAt : _evictedUntil;
 
     /// <summary>The faults of the peer's neighbours. Each component that finds one reports it here.</summary>
@@ -190,6 +191,7 @@ public sealed class MessageMemory
         foreach (var message in messages[1..])
             Admit(stream, message, time);
 
+        // Use the greater of the two known ages: from a digest, or from the frame.
         held = Keep(new(envelope, now, age + AgeResolution > toldAge ? age : toldAge - AgeResolution, form ?? FormOf(messages[0])));
         return verdict;
     }
@@ -219,7 +221,7 @@ public sealed class MessageMemory
         return held!;
     }
 
-    /// <summary>Whether a kept message may be forwarded. This verifies or creates its signature if that was postponed.</summary>
+    /// <summary>Verifies or creates a kept message's signature if that was postponed. Returns false if the message is forged.</summary>
     internal bool MayForward(HeldMessage held)
     {
         if (held.Form == MessageForm.Unchecked)
@@ -336,6 +338,7 @@ public sealed class MessageMemory
         return age;
     }
 
+    /// <summary>Records a message's sequence number as received, and returns whether it was new.</summary>
     private MemoryVerdict Admit(in StreamId stream, EnvelopeBody body, CoarseTime now)
     {
         var index = _streams.Find(stream);
