@@ -56,8 +56,8 @@ internal sealed class MessageFetcher
         : (int)Math.Clamp((long)BatchBytes * _memory.Count / _memory.Bytes, 1, (long)_settings.MaxFetchMessages * PackFactor);
 
     /// <summary>
-    /// The average number of messages per envelope, which multiplies the limit of a batch. Messages in packs cost their sender less, and it
-    /// evicts them sooner.
+    /// The average number of messages per envelope, which multiplies the limit of a batch. Messages in packs are cheaper to resend, and
+    /// must be fetched faster, because their sender evicts them sooner.
     /// </summary>
     private int PackFactor => Math.Min(MaxPackFactor, _memory.Count / _memory.Window.Count);
 
@@ -145,7 +145,8 @@ internal sealed class MessageFetcher
 
     /// <summary>
     /// Whether a digest entry predates this peer's start. If so, the peer fetches only messages after the first that it has from the
-    /// stream. Old messages must not hide a message from after the start in the same entry.
+    /// stream. An entry that spans the start counts only if the peer has a message of its stream: otherwise the peer would fetch nothing,
+    /// not even the messages from after its start.
     /// </summary>
     private bool PredatesStart(Instant startedAt, in StreamRanges stream, Instant receivedAt)
     {
@@ -155,6 +156,7 @@ internal sealed class MessageFetcher
         if (oldest + DigestBuilder.MinAgeSpread >= startedAt)
             return false;
 
+        // NewestAgeMillis is 0 if all messages are within MinAgeSpread of the oldest, so the newest predates the start too.
         var newest = receivedAt + -TimeSpan.FromMilliseconds(stream.NewestAgeMillis);
         return stream.NewestAgeMillis == 0 || newest < startedAt || _memory.Knows(stream.Stream);
     }

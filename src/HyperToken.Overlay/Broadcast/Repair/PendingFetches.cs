@@ -61,7 +61,7 @@ internal sealed class PendingFetches
         _pending.Messages[(stream, sequence)] = new Requested(deadline, publishedAt, now, promisedBy);
         _pending.Deadlines.Enqueue((stream, sequence), deadline);
         if (promisedBy is { } neighbour)
-            _pending.Count(neighbour, requested: 1, sent: 0);
+            _pending.AddToPromises(neighbour, requested: 1, sent: 0);
     }
 
     /// <summary>Removes a request because its message has arrived.</summary>
@@ -77,7 +77,7 @@ internal sealed class PendingFetches
         if (requested.PromisedBy is { } promisedBy)
         {
             scores.RecordSuccess(promisedBy, now);
-            _pending.Count(promisedBy, requested: 0, sent: 1);
+            _pending.AddToPromises(promisedBy, requested: 0, sent: 1);
         }
 
         DropAnswered();
@@ -151,7 +151,7 @@ internal sealed class PendingFetches
         public bool IsPending((StreamId Stream, ulong Sequence) message, Instant deadline) =>
             Messages.TryGetValue(message, out var requested) && requested.Deadline == deadline;
 
-        public void Count(in PeerId neighbour, int requested, int sent)
+        public void AddToPromises(in PeerId neighbour, int requested, int sent)
         {
             var before = Promises.GetValueOrDefault(neighbour);
             Promises[neighbour] = (before.Requested + requested, before.Sent + sent);

@@ -40,7 +40,7 @@ internal sealed class RepairExchange : IPeerFeature
     private Instant _nextReconnectDigestAt = Instant.Never;
     private DigestResponseLimiter? _responseLimiter;
     private int _round;
-    private bool _hasMissed;
+    private bool _wasStartedBefore;
 
     public RepairExchange(
         BroadcastSettings settings,
@@ -73,7 +73,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// <summary>Records that the peer joins a network. It may have missed messages if it was started before.</summary>
     public void OnStarted(Instant now)
     {
-        _hasMissed = _memory.StartedAt is not null;
+        _wasStartedBefore = _memory.StartedAt is not null;
         _memory.Begin(now);
     }
 
@@ -88,11 +88,12 @@ internal sealed class RepairExchange : IPeerFeature
     /// <summary>Asks two contacts for missed messages if the peer was started before, or is configured to catch up.</summary>
     public void OnJoined(Turn turn)
     {
-        if (!_hasMissed && !_catchesUp)
+        if (!_wasStartedBefore && !_catchesUp)
             return;
 
         // Messages loaded from the log file were added outside a turn, so no digests are scheduled for them yet.
-        if (_memory is { NewForLog: not null, Count: > 0 })
+        var hasLog = _memory.NewForLog is not null;
+        if (hasLog && _memory.Count > 0)
             OnNewMessage(turn);
 
         if (DigestPartnerSelector.PickNthClosest(turn.Neighbours, round: 0, _random) is { } closeContact)
@@ -241,6 +242,8 @@ internal sealed class RepairExchange : IPeerFeature
             return;
 
         Send(first, digest, turn.Output);
+
+        // A digest lists only envelopes in forms that its receiver accepts, so the second contact may need a different one.
         if (randomContact is not null && randomContact.Id != first.Id
             && (_memory.FormsAcceptedBy(randomContact) == _memory.FormsAcceptedBy(first)
                 ? digest
@@ -360,6 +363,7 @@ internal sealed class RepairExchange : IPeerFeature
         return (uint)Math.Clamp((now - (since > complete ? since : complete)).TotalMilliseconds, 0, uint.MaxValue);
     }
 
+    /// <summary>Returns the window index after the last settled message: one that arrived at least <c>DigestAge</c> ago.</summary>
     private int EndOfSettled(Instant now) => _memory.Window.FirstIndexSince(now + -_settings.DigestAge + TimeSpan.FromMicroseconds(1));
 
     /// <summary>

@@ -71,8 +71,8 @@ internal sealed class ResendBudget
 }
 
 /// <summary>
-/// The messages that a neighbour requests, prepared for lookups. If a stream is listed again, its ranges must continue where
-/// the last ones ended. Otherwise they are ignored.
+/// The messages that a neighbour requests, prepared for lookups. If a stream is listed again, its ranges must lie above
+/// its earlier ones. Otherwise they are ignored.
 /// </summary>
 internal readonly struct WantedMessages
 {

@@ -29,7 +29,10 @@ internal sealed class ClosedCluster(MessageSigner signer)
     /// <summary>Whether a neighbour has declared itself a member. Members exchange broadcasts without signatures.</summary>
     public bool Includes(in PeerId neighbour) => _members.Contains(neighbour);
 
-    /// <summary>Whether this peer knows all peers, and all of them are members. A full bucket could hide further peers.</summary>
+    /// <summary>
+    /// Whether this peer knows all peers, and all of them are members. It cannot be sure in a network with supernodes, or with
+    /// enough contacts to fill a bucket, which could hide further peers. Always false once <see cref="MustSign"/> is set.
+    /// </summary>
     public bool AreAllPeersMembers(PeerNeighbours neighbours)
     {
         var table = neighbours.Table;
@@ -58,7 +61,8 @@ internal sealed class ClosedCluster(MessageSigner signer)
         _ = isMember ? _members.Add(neighbour.Id) : _members.Remove(neighbour.Id);
         MustSign |= !isMember;
 
-        // Other members may have no link to an outside peer that receives their messages through this peer.
+        // Other members may have no link to an outside peer that receives their messages through this peer, so ask them to sign.
+        // A member that links later is asked individually: a second HelloFrame on a link is that request.
         if (!isMember)
             RequestSigningOnce(self, turn);
         else if (_hasLog || turn.Neighbours.Linked.Any(each => !Includes(each.Id)))

@@ -20,6 +20,7 @@ internal sealed record MessageProof(
     /// <summary>The maximum number of messages that one signature covers.</summary>
     public const int MaxCount = 64;
 
+    // Offsets in the result of SharedChunkFields, which begins with the 28 bytes of ChunksDomain.
     private const int OriginAt = 28;
     private const int IncarnationAt = OriginAt + PeerId.Size;
     private const int FirstAt = IncarnationAt + 8;

@@ -91,6 +91,7 @@ internal sealed class MessageSigner(KeyPair keys)
         if (Waiting == 0)
             return;
 
+        // The signature counts against the budget, but is made even if the budget is spent.
         _budget.TrySpend(keys.Id, now);
         Sign(output);
     }

@@ -88,7 +88,8 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     /// <summary>Whether the origin has signed an envelope. Forgeries are counted.</summary>
     public bool IsGenuine(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages)
     {
-        if (messages[0].Proof is { } proof && Find(messages[0].Origin, proof)?.IsGenuine(envelope, messages, proof, counters) == true)
+        if (messages[0].Proof is { } proof
+            && GetOrAddAuthor(messages[0].Origin, proof)?.IsGenuine(envelope, messages, proof, counters) == true)
             return true;
 
         counters.MessagesForged += messages.Length;
@@ -106,7 +107,8 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     private static ulong IncarnationOf(EnvelopeBody body) =>
         body.Chunk is null ? body.Incarnation : Chunk.PairedIncarnation(body.Incarnation);
 
-    private Author? Find(in PeerId origin, MessageProof proof)
+    /// <summary>Returns null if the origin is not cached and the proof does not contain its key.</summary>
+    private Author? GetOrAddAuthor(in PeerId origin, MessageProof proof)
     {
         if (_recent.TryGetValue(origin, out var author))
             return author;
@@ -143,6 +145,8 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
         {
             Span<byte> hash = stackalloc byte[HashTree.HashBytes];
             envelope.Hash(messages, hash);
+
+            // TryComputeRoot overwrites the message's hash with the root.
             if (!proof.Point.Span.SequenceEqual(key.Point.Span)
                 || !HashTree.TryComputeRoot(hash, proof.Index, proof.Count, proof.Path.Span)
                 || !HasSigned(hash, proof.Signature, counters))

@@ -42,7 +42,7 @@ internal sealed class Delegator(
     {
         var served = held.Scope is null || held.Scope == header.Scope ? held.ServedHeight : 0;
 
-        // This peer has the message from another region's tree, so the peers of this tree still lack it.
+        // If this peer got the message from another region's tree, the peers of this tree still lack it, so they get the payload.
         var isNewTree = served == 0 && header.Scope is not null;
         if (height > served)
             Serve(held, header, served, height, isNewTree ? ServeMode.Send : ServeMode.Offer, turn);
@@ -83,6 +83,7 @@ internal sealed class Delegator(
         return null;
     }
 
+    /// <summary>Starts a tree in each other region that <see cref="RegionSplit"/> selects.</summary>
     /// <returns>The number of regions entered, and the header for all peers outside them.</returns>
     private (int Entered, HopHeader Header) EnterOtherRegions(HeldMessage held, in HopHeader header, ServeMode mode, Turn turn)
     {
@@ -118,7 +119,8 @@ internal sealed class Delegator(
         if (!split.Parts.IsEmpty && !memory.MayForward(held))
             split.Clear();
 
-        // A delegate without a region passes a message on without its scope (the regions to reach).
+        // A delegate without a region passes a message on without its scope (the regions to reach). A subtree may then hold peers of other
+        // regions than that of its delegate.
         var hasLostScope = header.Scope is null && mode == ServeMode.Offer && turn.Neighbours.Region.IsSet;
         var subtrees = 0;
         foreach (ref readonly var part in split.Parts)
@@ -126,6 +128,7 @@ internal sealed class Delegator(
             var candidates = split.CandidatesOf(part);
             if (SubtreeSplit.IsDead(candidates))
             {
+                // This counter counts subtrees: its "regions" are parts of the id space.
                 counters.RegionsSkipped++;
                 continue;
             }

@@ -48,6 +48,8 @@ internal static class FanOutBudget
 {
     /// <summary>Differences of fewer payloads than this count as noise.</summary>
     private const double LoadOffset = 100;
+
+    /// <summary>The fan-out is divided by this power of the load relative to the average.</summary>
     private const int Steepness = 6;
 
     /// <summary>The smallest share of the full fan-out, normally and for late messages.</summary>
@@ -62,7 +64,7 @@ internal static class FanOutBudget
     /// </summary>
     private const int BitsPerHop = 5;
 
-    /// <summary>The delay that is tolerated before a message counts as late: about two and a half hops.</summary>
+    /// <summary>A message is late if its height exceeds that expected after its hops by more than this: about 2.5 hops.</summary>
     private const int SlackBits = 12;
 
     /// <summary>A message that is late by this many further hops gets the full fan-out, so the deepest branches grow no deeper.</summary>

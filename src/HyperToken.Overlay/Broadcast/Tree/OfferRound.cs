@@ -14,7 +14,7 @@ internal sealed class OfferRound
     /// <summary>The time at which the current round began.</summary>
     public Instant StartedAt { get; set; }
 
-    /// <summary>Whether another delegate was already asked to serve the subtree because nobody in it answers.</summary>
+    /// <summary>Whether the delegate of a sibling subtree was already asked to serve this one, in which nobody answers.</summary>
     public bool HasAskedSibling { get; set; }
 
     /// <summary>The number of contacts in the current round that have not answered.</summary>
@@ -51,7 +51,7 @@ internal sealed class OfferRound
     {
         var index = IndexOf(contact.Id);
         if (index < 0)
-            _recipients.Add(new Recipient(contact, 1, true, Response.None));
+            _recipients.Add(new Recipient(contact, Tries: 1, IsInRound: true, Response.None));
         else
             _recipients[index] = _recipients[index] with { Tries = _recipients[index].Tries + 1, IsInRound = true };
     }

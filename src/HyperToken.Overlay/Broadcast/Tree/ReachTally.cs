@@ -35,7 +35,7 @@ internal sealed class ReachTally
     /// <summary>Whether the result was reported.</summary>
     public bool IsReported { get; set; }
 
-    /// <summary>Returns the message if this contact waits for its result for this height, otherwise null.</summary>
+    /// <summary>Returns the message if it has a tally with this contact as parent and with this height, otherwise null.</summary>
     public static TreeMessage? Find(HeldMessage held, Contact contact, int height) =>
         held.ForwardingState is TreeMessage { Reach: { } reach } message && reach.Parent?.Id == contact.Id && reach.Height == height
             ? message

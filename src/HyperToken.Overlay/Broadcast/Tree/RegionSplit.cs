@@ -25,10 +25,11 @@ internal static class RegionSplit
         var byRegion = table.Entries
             .Where(entry => (entry.Contact.Plans & requiredPlans) == requiredPlans && timeouts.TrustIn(entry) != Trust.Dead)
             .ToLookup(entry => entry.Contact.Region, entry => timeouts.ToCandidate(table.Self, entry));
-        if (byRegion[default].Count() > MaxShareWithoutRegion * table.Count)
+        var contactsWithoutRegion = byRegion[default].Count();
+        if (contactsWithoutRegion > MaxShareWithoutRegion * table.Count)
             return [];
 
-        // A region with less than one contact in a full bucket would need a delegate from another region in most subtrees.
+        // A region with less than one contact per full bucket on average would need a delegate from another region in most subtrees.
         var minContacts = Math.Max(2, table.Count / table.K);
         return
         [

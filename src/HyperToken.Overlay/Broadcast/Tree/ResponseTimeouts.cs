@@ -79,10 +79,10 @@ internal sealed class ResponseTimeouts
     /// <param name="neighbours">
     /// The peer's routing table, which may know the round trip, and its links. Without a link, the time to open one is added.
     /// </param>
-    public TimeSpan Of(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, isDoubled: true);
+    public TimeSpan Of(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, backsOff: true);
 
     /// <summary>Returns the time-out without back-off: the time that a response takes if it arrives at all.</summary>
-    public TimeSpan WithoutBackOff(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, isDoubled: false);
+    public TimeSpan WithoutBackOff(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, backsOff: false);
 
     /// <summary>
     /// Returns the time at which a chunk counts as lost, or zero if its regular time-out applies. While responses are late, the chunk may
@@ -92,20 +92,21 @@ internal sealed class ResponseTimeouts
     public Instant ChunkDeadline(Instant sentAt, Contact contact, PeerNeighbours neighbours) =>
         Lateness >= SlowConnection ? sentAt + (ChunkTimeoutFactor * Of(contact, neighbours)) : Instant.Zero;
 
-    private TimeSpan Of(Contact contact, PeerNeighbours neighbours, bool isDoubled)
+    private TimeSpan Of(Contact contact, PeerNeighbours neighbours, bool backsOff)
     {
         var estimate = Read(contact);
         if (estimate.Smoothed == 0)
             estimate.Smoothed = MicrosOrZero(neighbours.Table.RoundTripTo(contact.Id));
-        var timeouts = isDoubled ? estimate.ConsecutiveTimeouts : 0;
+        var consecutiveTimeouts = backsOff ? estimate.ConsecutiveTimeouts : 0;
         if (estimate.Smoothed == 0)
-            return Clamp(_settings.UnknownTimeout, timeouts);
+            return BackOffAndClamp(_settings.UnknownTimeout, consecutiveTimeouts);
 
         // The routing table stores no variation, so assume an eighth of the round trip. Even a very steady connection may vary by
         // a sixteenth.
         var variation = estimate.Variation == 0 ? estimate.Smoothed / 8 : Math.Max(estimate.Variation, estimate.Smoothed / 16);
         var dial = neighbours.HasLink(contact.Id) ? 0 : (long)(_settings.DialRoundTrips * estimate.Smoothed);
-        return Clamp(TimeSpan.FromMicroseconds(dial + estimate.Smoothed + Math.Max(4L * variation, _lateness)), timeouts);
+        return BackOffAndClamp(
+            TimeSpan.FromMicroseconds(dial + estimate.Smoothed + Math.Max(4L * variation, _lateness)), consecutiveTimeouts);
     }
 
     /// <summary>
@@ -133,12 +134,12 @@ internal sealed class ResponseTimeouts
             (estimate.Smoothed, estimate.Variation) = inTable == 0
                 ? (micros, Math.Max(1, micros / 4))
                 : (((7 * inTable) + micros) / 8, Math.Max(Math.Max(1, inTable / 8), Math.Abs(inTable - micros)));
-            return inTable == 0 || IsFar(inTable, micros);
+            return inTable == 0 || DifferMuch(inTable, micros);
         }
 
         estimate.Variation = Math.Max(1, ((3 * estimate.Variation) + Math.Abs(estimate.Smoothed - micros)) / 4);
         estimate.Smoothed = ((7 * estimate.Smoothed) + micros) / 8;
-        return IsFar(inTable, estimate.Smoothed);
+        return DifferMuch(inTable, estimate.Smoothed);
     }
 
     /// <summary>
@@ -192,7 +193,7 @@ internal sealed class ResponseTimeouts
         estimate.FrameCount++;
     }
 
-    /// <summary>The number of frames received from a contact since tracking began. While it grows, the contact is alive.</summary>
+    /// <summary>Starts to count the frames from a contact if necessary, and returns the count. Growth is a sign of life.</summary>
     public uint FrameCountFrom(Contact contact) => GetOrAdd(contact).FrameCount;
 
     /// <summary>Whether a contact did not answer in time, and has sent nothing else for some time after that.</summary>
@@ -223,17 +224,17 @@ internal sealed class ResponseTimeouts
     private static int MicrosOrZero(TimeSpan? roundTrip) =>
         roundTrip is { } known ? (int)(known.Ticks / TimeSpan.TicksPerMicrosecond) : 0;
 
-    private static bool IsFar(int one, int other) => Math.Abs(one - other) > Math.Max(one, other) / 4;
+    private static bool DifferMuch(int one, int other) => Math.Abs(one - other) > Math.Max(one, other) / 4;
 
-    private TimeSpan Clamp(TimeSpan timeout, int timeouts)
+    private TimeSpan BackOffAndClamp(TimeSpan timeout, int consecutiveTimeouts)
     {
         // A single silence may be a lost frame, so the time-out doubles only from the second one on.
-        var doubled = timeout * (1 << Math.Clamp(timeouts - 1, 0, 8));
+        var doubled = timeout * (1 << Math.Clamp(consecutiveTimeouts - 1, 0, 8));
 
         // If responses take longer than the configured maximum, as on a busy machine, wait for them anyway. Repeating the message
         // would only add work.
-        var late = timeout < TimeoutCeiling ? timeout : TimeoutCeiling;
-        var max = late < _settings.MaxTimeout ? _settings.MaxTimeout : late;
+        var needed = timeout < TimeoutCeiling ? timeout : TimeoutCeiling;
+        var max = needed < _settings.MaxTimeout ? _settings.MaxTimeout : needed;
         return doubled < _settings.MinTimeout ? _settings.MinTimeout : doubled > max ? max : doubled;
     }
 

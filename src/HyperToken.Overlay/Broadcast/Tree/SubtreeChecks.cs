@@ -48,6 +48,7 @@ internal sealed class SubtreeChecks
             || _open?.Count == MaxOpen)
             return;
 
+        // Unless a check has failed recently, check only a sample of subtrees: each with the probability PeersIn / PeersPerCheck.
         if (turn.Now >= _alertUntil && _random.Next(1 << 16) >= PeersIn(task, turn.Neighbours) / _settings.PeersPerCheck * (1 << 16))
             return;
 
@@ -94,7 +95,7 @@ internal sealed class SubtreeChecks
                 _open.RemoveAt(i);
         }
 
-        FindDeadline();
+        UpdateNextDeadline();
     }
 
     /// <summary>Estimates the number of peers in a subtree. Checks in proportion to it cost the same in networks of any size.</summary>
@@ -131,11 +132,11 @@ internal sealed class SubtreeChecks
 
         var check = _open![index];
         _open.RemoveAt(index);
-        FindDeadline();
+        UpdateNextDeadline();
         return check;
     }
 
-    private void FindDeadline()
+    private void UpdateNextDeadline()
     {
         NextDeadline = Instant.Never;
         foreach (var check in _open!)

@@ -71,7 +71,7 @@ internal sealed class SubtreeFailover
         NextRound(task, turn);
 
         // With nobody to ask, the subtree was given up at once.
-        task.IsSilent = task.IsOpen && IsSilent(task, turn.Now);
+        task.IsSilent = task.IsOpen && AreAllAskedSilent(task, turn.Now);
     }
 
     /// <summary>Waits until a delegate that has acknowledged reports how many peers it has reached.</summary>
@@ -167,7 +167,7 @@ internal sealed class SubtreeFailover
                 _timeouts.RecordTimeout(task.Delegate!, turn.Now);
                 BeginRound(task, turn);
                 SendOffer(task, task.Delegate!, turn);
-                OfferToOthers(task, _settings.Offers, maxTries: 1, turn);
+                TryOfferToOthers(task, _settings.Offers, maxTries: 1, turn);
                 WaitForRound(task, turn);
                 break;
             case SubtreePhase.AwaitingCount:
@@ -250,11 +250,10 @@ internal sealed class SubtreeFailover
     }
 
     /// <summary>
-    /// Offers the message to further contacts of the subtree, those asked least often first, and trusted ones before doubtful
-    /// ones.
+    /// Offers the message to further contacts of the subtree, those asked least often first, and trusted ones before doubtful ones.
     /// </summary>
     /// <returns>Whether any contact was left to ask.</returns>
-    private bool OfferToOthers(SubtreeTask task, int count, int maxTries, Turn turn)
+    private bool TryOfferToOthers(SubtreeTask task, int count, int maxTries, Turn turn)
     {
         var entries = ContactsIn(task, turn.Neighbours.Table);
         var asked = 0;
@@ -331,7 +330,7 @@ internal sealed class SubtreeFailover
             turn.Signal(new ContactSuspected(asked.Contact));
         }
 
-        task.IsSilent = IsSilent(task, turn.Now);
+        task.IsSilent = AreAllAskedSilent(task, turn.Now);
 
         if (offers.First(OfferRound.Response.Want) is { } wants)
             Send(task, wants, turn);
@@ -341,7 +340,7 @@ internal sealed class SubtreeFailover
             NextRound(task, turn);
     }
 
-    private bool IsSilent(SubtreeTask task, Instant now)
+    private bool AreAllAskedSilent(SubtreeTask task, Instant now)
     {
         foreach (ref readonly var asked in task.Offers!.All)
         {
@@ -352,14 +351,18 @@ internal sealed class SubtreeFailover
         return true;
     }
 
+    /// <summary>
+    /// Asks contacts that were not asked yet. If none is left, it repeats offers and finally asks the delegate of a sibling subtree. That
+    /// delegate comes before the repeats if at least a full round's worth of contacts was asked in vain.
+    /// </summary>
     private void NextRound(SubtreeTask task, Turn turn)
     {
         BeginRound(task, turn);
-        if (OfferToOthers(task, _settings.Offers + 1, maxTries: 1, turn))
+        if (TryOfferToOthers(task, _settings.Offers + 1, maxTries: 1, turn))
             WaitForRound(task, turn);
         else if (task.Offers!.All.Length > _settings.Offers && Substitutes.FindSiblingDelegate(task) is { } sibling)
             AskSibling(task, sibling, turn);
-        else if (OfferToOthers(task, _settings.Offers + 1, task.AreAllPeersKnown ? TriesIfAllPeersKnown : Tries, turn))
+        else if (TryOfferToOthers(task, _settings.Offers + 1, task.AreAllPeersKnown ? TriesIfAllPeersKnown : Tries, turn))
             WaitForRound(task, turn);
         else if (Substitutes.FindSiblingDelegate(task) is { } anySibling)
             AskSibling(task, anySibling, turn);

@@ -46,7 +46,7 @@ internal sealed class SubtreeSplit
         _parts.Clear();
         var known = 0;
         for (var bucket = table.LowestBucket; bucket < below; bucket++)
-            known += Add(table, bucket, timeouts, known, isServed: bucket < from, filter);
+            known += Add(table, bucket, timeouts, known, isAlreadyServed: bucket < from, filter);
 
         // A bucket has few contacts of one region. Without smaller halves, a region's tree would be deeper than that of all peers.
         var minPerHalf = filter.Scope is null ? settings.MinPerHalf : (settings.MinPerHalf + 1) / 2;
@@ -81,21 +81,23 @@ internal sealed class SubtreeSplit
 
     /// <summary>Adds a bucket as a subtree. <paramref name="nearer"/> is the number of live contacts in lower buckets.</summary>
     /// <returns>The number of live contacts in the bucket.</returns>
-    private int Add(NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, int nearer, bool isServed, in ReceiverFilter filter)
+    private int Add(
+        NeighbourSnapshot table, int bucket, ResponseTimeouts timeouts, int nearer, bool isAlreadyServed, in ReceiverFilter filter)
     {
         var start = _candidates.Count;
         var live = 0;
         foreach (ref readonly var entry in table.Bucket(bucket))
         {
             live += timeouts.TrustIn(entry) == Trust.Dead ? 0 : 1;
-            if (!isServed && filter.Accept(entry.Contact) && filter.Scope.Includes(entry.Contact.Region))
+            if (!isAlreadyServed && filter.Accept(entry.Contact) && filter.Scope.Includes(entry.Contact.Region))
                 _candidates.Add(timeouts.ToCandidate(table.Self, entry));
         }
 
-        // A neighbourhood of almost k contacts may have a few more peers. The sparser tree of a region would often skip one of them.
-        var mostKnown = filter.Scope is null || table.Count <= table.K ? table.K : table.K * 3 / 4;
-        var areAllPeersKnown = nearer + live <= mostKnown && !table.HasRejectedContacts;
-        var needsOutOfScopeDelegate = filter.Scope is not null && !isServed && !areAllPeersKnown && _candidates.Count == start;
+        // The table may lack a few of the farther ones among the k closest peers. The sparser tree of a region would often skip such a
+        // peer, so it counts only the closest 3/4 of k as all known.
+        var knownLimit = filter.Scope is null || table.Count <= table.K ? table.K : table.K * 3 / 4;
+        var areAllPeersKnown = nearer + live <= knownLimit && !table.HasRejectedContacts;
+        var needsOutOfScopeDelegate = filter.Scope is not null && !isAlreadyServed && !areAllPeersKnown && _candidates.Count == start;
         if (needsOutOfScopeDelegate)
             AddOutOfScopeCandidates(table, bucket, timeouts, filter);
 

@@ -57,8 +57,8 @@ internal sealed class SubtreeTask
     public bool CanMeasureRoundTrip { get; set; }
 
     /// <summary>
-    /// Whether the contacts that were asked have sent nothing at all since. Either they are dead, or this peer is partitioned. In a busy
-    /// network they would be slow, but not silent.
+    /// Whether the contacts that were asked have sent nothing at all since they timed out. Either they are dead, or this peer is
+    /// partitioned. In a busy network they would be slow, but not silent.
     /// </summary>
     public bool IsSilent { get; set; }
 
@@ -86,7 +86,7 @@ internal sealed class SubtreeTask
     /// <summary>Whether a contact could be the delegate.</summary>
     public bool CanDelegateTo(Contact contact) => NeedsOutOfScopeDelegate ? Subtree.Contains(contact.Id) : Covers(contact);
 
-    /// <summary>Whether a contact is the delegate and lies in the subtree. It may have restarted in another region since.</summary>
+    /// <summary>Whether a contact is the delegate and lies in the subtree. Its region is ignored: a restart may change it.</summary>
     public bool WasSentTo(Contact contact) => Delegate?.Id == contact.Id && Subtree.Contains(contact.Id);
 }
 

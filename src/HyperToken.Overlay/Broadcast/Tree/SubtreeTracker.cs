@@ -35,7 +35,7 @@ internal sealed class SubtreeTracker(
     public void OnAck(Contact from, AckFrame ack, Turn turn)
     {
         timeouts.RecordLoad(from, ack.Load);
-        // A request to serve is always acknowledged with a count of 0.
+        // A request to serve is always acknowledged with a count of 0, so only such an acknowledgement can answer one.
         if (MessageOf(ack.Id)?.OpenSubtreeOf(from, ack.Height, isServe: ack.Reached == 0) is not { } task)
         {
             counters.LateAnswers++;

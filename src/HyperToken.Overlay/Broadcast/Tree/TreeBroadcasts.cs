@@ -67,7 +67,7 @@ internal sealed class TreeBroadcasts
     /// <returns>The number of contacts that the message was sent to.</returns>
     public int Publish(HeldMessage held, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
-        var header = new HopHeader(held.Id, plan, MaxHops - 1, 1, WantsReach: reachLimit is not null);
+        var header = new HopHeader(held.Id, plan, MaxHops - 1, Hops: 1, WantsReach: reachLimit is not null);
         var subtrees = _delegator.ServeNew(held, header, PeerId.Bits, origin: null, turn);
         if (held.ForwardingState is TreeMessage { OpenSubtreeCount: > 0 } message)
         {
@@ -84,7 +84,7 @@ internal sealed class TreeBroadcasts
     /// <summary>Publishes a chunk of this peer: another peer spreads it to everybody.</summary>
     public void PublishThrough(Contact firstHop, HeldMessage chunk, BroadcastPlan plan, Turn turn)
     {
-        _delegator.DelegateWholeNetwork(firstHop, chunk, new HopHeader(chunk.Id, plan, MaxHops - 1, 1), turn);
+        _delegator.DelegateWholeNetwork(firstHop, chunk, new HopHeader(chunk.Id, plan, MaxHops - 1, Hops: 1), turn);
         Own.OnPublished((TreeMessage)chunk.ForwardingState!);
     }
 
@@ -122,6 +122,7 @@ internal sealed class TreeBroadcasts
     /// </summary>
     public void OnDuplicatePayload(HeldMessage held, Contact from, in HopHeader header, Turn turn)
     {
+        // Only the parent gets the count, or null while it is unknown. Other senders get 0, so that no peer is counted twice.
         var reached = ReachTally.Find(held, from, header.Height) is { } message ? ReachTally.ReportedCount(message) : 0;
         Acknowledge(from, header.Id, header.Height, reached, turn);
         if (header.TimeToLive > 0)
@@ -138,14 +139,15 @@ internal sealed class TreeBroadcasts
         if (!_repairOffers.TryBegin(held.AgeAt(turn.Now), turn.Now))
             return;
 
-        var header = new HopHeader(held.Id, BroadcastPlan.Tree, MaxHops / 2, 1);
+        var header = new HopHeader(held.Id, BroadcastPlan.Tree, MaxHops / 2, Hops: 1);
         _delegator.OfferToNearest(held, header, turn);
     }
 
     /// <summary>Responds to an offer: requests the message, or reports that this peer has it.</summary>
     public void OnOffer(Contact from, OfferFrame offer, Turn turn)
     {
-        // Without the second condition, a delegate that forwards only the last message of each pack would pass every check.
+        // Without the second condition, a delegate that forwards only the last message of each pack would pass SubtreeChecks,
+        // because that message has the same id as its pack.
         if (_memory.Find(offer.Id) is not { } held || _memory.LacksRestOfPack(held))
         {
             turn.Send(from, new WantFrame(offer.Id));

@@ -51,8 +51,8 @@ internal struct SequenceSet
     }
 
     /// <summary>
-    /// Abandons gaps that are older than the retention time. The method regularly records the highest number as a checkpoint. Once the
-    /// checkpoint is older than the retention time, so is everything below it. Call this with every added number.
+    /// Abandons gaps that are older than the retention time. The method regularly records the highest number as a mark. Once the
+    /// mark is older than the retention time, so is everything below it. Call this with every added number.
     /// </summary>
     public readonly void ExpireGaps(CoarseTime now, TimeSpan retention)
     {

@@ -27,7 +27,8 @@ internal sealed class StreamTable(RepairSettings settings)
     public int Gaps { get; set; }
 
     /// <summary>
-    /// The position of the peer's own stream, or -1. It is never removed, so a log that starts later knows which messages are old.
+    /// The position of the peer's own stream, or -1. It is never removed, so a log that starts later can tell which of the
+    /// peer's own messages were published before it.
     /// </summary>
     public int OwnPosition { get; set; } = -1;
 
@@ -147,13 +148,15 @@ internal struct StreamRecord
     public SequenceSet Received;
 
     private readonly StreamId _id;
+
+    // The creation time of the newest message (see Coarse) in the upper 31 bits, and CarriesChunks in the lowest bit.
     private int _newestCreated;
 
     public StreamRecord(StreamId id) => _id = id;
 
     public readonly StreamId Id => _id;
 
-    /// <summary>Whether the stream carries chunks. The flag is the lowest bit of the creation time, which keeps the record small.</summary>
+    /// <summary>Whether the stream carries chunks. The flag has no field of its own, which keeps the record small.</summary>
     public readonly bool CarriesChunks => (_newestCreated & 1) != 0;
 
     /// <summary>The time at which the last new message arrived.</summary>
