@@ -16,7 +16,7 @@ internal static class TlsOffer
 {
     private static ReadOnlySpan<byte> Mark => "HT-TLS1"u8;
 
-    /// <summary>Overwrites the last eight bytes of a nonce with a preference.</summary>
+    /// <summary>Overwrites the last eight bytes of a nonce with the mark and a preference, unless TLS is unsupported.</summary>
     public static void Write(Span<byte> nonce, TlsPreference preference)
     {
         if (preference == TlsPreference.Unsupported)

@@ -22,6 +22,7 @@ public sealed class Contact
     /// <summary>The maximum length of an address in characters.</summary>
     public const int MaxAddressLength = 256;
 
+    // Offsets in SignedBytes(). The id follows the 22 bytes of Domain.
     private const int IdAt = 22;
     private const int ModeAt = IdAt + PeerId.Size;
     private const int PlansAt = ModeAt + 1;
@@ -152,7 +153,7 @@ public sealed class Contact
         return !IsSigned || told.Verify() ? told : null;
     }
 
-    /// <summary>Whether both are the same signed record, so that verifying one of them is enough.</summary>
+    /// <summary>Whether both have the same fields, region aside, and the same signature, if any. Verifying one is then enough.</summary>
     internal bool IsSameAs(Contact other) =>
         ReferenceEquals(this, other)
         || (Id == other.Id

@@ -22,7 +22,7 @@ internal static class KeyImport
         }
     }
 
-    /// <summary>Verifies a signature. Some platforms validate the key only now, and may reject it.</summary>
+    /// <summary>Verifies a signature. Also returns false for an invalid key, which some platforms detect only on first use.</summary>
     public static bool Verify(ECDsa key, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature)
     {
         try
@@ -46,7 +46,9 @@ internal static class KeyImport
         return read;
     }
 
-    /// <summary>The base class parses PKCS #8, and zeroes the parameters afterwards.</summary>
+    /// <summary>
+    /// Borrows the PKCS #8 parser of <see cref="ECDsa"/>, which passes the raw key to <c>ImportParameters</c> and zeroes it afterwards.
+    /// </summary>
     private sealed class Parser(ECDsa target) : ECDsa
     {
         public override void ImportParameters(ECParameters parameters) => target.ImportParameters(parameters);

@@ -35,8 +35,8 @@ internal sealed class Membership
 
     /// <summary>The earliest time for the next join attempt or refresh.</summary>
     private Instant _nextTry = Instant.Never;
-    private int _changes;
-    private int _skipped;
+    private int _changesSinceRefresh;
+    private int _skippedRefreshes;
     private int _attempts;
     private bool _hasLostContacts;
     private bool _isJoinDue;
@@ -52,7 +52,7 @@ internal sealed class Membership
         _lookups = lookups;
     }
 
-    /// <summary>The purpose of the current table fill.</summary>
+    /// <summary>What is running. A maintenance round has two steps: <c>Probing</c> pings, then <c>Round</c> fills the table.</summary>
     private enum Activity
     {
         None,
@@ -78,7 +78,7 @@ internal sealed class Membership
         _nextTry = turn.Now + _settings.RejoinInterval;
         _refreshDue = turn.Now + Jittered(_settings.MaintenanceInterval);
         if (!_isJoinDue)
-            ReportJoined(0, 0, turn);
+            ReportJoined(lookups: 0, queries: 0, turn);
         else if (_activity == Activity.None)
             Begin(Activity.Joining, turn);
     }
@@ -139,13 +139,14 @@ internal sealed class Membership
                 Continue(turn);
                 break;
             case TableRestarted:
+                // The restart may have lost the request that the current activity is waiting for.
                 if (_activity == Activity.Probing)
                     turn.Signal(ProbeAll.Instance);
                 else if (_fill is { HasPending: false })
                     turn.Signal(new SettleTable(SettlePurpose.Maintenance));
                 break;
             case ContactAdded or ContactEvicted:
-                _changes++;
+                _changesSinceRefresh++;
                 _hasLostContacts |= signal is ContactEvicted;
                 break;
             case ContactOverNetworkLimit:
@@ -155,7 +156,7 @@ internal sealed class Membership
                 _lookups.Start(LookupPurpose.Maintenance, _self, _settings.Kademlia.K, turn.Neighbours, turn.Output);
                 break;
             case BucketStale stale:
-                var target = Distance.InBucket(stale.Bucket, 0, 0, _random).From(_self);
+                var target = Distance.InBucket(stale.Bucket, subPrefix: 0, subPrefixBits: 0, _random).From(_self);
                 _lookups.Start(LookupPurpose.Maintenance, target, _settings.Kademlia.RefreshWidth, turn.Neighbours, turn.Output);
                 break;
         }
@@ -178,13 +179,13 @@ internal sealed class Membership
         {
             _refreshDue = turn.Now + Jittered(_settings.MaintenanceInterval);
             PingBootstrapPeers(turn);
-            if (_skipped < MaxSkipped && _changes * LowChurnRatio < turn.Neighbours.Table.Count)
+            if (_skippedRefreshes < MaxSkipped && _changesSinceRefresh * LowChurnRatio < turn.Neighbours.Table.Count)
             {
-                _skipped++;
+                _skippedRefreshes++;
                 return;
             }
 
-            (_changes, _skipped) = (0, 0);
+            (_changesSinceRefresh, _skippedRefreshes) = (0, 0);
             Begin(Activity.Refresh, turn);
         }
     }
@@ -192,8 +193,8 @@ internal sealed class Membership
     private bool IsAlone(PeerNeighbours neighbours) => neighbours.Table.Count == 0 && _bootstrapPeers.Count > 0;
 
     /// <summary>
-    /// Pings bootstrap peers that are not in the table. This never stops, because they reconnect the halves of a network after
-    /// a partition.
+    /// Pings bootstrap peers that are not in the table. A peer keeps doing so after it has joined, because these pings reconnect
+    /// the halves of a network after a partition.
     /// </summary>
     private void PingBootstrapPeers(Turn turn)
     {

@@ -15,7 +15,7 @@ internal sealed class TableFill
     private readonly KademliaSettings _settings;
     private readonly RandomSource _random;
     private int _bucket = PeerId.Bits - 1;
-    private int _lowest = PeerId.Bits;
+    private int _lowestBucketToFill = PeerId.Bits;
     private PeerId _farthestNeighbour;
     private int _round;
     private int _pending;
@@ -41,6 +41,7 @@ internal sealed class TableFill
     /// <summary>The sub-prefixes in an order that covers a bucket evenly, even if the bucket fills up early.</summary>
     private static ReadOnlySpan<byte> SubPrefixOrder => [0, 4, 2, 6, 1, 5, 3, 7];
 
+    /// <summary>The number of lookups that have completed.</summary>
     public int Lookups { get; private set; }
 
     public int Queries { get; private set; }
@@ -61,8 +62,8 @@ internal sealed class TableFill
     public bool IsDone => _step == Step.Done && _pending == 0;
 
     /// <summary>
-    /// Returns the next lookup to start, or null if the fill is done, <paramref name="parallelism"/> lookups are running, or others have to
-    /// end first. The bucket is -1 for a self-lookup, which looks up the peer's own id.
+    /// Takes the next lookup, which the caller must start. Returns null if the fill is done, <paramref name="parallelism"/> lookups are
+    /// running, or others have to end first. The bucket is -1 for a self-lookup, which looks up the peer's own id.
     /// </summary>
     public (PeerId Target, int Width, int Bucket)? Next(NeighbourSnapshot table, int parallelism)
     {
@@ -73,15 +74,15 @@ internal sealed class TableFill
         {
             case Step.OwnId or Step.OwnIdAgain when _pending == 0:
                 _step++;
-                return Started((_self, _settings.K, -1));
+                return CountAsPending((_self, _settings.K, -1));
             case Step.SubPrefixes when Lookups > 0:
                 if (NextThin(table) is { } thin)
-                    return Started(thin);
+                    return CountAsPending(thin);
                 if (_pending > 0)
                     return null;
 
-                // Without a second self-lookup, a lossy network reaches some peers only by repair. If no sub-prefix was thin, the first
-                // self-lookup is recent enough.
+                // Without a second self-lookup, neighbours in a lossy network may miss each other, and broadcasts then reach some of them
+                // only by repair. If no sub-prefix was thin, the first self-lookup is recent enough.
                 _step = _foundThin && (HasFailures || HasManyNewNeighbours(table)) ? Step.OwnIdAgain : Step.Done;
                 return Next(table, parallelism);
             default:
@@ -98,8 +99,10 @@ internal sealed class TableFill
         if (Lookups == 1)
         {
             IsReliable = result.Closest.Count > result.Failures;
+
+            // Fewer than k results mean that the lookup found every reachable peer, so no bucket is left to fill.
             _farthestNeighbour = result.Closest.Count < _settings.K ? _self : result.Closest[^1].Id;
-            _lowest = result.Closest.Count < _settings.K ? PeerId.Bits : _self.DistanceTo(_farthestNeighbour).BucketIndex;
+            _lowestBucketToFill = result.Closest.Count < _settings.K ? PeerId.Bits : _self.DistanceTo(_farthestNeighbour).BucketIndex;
         }
 
         WasAnswered |= result.Closest.Count > 0;
@@ -107,7 +110,7 @@ internal sealed class TableFill
             _step = Step.Done;
     }
 
-    private (PeerId Target, int Width, int Bucket) Started((PeerId Target, int Width, int Bucket) lookup)
+    private (PeerId Target, int Width, int Bucket) CountAsPending((PeerId Target, int Width, int Bucket) lookup)
     {
         _pending++;
         return lookup;
@@ -132,7 +135,7 @@ internal sealed class TableFill
         Span<int> counts = stackalloc int[KademliaSettings.SubPrefixes];
         for (; _round < KademliaSettings.SubPrefixes; _round++, _bucket = PeerId.Bits - 1)
         {
-            while (_bucket >= _lowest)
+            while (_bucket >= _lowestBucketToFill)
             {
                 var (bucket, subPrefix) = (_bucket--, SubPrefixOrder[_round]);
                 var entries = table.Bucket(bucket);

@@ -9,15 +9,15 @@ namespace HyperToken.Overlay.Kademlia;
 /// </summary>
 internal static class AddressNetwork
 {
-    private const int Ipv4Bytes = 3;
-    private const int Ipv6Bytes = 6;
+    private const int Ipv4SubnetBytes = 3;
+    private const int Ipv6SubnetBytes = 6;
 
     /// <summary>The suffixes of private host names.</summary>
     private static readonly string[] LocalNames = [".local", ".localhost", ".internal", ".lan", ".test", ".home.arpa"];
 
     /// <summary>
-    /// Returns the /24 of an IPv4 address, the /48 of an IPv6 address, or the last two labels of a host name, which cannot be resolved
-    /// here. Returns null for in-process and private addresses, because a whole overlay may run in one private network.
+    /// Returns the /24 of an IPv4 address, the /48 of an IPv6 address, or the last two labels of a host name (the core does no DNS
+    /// lookups). Returns null for in-process and private addresses, because a whole overlay may run in one private network.
     /// </summary>
     public static string? Of(string address)
     {
@@ -33,11 +33,11 @@ internal static class AddressNetwork
 
         var bytes = ip.GetAddressBytes();
         if (ip.AddressFamily == AddressFamily.InterNetwork)
-            return IsPrivate(bytes) ? null : Convert.ToHexString(bytes, 0, Ipv4Bytes);
+            return IsPrivate(bytes) ? null : Convert.ToHexString(bytes, 0, Ipv4SubnetBytes);
 
         return IPAddress.IsLoopback(ip) || ip.IsIPv6LinkLocal || ip.IsIPv6UniqueLocal || ip.IsIPv6SiteLocal
             ? null
-            : Convert.ToHexString(bytes, 0, Ipv6Bytes);
+            : Convert.ToHexString(bytes, 0, Ipv6SubnetBytes);
     }
 
     private static bool IsPrivate(byte[] ip) => ip is

@@ -29,7 +29,8 @@ internal sealed class CandidateList(PeerId target, int capacity)
     public void Add(Contact contact, byte depth, int limit)
     {
         var position = ~Search(contact.Id);
-        if (position < 0 || (Count >= limit && !TryEvictFrom(position)))
+        var isKnown = position < 0;
+        if (isKnown || (Count >= limit && !TryEvictFrom(position)))
             return;
 
         if (Count == _candidates.Length)

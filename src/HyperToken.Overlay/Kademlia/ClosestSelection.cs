@@ -66,7 +66,7 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
     /// <returns>The number of contacts written.</returns>
     private int Sort(ReadOnlySpan<TableEntry> entries, Span<long> keys, Span<Contact> destination)
     {
-        // The first 62 bits of the distances decide nearly every comparison.
+        // The first 62 bits of the distances decide nearly every comparison. The shift keeps keys non-negative and below LeftOut.
         for (var i = 0; i < entries.Length; i++)
             keys[i] = (long)((entries[i].Contact.Prefix ^ _target.Prefix) >> 2);
 
@@ -84,6 +84,7 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
                 if (rank >= destination.Length || keys[i] == LeftOut)
                     continue;
 
+                // Each key equals itself, so a count above 1 is a tie. The full distances break it.
                 for (var other = 0; equal[i - first] > 1 && other < entries.Length; other++)
                     rank += keys[other] == keys[i] && _target.CompareDistance(entries[other].Contact.Id, entries[i].Contact.Id) < 0 ? 1 : 0;
 

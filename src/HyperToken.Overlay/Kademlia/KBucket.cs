@@ -109,8 +109,8 @@ internal struct KBucket
     }
 
     /// <summary>
-    /// Marks a contact as a suspect, which is skipped until it is seen again. Returns false if it is not in the bucket or was a suspect
-    /// before.
+    /// Marks a contact as a suspect, which is skipped until it is seen again. Returns false if it is not in the bucket or is a suspect
+    /// already.
     /// </summary>
     public bool MarkSuspect(in PeerId id)
     {

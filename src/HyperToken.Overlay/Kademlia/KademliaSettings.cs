@@ -113,8 +113,8 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     public int AnswerSize => Math.Min(2 * K, byte.MaxValue);
 
     /// <summary>
-    /// Returns the number of contacts to request in a lookup for the <paramref name="width"/> closest peers. A refresh needs just a few: it
-    /// takes any live contacts, and asks one peer after another.
+    /// Returns the number of contacts to request in a lookup for the <paramref name="width"/> closest peers. A refresh, whose width is
+    /// below K, needs just a few: it takes any live contacts, and asks one peer after another.
     /// </summary>
     internal int ResponseSizeFor(int width) => width < K ? Math.Min(K, 3 * width) : AnswerSize;
 

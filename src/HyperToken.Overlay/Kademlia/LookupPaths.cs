@@ -16,7 +16,7 @@ internal struct LookupPaths
     private const int NewcomerFactor = 3;
 
     private readonly CandidateList _candidates;
-    private readonly int _count;
+    private readonly int _pathCount;
     private bool _needsMoreStarts;
 
     /// <summary>Begins the paths with the contacts that a lookup knows at its start.</summary>
@@ -27,7 +27,7 @@ internal struct LookupPaths
     /// </param>
     public LookupPaths(CandidateList candidates, int count, bool isNewcomer)
     {
-        (_candidates, _count, _needsMoreStarts) = (candidates, count, isNewcomer);
+        (_candidates, _pathCount, _needsMoreStarts) = (candidates, count, isNewcomer);
         if (count > 1)
             Begin(count);
     }
@@ -45,10 +45,10 @@ internal struct LookupPaths
         return closest;
     }
 
-    /// <summary>Continues a path with a candidate.</summary>
+    /// <summary>Continues a path with a candidate. For a joining peer it also starts new paths, until there are enough.</summary>
     public void Follow(in PeerId next)
     {
-        if (_count <= 1)
+        if (_pathCount <= 1)
             return;
 
         if (_candidates.IndexOf(next) is >= 0 and var index)
@@ -56,8 +56,8 @@ internal struct LookupPaths
 
         if (_needsMoreStarts)
         {
-            Begin(NewcomerFactor * _count);
-            _needsMoreStarts = _candidates.Count < NewcomerFactor * _count;
+            Begin(NewcomerFactor * _pathCount);
+            _needsMoreStarts = _candidates.Count < NewcomerFactor * _pathCount;
         }
     }
 

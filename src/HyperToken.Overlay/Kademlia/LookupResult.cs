@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// The longest chain of responses that led to one of the closest contacts. It is 0 only if no contact answered.
 /// </param>
 /// <param name="Failures">The number of contacts that refused the connection or never answered.</param>
-/// <param name="Exhausted">Whether the lookup stopped at its query limit before it was complete.</param>
+/// <param name="Exhausted">Whether the lookup stopped before it was complete, because of its query limit or a crash.</param>
 public sealed record LookupResult(
     PeerId Target, IReadOnlyList<Contact> Closest, int Queries, int Rounds, int Failures, bool Exhausted)
 {
@@ -18,7 +18,7 @@ public sealed record LookupResult(
     public bool Found => Closest.Count > 0 && Closest[0].Id == Target;
 
     /// <summary>The empty result of a lookup that crashed.</summary>
-    public static LookupResult Crashed(PeerId target) => new(target, [], 0, 0, 0, Exhausted: true);
+    public static LookupResult Crashed(PeerId target) => new(target, Closest: [], Queries: 0, Rounds: 0, Failures: 0, Exhausted: true);
 
     /// <summary>The number of queries that were retried after a time-out.</summary>
     internal int RetriedQueries { get; init; }

@@ -35,6 +35,7 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
     /// </summary>
     private const double Margin = 1.25;
 
+    /// <summary>2^64, the size of the id space in the units of <see cref="Radius"/>.</summary>
     private const double IdSpace = 18446744073709551616.0;
 
     /// <summary>Returns the timing for a peer with this routing table.</summary>
@@ -44,7 +45,7 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
     public static LookupTiming Of(NeighbourSnapshot table, KademliaSettings settings, int width)
     {
         if (table.Count == 0)
-            return new LookupTiming(settings.QueryTimeout, settings.QueryGiveUp, 0);
+            return new LookupTiming(settings.QueryTimeout, settings.QueryGiveUp, Radius: 0);
 
         var radius = (ulong)Math.Min(IdSpace * width / NetworkSize.Estimate(table), ulong.MaxValue);
         if (LongestRoundTrip(table) is not { } longest)
@@ -52,9 +53,10 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
 
         // Unknown peers are about as far away as known contacts, so the longest known round trip predicts the response time.
         var retryAfter = Clamp(settings.QueryTimeout / 2, Margin * longest, settings.QueryTimeout);
-        var min = settings.QueryGiveUp / 4;
-        return new LookupTiming(
-            retryAfter, Clamp(2 * retryAfter > min ? 2 * retryAfter : min, 2 * Margin * longest, settings.QueryGiveUp), radius);
+        var quarterOfGiveUp = settings.QueryGiveUp / 4;
+        var minFailAfter = 2 * retryAfter > quarterOfGiveUp ? 2 * retryAfter : quarterOfGiveUp;
+        var failAfter = Clamp(minFailAfter, 2 * Margin * longest, settings.QueryGiveUp);
+        return new LookupTiming(retryAfter, failAfter, radius);
     }
 
     /// <summary>Whether three quarters of the peers have responded, so that a search need not wait for the rest.</summary>

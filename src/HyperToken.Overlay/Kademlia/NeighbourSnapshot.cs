@@ -7,6 +7,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// </summary>
 public sealed class NeighbourSnapshot : IBucketsByDepth
 {
+    // A bucket's depth is the number of leading bits that its contacts share with the owner: 255 minus the bucket's index.
     // A bucket is null until it is first read, if the table has an IBucketSource.
     private readonly TableEntry[]?[] _byDepth;
     private readonly IBucketSource? _source;
@@ -53,7 +54,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     internal bool HasRejectedContacts { get; private init; }
 
     /// <summary>The bucket index below which the buckets contain the owner's nearest neighbours, all of which it knows.</summary>
-    /// <remarks>Every acknowledgement reads it, so it is cached. Threads that compute it at the same time write the same value.</remarks>
+    /// <remarks>It is read often, so it is cached. Threads that compute it at the same time write the same value.</remarks>
     internal int NearHeight => field > 0 ? field : field = FindNearHeight();
 
     /// <summary>The lowest bucket that may have contacts, or 256 if the table is empty.</summary>
@@ -178,7 +179,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
 
     /// <summary>
     /// Whether the bucket for an id is known to be full and without suspects. This is asked for every frame, so it does not read the
-    /// bucket. If it returns false, the caller has to.
+    /// bucket. False may also mean unknown, so the caller then has to read the bucket.
     /// </summary>
     internal bool IsBucketHealthy(in PeerId id) => (_healthyDepths & BitOf(Self.DistanceTo(id).LeadingZeros)) != 0;
 

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// <summary>
 /// An iterative node lookup (Maymounkov and Mazières 2002, section 2.3). It keeps α queries in flight, sends another when one
 /// times out, and replaces failed contacts by the next closest. It ends only when the closest live contacts it knows have all
-/// answered, so an unverified contact cannot stop it early. Searches for claims do not wait for the last silent contacts.
+/// answered, so an unverified contact cannot stop it early. Only a lookup that reads claims may leave the last silent contacts out.
 /// </summary>
 /// <remarks>Against hostile peers it also follows several paths to their end; see <see cref="LookupPaths"/>.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -93,8 +93,8 @@ public sealed class NodeLookup
     private bool IsAtQueryLimit => Queries >= _settings.MaxQueries;
 
     /// <summary>
-    /// Returns the next contact to query. Returns false if the limit of queries in flight (normally α) or of all queries is reached, or if
-    /// all of the closest contacts have been queried.
+    /// Takes the next contact to query, and counts its query as sent. Returns false if the limit of queries in flight (normally α) or of
+    /// all queries is reached, or if all of the closest contacts have been queried.
     /// </summary>
     public bool TryNext(Instant now, [NotNullWhen(true)] out Contact? contact)
     {
@@ -136,7 +136,7 @@ public sealed class NodeLookup
 
         var accepted = (contacts as Contact[] ?? [.. contacts]).AsSpan(0, Math.Min(contacts.Count, _settings.ResponseSizeFor(_width)));
 
-        // This comes first because it reads all contacts in a short loop, where their cache misses overlap.
+        // NextAfter runs before AddCandidate for speed: it reads all contacts in a short loop, where their cache misses overlap.
         var nextOnPath = _paths.NextAfter(from, accepted);
         foreach (var contact in accepted)
             AddCandidate(contact, Math.Min(candidate.Depth + 1, byte.MaxValue));
@@ -164,7 +164,7 @@ public sealed class NodeLookup
     public void Advance(Instant now, ICollection<Contact> givenUp)
     {
         ArgumentNullException.ThrowIfNull(givenUp);
-        Advance(now, givenUp, []);
+        Advance(now, givenUp, toRetry: []);
     }
 
     /// <summary>Applies every time-out that is due.</summary>
@@ -213,7 +213,8 @@ public sealed class NodeLookup
             rounds = Math.Max(rounds, candidate.Depth + 1);
         }
 
-        return new LookupResult(Target, closest, Queries, rounds, Failures, IsAtQueryLimit && FirstPending(static _ => true) >= 0)
+        var isExhausted = IsAtQueryLimit && FirstPending(static _ => true) >= 0;
+        return new LookupResult(Target, closest, Queries, rounds, Failures, isExhausted)
         {
             RetriedQueries = _retriedQueries,
             HasLateAnswers = _lateResponseAt != Instant.Never,
@@ -227,15 +228,15 @@ public sealed class NodeLookup
     private int FirstPending(Func<CandidateState, bool> wanted, bool skipsLate = false, int spares = 0)
     {
         // With LookupTiming.Spares, a contact that has not answered is weighted by the probability that it is alive: width ÷ (width +
-        // spares).
-        var (live, fullWeight) = (0, _width + spares);
-        for (var i = 0; i < _candidates.Count && live < _width * fullWeight; i++)
+        // spares). A contact that has answered weighs 1. Both weights are multiplied by width + spares, to keep them integers.
+        var (liveWeight, answeredWeight, pendingWeight) = (0, _width + spares, _width);
+        for (var i = 0; i < _candidates.Count && liveWeight < _width * answeredWeight; i++)
         {
             var state = _candidates[i].State;
             if (state == CandidateState.Failed || (skipsLate && state == CandidateState.Late))
                 continue;
 
-            live += state == CandidateState.Answered ? fullWeight : _width;
+            liveWeight += state == CandidateState.Answered ? answeredWeight : pendingWeight;
             if (state != CandidateState.Answered && wanted(state))
                 return i;
         }
@@ -265,7 +266,7 @@ public sealed class NodeLookup
     /// </summary>
     private int NextToQuery()
     {
-        // The first queries go to the closest contacts. Each of them starts another path that liars would have to capture.
+        // The first α queries still go to the closest contacts. Each starts another path that hostile peers would have to capture.
         if (Timing is not null
             && Queries >= _settings.Alpha
             && _inFlight < _alpha

@@ -11,13 +11,15 @@ public sealed class RoutingTable : IBucketsByDepth
 {
     private readonly KademliaSettings _settings;
     private readonly DormantList _dormant;
+
+    // Indexed by depth: the number of leading bits that a bucket's contacts share with Self, which is 255 minus the bucket's number.
     private KBucket[] _buckets = [];
     private NeighbourSnapshot _snapshot;
     private readonly Instant _restoredAt;
     private readonly NetworkLimits _limits;
     private bool _hasRejectedContacts;
 
-    // The depths between which buckets have changed since the last snapshot. Usually only one has, and the next snapshot skips the others.
+    // The depths between which buckets have changed since the last snapshot. The next snapshot checks only this range, usually one bucket.
     private (int First, int Last)? _changed;
 
     /// <summary>Creates an empty table.</summary>
@@ -130,7 +132,7 @@ public sealed class RoutingTable : IBucketsByDepth
     /// Marks a silent contact as a suspect, which is skipped until it is seen again. The silence may be temporary, so this never evicts a
     /// contact.
     /// </summary>
-    /// <returns>Whether the contact is in the table and was not a suspect before.</returns>
+    /// <returns>Whether the contact is in the table and was not a suspect already.</returns>
     public bool Suspect(in PeerId id)
     {
         var depth = DepthOf(id);
@@ -185,14 +187,15 @@ public sealed class RoutingTable : IBucketsByDepth
     public int UntouchedSince(Instant before)
     {
         var found = -1;
+        var oldestTouch = before;
         for (var index = PeerId.Bits - 1; index >= LowestBucket; index--)
         {
             var depth = PeerId.Bits - 1 - index;
             var touchedAt = IsLoaded(depth) ? _buckets[depth].TouchedAt : _restoredAt;
-            if (touchedAt >= before || SizeAt(depth) == 0)
+            if (touchedAt >= oldestTouch || SizeAt(depth) == 0)
                 continue;
 
-            before = touchedAt;
+            oldestTouch = touchedAt;
             found = index;
         }
 

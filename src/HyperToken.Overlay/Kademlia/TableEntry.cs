@@ -10,13 +10,13 @@ namespace HyperToken.Overlay.Kademlia;
 [StructLayout(LayoutKind.Auto)]
 public readonly struct TableEntry
 {
-    private const long TickMicros = 100_000;
+    private const long LastSeenUnitMicros = 100_000;
     private const long RoundTripUnitMicros = 100;
 
     private readonly uint _lastSeen;
     private readonly ushort _roundTrip;
 
-    // One byte of the contact's id. It rules out most contacts without a cache miss for reading them.
+    // One byte of the contact's id. HasId compares it first, which usually avoids the cache miss of reading the contact.
     private readonly byte _idByte;
 
     private TableEntry(Contact contact, uint lastSeen, ushort roundTrip, byte failures)
@@ -38,7 +38,7 @@ public readonly struct TableEntry
     public bool IsSuspect => Failures > 0;
 
     /// <summary>The time at which the contact was last seen, in steps of a tenth of a second.</summary>
-    public Instant LastSeen => new(_lastSeen * TickMicros);
+    public Instant LastSeen => new(_lastSeen * LastSeenUnitMicros);
 
     /// <summary>The smoothed round trip in steps of 0.1 ms, at most 6.5 s. Null until one was measured.</summary>
     public TimeSpan? RoundTrip => _roundTrip == 0 ? null : TimeSpan.FromMicroseconds(_roundTrip * RoundTripUnitMicros);
@@ -55,10 +55,10 @@ public readonly struct TableEntry
 
     internal bool HasId(in PeerId id) => _idByte == (byte)id.Prefix && Contact.Id == id;
 
-    internal static TableEntry Fresh(Contact contact, Instant now) => new(contact, Ticks(now), 0, 0);
+    internal static TableEntry Fresh(Contact contact, Instant now) => new(contact, LastSeenUnits(now), roundTrip: 0, failures: 0);
 
     internal TableEntry WithLastSeen(Contact contact, Instant now) =>
-        new(contact.Sequence > Contact.Sequence ? contact : Contact, Math.Max(_lastSeen, Ticks(now)), _roundTrip, 0);
+        new(contact.Sequence > Contact.Sequence ? contact : Contact, Math.Max(_lastSeen, LastSeenUnits(now)), _roundTrip, failures: 0);
 
     internal TableEntry WithFailure() => new(Contact, _lastSeen, _roundTrip, (byte)Math.Min(byte.MaxValue, Failures + 1));
 
@@ -70,5 +70,5 @@ public readonly struct TableEntry
         return new TableEntry(Contact, _lastSeen, (ushort)Math.Clamp(smoothed / RoundTripUnitMicros, 1, ushort.MaxValue), Failures);
     }
 
-    private static uint Ticks(Instant now) => (uint)(now.Micros / TickMicros);
+    private static uint LastSeenUnits(Instant now) => (uint)(now.Micros / LastSeenUnitMicros);
 }

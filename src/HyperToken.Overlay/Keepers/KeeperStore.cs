@@ -4,8 +4,8 @@ namespace HyperToken.Overlay.Keepers;
 
 /// <summary>
 /// The values that a peer keeps for other peers: one for each key, until it expires. A full store evicts the keys farthest from the peer's
-/// id, because searches find their other keepers first. The owner decides which value a key gets: in <see cref="Records.RecordStore"/> the
-/// newest wins, and in <see cref="Claims.ClaimStore"/> conflicting claims both stay.
+/// id, because a search for such a key finds closer keepers first. The caller decides which value a key gets: in
+/// <see cref="Records.RecordStore"/> the newest wins, and in <see cref="Claims.ClaimStore"/> conflicting claims both stay.
 /// </summary>
 /// <typeparam name="TValue">The value of a key.</typeparam>
 /// <typeparam name="TTime">The type of the expiry: the peer's own time for records, the date for claims.</typeparam>

@@ -69,17 +69,17 @@ internal sealed class LogComponent : INodeComponent
         _ends = new StreamEnds(context, _catalog, _partners);
         _diskWaits = new DiskWaitTracker(context, _catalog, _file, _partners, _requests);
         _heads = new HeadExchange(context, _catalog, _ends, _partners, _requests, hasFile: store is not null);
-        _sender = new PageSender(context, _catalog, _local, _partners, _requests, MayPassOn);
+        _sender = new PageSender(context, _catalog, _local, _partners, _requests, TrySignOrVerify);
         _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
         _keepers = new CursorKeepers(context, _file, _cursors, _partners, _requests);
         _handOver = new HandOverSender(context, _catalog, _cursors, _keepers, _partners, _requests);
         _handOverReceiver = new HandOverReceiver(context, _catalog, _local, _file, _heads, _fetcher, _requests);
         _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks);
         _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers);
-        var local = new LocalSubscriptions(context, _catalog, _subscriptions, _cursors);
-        _survey = new SubscriptionSurvey(context, local, _partners, _requests);
-        _steering = new SubscriptionSteering(context, _survey, local, _keepers, _partners, _requests);
-        _unattended = new UnattendedSubscriptionMonitor(context, _survey, local, _partners);
+        var localSubscriptions = new LocalSubscriptions(context, _catalog, _subscriptions, _cursors);
+        _survey = new SubscriptionSurvey(context, localSubscriptions, _partners, _requests);
+        _steering = new SubscriptionSteering(context, _survey, localSubscriptions, _keepers, _partners, _requests);
+        _unattended = new UnattendedSubscriptionMonitor(context, _survey, localSubscriptions, _partners);
         if (store is null)
             return;
 
@@ -213,9 +213,10 @@ internal sealed class LogComponent : INodeComponent
         {
             (entry.IsUnverified, entry.IsOwnUnsigned) = (form == MessageForm.Unchecked, form == MessageForm.OwnUnsigned);
             entry.IsVouchedFor = form is MessageForm.Unsigned or MessageForm.OwnUnsigned;
+            var isWholeMessage = entry.IsVouchedFor || form is MessageForm.Whole or MessageForm.Unchecked;
 
             // With a file, every entry is written, so its signature cannot be deferred until another peer asks for the entry.
-            if ((entry.IsVouchedFor || form is MessageForm.Whole or MessageForm.Unchecked) && (_file is null || MayPassOn(entry)))
+            if (isWholeMessage && (_file is null || TrySignOrVerify(entry)))
                 OnBroadcast(entry);
             else if (form == MessageForm.Chunk && _chunks.Add(entry) is { } whole)
                 OnBroadcast(whole);
@@ -282,9 +283,9 @@ internal sealed class LogComponent : INodeComponent
     }
 
     /// <summary>
-    /// Whether the file or another peer may get an entry. This verifies or creates the signature if that step was deferred.
+    /// Creates or verifies an entry's signature if that step was deferred. Returns whether the file or another peer may get the entry.
     /// </summary>
-    private bool MayPassOn(LogEntry entry)
+    private bool TrySignOrVerify(LogEntry entry)
     {
         if (entry.IsOwnUnsigned)
             (entry.LateSignedBytes, entry.IsOwnUnsigned) = (_context.Signer!.SignLate(entry.Envelopes().Single()).Bytes, false);
@@ -334,10 +335,12 @@ internal sealed class LogComponent : INodeComponent
             if (_file is not { Failure: null } || _backfillReader!.Peek() is not var (track, entry))
                 return false;
 
+            // Entries are appended when they reach the log. Only those that a failing file may have dropped are appended again.
             if (entry.First <= track.Stream.LastDropped)
                 _file.Append(track.Stream, entry);
 
-            track.MarkRead(track.Stream.FileCompleteUpTo = entry.Last);
+            track.Stream.FileCompleteUpTo = entry.Last;
+            track.MarkRead(entry.Last);
             _file.Save(track.Stream);
         }
 

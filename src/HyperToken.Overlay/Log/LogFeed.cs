@@ -51,6 +51,7 @@ internal sealed class LogFeed
     /// </summary>
     public void Restore(IEnumerable<LogEntry> own, Instant now)
     {
+        // These messages come from the log, so they must not be fed back to it.
         _memory.NewForLog = null;
         foreach (var entry in own)
         {
@@ -64,19 +65,23 @@ internal sealed class LogFeed
         _memory.NewForLog = _fresh;
     }
 
+    /// <summary>Finds each stream's last message that the peer has received but no longer keeps, either whole or as chunks.</summary>
     private IEnumerable<(StreamId, TimestampedSequence)> FindEvicted(Instant now)
     {
-        var kept = _fresh.GroupBy(held => held.Stream).ToDictionary(stream => stream.Key, stream => stream.Min(held => held.Sequence));
-        var large = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromWire(held.Envelope.Bytes).OpenAll()[0])
+        var firstKept = _fresh.GroupBy(held => held.Stream)
+            .ToDictionary(stream => stream.Key, stream => stream.Min(held => held.Sequence));
+        var keptAsChunks = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromWire(held.Envelope.Bytes).OpenAll()[0])
             .Select(chunk => (StreamId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation)), chunk.Chunk!.MessageSequence))
             .ToHashSet();
         var evictedBefore = Instant.Max(_memory.CompleteSince, now + -_memory.Keeps) + _clockOffset;
         var streams = _memory.StreamTable;
+
+        // Report at most half as many streams as the log's catalog holds, which leaves room for others.
         for (var place = Math.Max(0, streams.Count - (StreamCatalog.MaxStreams / 2)); place < streams.Count; place++)
         {
             var id = streams[place].Id;
-            var last = kept.TryGetValue(id, out var first) ? first - 1 : streams[place].Received.Last;
-            while (large.Contains((id, last)))
+            var last = firstKept.TryGetValue(id, out var first) ? first - 1 : streams[place].Received.Last;
+            while (keptAsChunks.Contains((id, last)))
                 last--;
 
             if (!streams[place].CarriesChunks && _memory.HasReceived(id, last))

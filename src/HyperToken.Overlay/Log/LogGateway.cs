@@ -25,9 +25,9 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
 
     private readonly int _maxBytes = DefaultMaxBytes;
     private List<DiskWait> _waits = [];
-    private long _bytes;
+    private long _mailboxBytes;
     private int _pendingDiskWaits;
-    private Instant _packLeftAt;
+    private Instant _lastPackSentAt;
     private bool _isNew = true;
 
     public MemoryShare Memory { init => _maxBytes = value.Scale(DefaultMaxBytes); }
@@ -38,9 +38,9 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     public long Dropped { get; private set; }
 
     /// <summary>Whether the peer may publish another message. It turns false before anything has to be dropped.</summary>
-    public bool MayPublish => _pendingDiskWaits < MaxDiskWaits && _bytes < _maxBytes / 2;
+    public bool MayPublish => _pendingDiskWaits < MaxDiskWaits && _mailboxBytes < _maxBytes / 2;
 
-    private bool IsFull => _bytes > _maxBytes;
+    private bool IsFull => _mailboxBytes > _maxBytes;
 
     public void OnFrame(PeerId from, LogFrame frame, int bytes)
     {
@@ -67,7 +67,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
     /// <summary>Handles a signal from the log. Ignores signals that do not affect capacity.</summary>
     public void Handle(NodeSignal signal)
     {
-        _bytes -= (signal as LogInputRead)?.Bytes ?? 0;
+        _mailboxBytes -= (signal as LogInputRead)?.Bytes ?? 0;
         _pendingDiskWaits -= signal is DiskWaitEnded ? 1 : 0;
     }
 
@@ -79,8 +79,9 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
         if (update is { Envelopes: [], Evicted: [] } && _waits.Count == 0)
             return;
 
-        if (peerMemory?.SendBuffer is { } pack && pack.LastSentAt != _packLeftAt)
-            (pack.GroupCommitSize, _packLeftAt) = (_pendingDiskWaits, pack.LastSentAt);
+        // Once for each sent pack: make the next pack wait for as many messages as there are waiting callers, so that they share a commit.
+        if (peerMemory?.SendBuffer is { } buffer && buffer.LastSentAt != _lastPackSentAt)
+            (buffer.GroupCommitSize, _lastPackSentAt) = (_pendingDiskWaits, buffer.LastSentAt);
 
         Send(new BroadcastsKept(update, _waits, update.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length) + Overhead));
         _waits = [];
@@ -96,7 +97,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
 
     private void Send(LogInput input)
     {
-        _bytes += input.Bytes;
+        _mailboxBytes += input.Bytes;
         output.Signal(input);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class HandOverReceiver(
         _fetches[from] = new Fetch(request, new Queue<KeptRange>(request.HandOver.Ranges.Select(range => range.Clone())));
     }
 
-    /// <param name="isLeaving">Whether this node leaves too. Then the messages are safe here only if it has a file.</param>
+    /// <param name="isLeaving">Whether this node leaves too. Then the messages are safe here only if it has a working file.</param>
     public void Advance(bool isLeaving)
     {
         foreach (var (peer, fetch) in _fetches)
@@ -53,8 +53,11 @@ internal sealed class HandOverReceiver(
                 return false;
             }
 
-            if (catalog.Find(range.Stream.ToStreamId()) is not { } stream
-                || (range.First = Math.Max(range.First, stream.FileCompleteUpTo + 1)) > range.Last)
+            var stream = catalog.Find(range.Stream.ToStreamId());
+            if (stream is not null)
+                range.First = Math.Max(range.First, stream.FileCompleteUpTo + 1);
+
+            if (stream is null || range.First > range.Last)
                 fetch.Ranges.Dequeue();
             else if (!TryAdvanceRange(peer, fetch, stream, range))
                 return false;

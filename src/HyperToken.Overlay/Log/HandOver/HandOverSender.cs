@@ -30,7 +30,8 @@ internal sealed class HandOverSender(
 
     /// <summary>
     /// Whether the hand-over has begun, and data that another node needs would be lost if this node stopped now: either no receiver has
-    /// finished, or there are more unread ranges than one offer can list.
+    /// finished, or there are more unread ranges than one offer can list. A hand-over that ended for lack of a receiver has failed only
+    /// in a cluster, and only if messages are unread.
     /// </summary>
     public bool HasFailed => HasBegun && (_firstDoneAt == Instant.Never
         ? !HasEnded || (context.IsClusterMember && UnreadRanges().Any())
@@ -51,8 +52,8 @@ internal sealed class HandOverSender(
             return;
 
         var chosen = Candidates().Where(peer => _receivers.GetValueOrDefault(peer) != Step.Refused).Take(CursorKeepers.Copies).ToArray();
-        var awaitCursors = chosen.Where(each => _receivers.GetValueOrDefault(each) == Step.SendingCursors);
-        foreach (var peer in awaitCursors)
+        var peersAwaitingCursors = chosen.Where(each => _receivers.GetValueOrDefault(each) == Step.SendingCursors);
+        foreach (var peer in peersAwaitingCursors)
         {
             var hasAllCursors = keepers.HandOver(cursors.InMemory, peer);
             if (hasAllCursors)
@@ -65,7 +66,7 @@ internal sealed class HandOverSender(
 
     /// <summary>
     /// Returns the peers that may take over, best first. In a cluster, the members that every log queries come first (see
-    /// <see cref="LogPartners"/>).
+    /// <see cref="LogPartners"/>). In a private network, peers with a file come first, then partners. An open network has no candidates.
     /// </summary>
     private IEnumerable<LogPeer> Candidates()
     {
@@ -90,7 +91,7 @@ internal sealed class HandOverSender(
             if (!HasBegun)
                 return;
 
-            // A long backlog outlasts the request's time-out, so the offer is repeated.
+            // A null answer is a time-out, which a long backlog can cause. Going back to SendingCursors repeats the offer.
             _receivers[peer] = answer is null ? Step.SendingCursors : answer.HandedOver?.IsAccepted == true ? Step.Done : Step.Refused;
             _firstDoneAt = _receivers[peer] == Step.Done ? Instant.Min(_firstDoneAt, context.Now) : _firstDoneAt;
         });
@@ -116,7 +117,8 @@ internal sealed class HandOverSender(
                 range = null;
             }
 
-            (range ??= new KeptRange { Stream = stream.Id.ToBytes(), First = Math.Max(first, entry.First) }).Last = entry.Last;
+            range ??= new KeptRange { Stream = stream.Id.ToBytes(), First = Math.Max(first, entry.First) };
+            range.Last = entry.Last;
         }
 
         if (range is not null)
