@@ -8,7 +8,7 @@ internal sealed class AdaptiveTimeout
 {
     private readonly TimeSpan _min;
     private readonly TimeSpan _max;
-    private bool _hasResponses;
+    private bool _hasResponseSinceTimeout;
 
     /// <param name="min">The minimum and initial time-out.</param>
     /// <param name="max">The maximum time-out.</param>
@@ -23,7 +23,7 @@ internal sealed class AdaptiveTimeout
         var withMargin = responseTime * 1.25;
         var next = withMargin > Current ? withMargin : Current - ((Current - withMargin) / 8);
         Current = next < _min ? _min : next > _max ? _max : next;
-        _hasResponses = true;
+        _hasResponseSinceTimeout = true;
     }
 
     /// <summary>
@@ -32,9 +32,10 @@ internal sealed class AdaptiveTimeout
     /// </summary>
     public void RecordTimeout()
     {
-        if (!_hasResponses)
+        // Treating the elapsed time-out as a response time raises it by the margin.
+        if (!_hasResponseSinceTimeout)
             RecordResponse(Current);
 
-        _hasResponses = false;
+        _hasResponseSinceTimeout = false;
     }
 }

@@ -181,6 +181,7 @@ internal static class StatusText
         Printable.Of(node.IsRelay ? $"{node.Role}, relay" : node.Role),
         Printable.Of(node.Version),
         FormatDuration(TimeSpan.FromMilliseconds(node.UptimeMs)),
+        // The node that the command asked directly is zero hops away.
         node.Hops == 0 ? "asked" : Text($"{node.AnswerMs:0} ms, {node.Hops}"),
         node.IsRelay ? Text($"{node.Clients}") : NumberFormatter.Placeholder,
         Text($"{node.Links}"),
@@ -198,6 +199,7 @@ internal static class StatusText
         Printable.Of(client.Id),
         Printable.Of(client.Address),
         FormatDuration(TimeSpan.FromMilliseconds(client.ConnectedMs)),
+        // The view counts from the relay's side, so what it has received goes under "sends/s" and "has sent".
         Text($"{client.ReceivedPerSecond:0.0}"),
         NumberFormatter.Bytes(client.ReceivedBytes),
         Text($"{client.SentPerSecond:0.0}"),

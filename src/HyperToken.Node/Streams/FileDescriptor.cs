@@ -15,6 +15,7 @@ internal sealed class FileDescriptor(int number)
     public static readonly FileDescriptor Output = new(1);
     public static readonly FileDescriptor Error = new(2);
 
+    // The errno values EINTR, EPIPE and EAGAIN.
     private const int Interrupted = 4;
     private const int BrokenPipe = 32;
     private static readonly int WouldBlock = OperatingSystem.IsLinux() ? 11 : 35;

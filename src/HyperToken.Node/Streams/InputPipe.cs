@@ -45,7 +45,7 @@ internal sealed class InputPipe(FileDescriptor pipe, CancellationToken stop) : O
 
     private MemoryStream DrainAndClose()
     {
-        // Prepare everything first: data that arrives between the last poll and the close is lost, and no system call does both.
+        // Data that arrives between the last poll and the close is lost. To keep that interval short, close the duplicates first.
         using var devNull = File.OpenHandle("/dev/null");
         foreach (var copy in pipe.FindDuplicates())
             copy.ReplaceWith(devNull);

@@ -37,7 +37,8 @@ internal static class WindowsConsole
     }
 
     /// <summary>
-    /// Console input that ends at a line starting with Ctrl-Z. The console does that itself only for programs that read bytes.
+    /// Console input that ends at a line starting with Ctrl-Z. The console does that itself only for reads in its code page,
+    /// not for UTF-16 reads.
     /// </summary>
     internal sealed class Keyboard(Stream console) : OneWayStream
     {

@@ -77,9 +77,11 @@ internal sealed class SubscriptionsCommand
     {
         var verb = words.Length == 0 ? SubscriptionVerb.List : SubscriptionVerb.Find(words[0])
             ?? throw UsageError($"'{words[0]}' is neither HOST:PORT nor a verb; the verbs are {SubscriptionVerb.Names}.");
-        var count = verb == SubscriptionVerb.List ? 1 : verb.ValueName is null ? 2 : 3;
-        if (words.Length > count)
-            throw UsageError($"'{words[count]}' is not an option or argument of '{verb.Name}'.");
+
+        // The words are the verb, the subscription's name (except for "list"), and an ID or TIME if the verb takes one.
+        var maxWords = verb == SubscriptionVerb.List ? 1 : verb.ValueName is null ? 2 : 3;
+        if (words.Length > maxWords)
+            throw UsageError($"'{words[maxWords]}' is not an option or argument of '{verb.Name}'.");
 
         var command = new SubscriptionCommand(
             verb, words.ElementAtOrDefault(1) ?? "", words.ElementAtOrDefault(2) ?? "",

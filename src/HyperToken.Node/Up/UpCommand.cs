@@ -15,8 +15,9 @@ namespace HyperToken.Node.Up;
 internal sealed class UpCommand
 {
     private readonly Option<int> _peers = NumberOption.Of(
-        "--peers", "Number of peers to start in this process", 1, UpSettings.MaxPeers, 100);
-    private readonly Option<int> _joinRate = NumberOption.Of("--join-rate", "Maximum number of peers to start per second", 1, 100_000, 200);
+        "--peers", "Number of peers to start in this process", min: 1, max: UpSettings.MaxPeers, defaultValue: 100);
+    private readonly Option<int> _joinRate = NumberOption.Of(
+        "--join-rate", "Maximum number of peers to start per second", min: 1, max: 100_000, defaultValue: 200);
     private readonly Option<string?> _strategy = StrategyOption.Create();
     private readonly Option<string?> _preset = PresetOption();
     private readonly Option<string?> _links = LinksOption();
@@ -24,14 +25,16 @@ internal sealed class UpCommand
         "--k",
         "Kademlia's k: the bucket size of the routing table and the number of results of a lookup. "
         + "Also sets the fan-out of epidemic broadcasts",
-        1,
-        255);
+        min: 1,
+        max: 255);
     private readonly Option<int?> _alpha = NumberOption.Of(
-        "--alpha", "Kademlia's alpha: the number of concurrent queries in a lookup", 1, 32);
+        "--alpha", "Kademlia's alpha: the number of concurrent queries in a lookup", min: 1, max: 32);
     private readonly Option<int?> _ttl = NumberOption.Of(
-        "--ttl", "Hop limit of epidemic broadcasts. Tree broadcasts, the default, always have a limit of 64", 1, 255);
+        "--ttl", "Hop limit of epidemic broadcasts. Tree broadcasts, the default, always have a limit of 64", min: 1, max: 255);
     private readonly Option<ulong> _seed = NumberOption.OfUInt64(
-        "--seed", "Random seed. Runs with the same seed have the same peer ids and random choices, but not the same timing", 1);
+        "--seed",
+        "Random seed. Runs with the same seed have the same peer ids and random choices, but not the same timing",
+        defaultValue: 1);
     private readonly StoreOption _claims = StoreOption.Claims(
         "All peers of this process share the file. Use the same --seed to give them the same ids again");
     private readonly Option<string?> _config = CommonOptions.Config();
@@ -92,6 +95,8 @@ internal sealed class UpCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var settings = Read(parsed);
+
+        // --ttl limits only broadcasts that follow no tree: epidemic ones, and those of the naive strategy, which auto may choose.
         if (parsed.GetValue(_ttl) is not null
             && settings.HyperToken.Peer
                 is { Strategy: not (RoutingStrategy.Naive or RoutingStrategy.Auto), Broadcast.Plan: not BroadcastPlan.Epidemic })

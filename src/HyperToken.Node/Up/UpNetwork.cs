@@ -78,7 +78,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         return ForEachAsync(LivePeers, async peer =>
         {
             await peer.Peer.SwitchStrategyAsync(wanted);
-            return wanted;
+            return wanted; // Unused, but ForEachAsync requires a result.
         }, stop);
     }
 
@@ -122,7 +122,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         await ForEachAsync(victims, async victim =>
         {
             await victim.Peer.KillAsync();
-            return true;
+            return true; // Unused, but ForEachAsync requires a result.
         }, stop);
         _tracker.OnKilled(victims.Select(victim => victim.Index));
         return victims;
@@ -132,6 +132,8 @@ internal sealed class UpNetwork : IAsyncDisposable
     public UpPeer RandomPeer(PeerId? except = null)
     {
         var index = _random.Next(_livePeers.Length);
+
+        // If that is the excluded peer, step forward by 1 to Length - 1 places, so that all others are equally likely.
         return _livePeers[index].Id == except
             ? _livePeers[(index + 1 + _random.Next(Math.Max(1, _livePeers.Length - 1))) % _livePeers.Length]
             : _livePeers[index];

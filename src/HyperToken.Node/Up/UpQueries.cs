@@ -33,7 +33,7 @@ internal static class UpQueries
             Find(network.LivePeers[0], Name).AnswerAsync(argument, stop);
     }
 
-    /// <summary>A query about the first live peer, or the one that is named.</summary>
+    /// <summary>Adds an optional PEER argument to a query that takes none. That peer answers it, by default the first live one.</summary>
     private sealed class AnyPeerQuery(IInspectionQuery query, UpNetwork network) : IInspectionQuery
     {
         public string Name => query.Name;
@@ -45,7 +45,7 @@ internal static class UpQueries
         public Task<object> AnswerAsync(string argument, CancellationToken stop)
         {
             var peer = argument.Length == 0 ? network.LivePeers[0] : Resolve(argument);
-            return Find(peer, Name).AnswerAsync("", stop);
+            return Find(peer, Name).AnswerAsync(argument: "", stop);
         }
 
         private UpPeer Resolve(string argument)
@@ -61,7 +61,7 @@ internal static class UpQueries
         }
     }
 
-    /// <summary>Lists all peers. Querying every peer is expensive, so this query is rate-limited, as lookups are.</summary>
+    /// <summary>Lists all peers. Querying every peer is expensive, so it sets <c>AsksOthers</c> to be rate-limited.</summary>
     private sealed class Peers(UpNetwork network) : IInspectionQuery
     {
         public string Name => "peers";

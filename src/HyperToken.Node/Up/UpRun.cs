@@ -58,7 +58,7 @@ internal sealed class UpRun
         };
         _output.ShowStartProgress(progress);
         await network.StartAsync(progress, stop);
-        var joined = progress.Elapsed;
+        var joinTime = progress.Elapsed;
         await admin.StartAsync();
         RoleStart? roles = null;
         if (network.HasRoles)
@@ -73,7 +73,7 @@ internal sealed class UpRun
         if (isolated > 0)
             Report(new ErrorEvent($"{isolated} of {_settings.Peers} peers have not found the others yet; they keep trying"));
 
-        Report(ReadyEvent.Of(joined, reports) with { RoleStart = roles, Admin = admin.Address?.ToString() });
+        Report(ReadyEvent.Of(joinTime, reports) with { RoleStart = roles, Admin = admin.Address?.ToString() });
     }
 
     /// <summary>The roles for the summary. The run has ended, so this waits only briefly for slow peers, and then returns null.</summary>
@@ -116,9 +116,9 @@ internal sealed class UpRun
                     await window.DrainAsync();
 
                 if (timing == CommandTiming.Concurrent)
-                    concurrentCommand = RunAsync(commands, line, stop);
+                    concurrentCommand = RunCommandAsync(commands, line, stop);
                 else
-                    quit = await RunAsync(commands, line, stop);
+                    quit = await RunCommandAsync(commands, line, stop);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -134,7 +134,7 @@ internal sealed class UpRun
     }
 
     /// <returns>Whether to end the run.</returns>
-    private async Task<bool> RunAsync(SlashCommands commands, string line, CancellationToken stop)
+    private async Task<bool> RunCommandAsync(SlashCommands commands, string line, CancellationToken stop)
     {
         var result = await commands.RunAsync(line, stop);
         Report(result);

@@ -45,8 +45,8 @@ internal sealed class EpidemicPlan : IBroadcastPlan
 
         random.Shuffle(buckets);
 
-        // Visit each bucket in a random order without storing one: start at a random index, and advance by a stride that is
-        // coprime to the bucket's size.
+        // Visit the contacts of each bucket in random order without shuffling them: start at a random index, and advance by a stride
+        // that is coprime to the bucket's size.
         Span<Walk> walks = bucketCount <= StackBuckets ? stackalloc Walk[bucketCount] : new Walk[bucketCount];
         for (var i = 0; i < bucketCount; i++)
             walks[i] = Walk.Through(table.Bucket(buckets[i]).Length, random);

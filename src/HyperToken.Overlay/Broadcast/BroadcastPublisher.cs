@@ -26,7 +26,7 @@ internal sealed class BroadcastPublisher(
     /// <summary>Signs this peer's messages, or null if it does not sign.</summary>
     public MessageSigner? Signer { get; init; }
 
-    /// <summary>Detects overload in a cluster. Null unless acknowledgements are delayed.</summary>
+    /// <summary>Detects overload in a cluster. Null unless <see cref="PeerSettings.DelaysAcks"/> is set.</summary>
     public ClusterOverloadDetector? OverloadDetector { get; init; }
 
     /// <inheritdoc cref="BroadcastRouter.OwnUnacknowledged"/>
@@ -89,7 +89,8 @@ internal sealed class BroadcastPublisher(
     {
         var messages = memory.SendBuffer!.Take(turn.Now);
 
-        // Other members would mistake the time in the send buffer for queueing delay, and all would keep throttling each other.
+        // Date the pack from now. Otherwise other cluster members would mistake its time in the send buffer for queueing delay, and all
+        // would keep throttling each other.
         if (OverloadDetector is not null)
             messages[0] = messages[0] with { CreatedMicros = turn.Now.Micros };
 
@@ -106,7 +107,8 @@ internal sealed class BroadcastPublisher(
             var held = Seal([chunk], turn);
 
             // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
-            var reachLimit = message.IsSent ? message.ReachLimit : null;
+            var isLastChunk = message.IsSent;
+            var reachLimit = isLastChunk ? message.ReachLimit : null;
             var firstHop = reachLimit is null && Forwarder.UsesTree(message.Plan)
                 ? (message.FirstHops ??= new FirstHopSelector(
                     turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, message.ChunkCount, random)).Next()
@@ -127,9 +129,9 @@ internal sealed class BroadcastPublisher(
 
     /// <summary>
     /// Returns how long a pack that is not full waits for more messages, counted from the previous pack. If callers wait for the log file,
-    /// <c>GroupCommitSize</c> applies. Otherwise, a pack in a cluster waits only under overload. Outside a cluster, each pack costs every
-    /// peer a signature check and a hop, which causes no back-pressure on this peer's links. So Nagle's algorithm (RFC 896) applies:
-    /// messages are batched until the previous pack is acknowledged, up to a time limit.
+    /// the pack waits for one message from each (<c>GroupCommitSize</c>). Otherwise, a pack in a cluster waits only under overload.
+    /// Outside a cluster, each pack costs every peer a signature check and a hop, but that load does not slow this publisher down. So
+    /// Nagle's algorithm (RFC 896) applies: messages are batched until the previous pack is acknowledged, up to a time limit.
     /// </summary>
     private TimeSpan BatchDelay(SendBuffer buffer)
     {
@@ -149,7 +151,7 @@ internal sealed class BroadcastPublisher(
         if (turn.Neighbours.IsLeaf)
             return uplink.Publish(held, reachLimit, turn);
 
-        var sentTo = forwarder.SendToLeaves(held, origin, origin, turn);
+        var sentTo = forwarder.SendToLeaves(held, origin, from: origin, turn);
         if (firstHop is not null)
         {
             tree.PublishThrough(firstHop, held, plan, turn);
@@ -159,7 +161,8 @@ internal sealed class BroadcastPublisher(
         if (Forwarder.UsesTree(plan))
             sentTo += tree.Publish(held, plan, reachLimit, turn);
         else
-            sentTo += forwarder.Gossip(held, new HopHeader(held.Id, plan, (byte)(settings.TimeToLive - 1), 1), origin, from: null, turn);
+            sentTo += forwarder.Gossip(
+                held, new HopHeader(held.Id, plan, (byte)(settings.TimeToLive - 1), Hops: 1), origin, from: null, turn);
 
         // No acknowledgement will arrive for this message.
         if (held.ForwardingState is not TreeMessage { IsOwnUnacknowledged: true })

@@ -159,6 +159,8 @@ public sealed class BroadcastRouter : IPeerFeature
     public void Measured(Contact supernode, TimeSpan roundTrip, PeerNeighbours neighbours)
     {
         ArgumentNullException.ThrowIfNull(neighbours);
+
+        // The caller gives no current time, so Instant.Zero stands in for it.
         Timeouts.RecordRoundTrip(supernode, roundTrip, neighbours.Table, Instant.Zero);
     }
 
@@ -167,11 +169,12 @@ public sealed class BroadcastRouter : IPeerFeature
     {
     }
 
-    /// <summary>Processes a control frame of the tree plan.</summary>
+    /// <summary>Processes a control frame of the tree plan. Always returns true, which means that the frame is valid.</summary>
     bool IPeerFeature.OnFrame(Contact from, Frame frame, Turn turn)
     {
         switch (frame)
         {
+            // The TryMatch methods also process the frame, if it answers a message that this peer sent to its supernode.
             case AckFrame ack when _uplink.TryMatchAck(from, ack, turn):
             case DoneFrame served when _uplink.TryMatchDone(served, turn):
                 break;
@@ -209,6 +212,7 @@ public sealed class BroadcastRouter : IPeerFeature
                 break;
         }
 
+        // The frame may have made room in the window for this peer's own chunks.
         Publisher.PublishChunks(turn);
         return true;
     }

@@ -19,7 +19,7 @@ internal sealed class BroadcastTracker
     private readonly Lock _evictionLock = new();
     private readonly int _maxDeliveries;
     private long _duplicateDeliveries;
-    private int _peers;
+    private int _peerCount;
 
     /// <param name="maxDeliveries">The capacity, as broadcasts × peers. Broadcasts in flight may exceed it.</param>
     public BroadcastTracker(int maxDeliveries = 4_000_000) => _maxDeliveries = maxDeliveries;
@@ -43,7 +43,7 @@ internal sealed class BroadcastTracker
     /// <param name="index">The peer's zero-based index, in start order.</param>
     public IPeerObserver CreateObserver(int index)
     {
-        _peers = Math.Max(_peers, index + 1);
+        _peerCount = Math.Max(_peerCount, index + 1);
         return new PeerProbe(this, index);
     }
 
@@ -55,7 +55,7 @@ internal sealed class BroadcastTracker
         if (_broadcasts.TryGetValue(id, out var known))
             return known;
 
-        var broadcast = new TrackedBroadcast(_peers);
+        var broadcast = new TrackedBroadcast(_peerCount);
         if (!_broadcasts.TryAdd(id, broadcast))
             return _broadcasts.GetValueOrDefault(id, broadcast);
 
@@ -66,7 +66,8 @@ internal sealed class BroadcastTracker
     /// <summary>Records that a peer's application received a broadcast, and counts duplicates.</summary>
     public void OnDelivered(MessageId id, int index)
     {
-        if (Find(id)?.RecordDelivery(index) == true)
+        var isDuplicate = Find(id)?.RecordDelivery(index) == true;
+        if (isDuplicate)
             Interlocked.Increment(ref _duplicateDeliveries);
     }
 
@@ -125,5 +126,5 @@ internal sealed class BroadcastTracker
 
     private bool ShouldEvict(TrackedBroadcast broadcast) =>
         Stopwatch.GetElapsedTime(broadcast.CreatedAt) > Retention
-        || (broadcast.IsReported && (long)_inOrder.Count * _peers > _maxDeliveries);
+        || (broadcast.IsReported && (long)_inOrder.Count * _peerCount > _maxDeliveries);
 }

@@ -128,6 +128,7 @@ internal sealed class TrackedBroadcast
 
     private void Exclude(int index, long marker)
     {
+        // A positive entry is a delivery that was already counted.
         if (index < _deliveredAt.Length && Interlocked.Exchange(ref _deliveredAt[index], marker) > 0)
             Interlocked.Decrement(ref _delivered);
     }

@@ -9,7 +9,7 @@ internal sealed class ClaimCommand : ISlashCommand
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
-    /// <summary>Signs all claims of the program, so that the same claim can be made again.</summary>
+    /// <summary>One author for all claims, so that repeating a claim from another peer does not contradict the first.</summary>
     private static readonly Lazy<KeyPair> Author = new(KeyPair.Generate);
 
     public string Usage => "/claim KEY TEXT";
@@ -25,6 +25,8 @@ internal sealed class ClaimCommand : ISlashCommand
         var key = argument[..end];
         var value = Encoding.UTF8.GetBytes(argument[end..].TrimStart());
         var peer = context.Network.RandomPeer().Peer;
+
+        // If normalization changes the key, this claims both spellings.
         var result = await new EnteredKey(key, Console.Error).ClaimAsync(spelling =>
             peer.ClaimAsync(spelling, value, DateTimeOffset.UtcNow + Lifetime, Author.Value));
         return ClaimsEvent.Of("claim", key, result);

@@ -41,8 +41,8 @@ internal sealed class LookupCommand : ISlashCommand
         var start = Stopwatch.GetTimestamp();
         var lookups = await pairs.SelectAsync(MaxConcurrentLookups, pair => MeasureAsync(pair.From, pair.Target), stop);
         var took = Stopwatch.GetElapsedTime(start);
-        var live = await RoutablePeersAsync(network, stop);
-        var recall = pairs.Zip(lookups, (pair, lookup) => RecallOf(lookup.Result, pair.From.Id, live, network.K)).Average();
+        var routable = await RoutablePeersAsync(network, stop);
+        var recall = pairs.Zip(lookups, (pair, lookup) => RecallOf(lookup.Result, pair.From.Id, routable, network.K)).Average();
         return LookupEvent.Of(lookups, took) with { Recall = Math.Round(recall, 4) };
     }
 
@@ -56,10 +56,10 @@ internal sealed class LookupCommand : ISlashCommand
         return [.. reports.Where(report => report.Self.Mode == ContactMode.Server).Select(report => report.Self.Id)];
     }
 
-    /// <summary>The fraction of the k closest live peers that the lookup found, excluding the peer that ran the lookup.</summary>
-    private static double RecallOf(LookupResult result, PeerId origin, IReadOnlyList<PeerId> live, int k)
+    /// <summary>The fraction of the k closest routable peers that the lookup found, excluding the peer that ran the lookup.</summary>
+    private static double RecallOf(LookupResult result, PeerId origin, IReadOnlyList<PeerId> routable, int k)
     {
-        var others = live.Where(id => id != origin).ToArray();
+        var others = routable.Where(id => id != origin).ToArray();
         Array.Sort(others, (left, right) => result.Target.CompareDistance(left, right));
         var closest = others.Take(k).ToHashSet();
         return closest.Count == 0 ? 1 : (double)result.Closest.Count(contact => closest.Contains(contact.Id)) / closest.Count;

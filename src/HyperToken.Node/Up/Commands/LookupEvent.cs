@@ -57,6 +57,7 @@ internal sealed record LookupEvent(
 
     public override IEnumerable<string> ToLines()
     {
+        // Closest is null for "/lookup random N". A lookup of one id sets it, along with Target and From.
         if (Closest is null)
         {
             yield return $"lookup: found {Found} of {Lookups} ({NumberFormatter.Percent(FoundRate)}), recall "

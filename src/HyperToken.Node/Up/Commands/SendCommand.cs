@@ -20,6 +20,8 @@ internal sealed class SendCommand : ISlashCommand
 
         var to = PeerResolver.Resolve(argument[..end], context.Network);
         var from = context.Network.RandomPeer(except: to.Id);
+
+        // RandomPeer returns the excluded peer if no other is live.
         if (from == to)
             throw new SlashCommandException("there is no other peer that could send it");
 

@@ -58,9 +58,9 @@ internal sealed class SlashCommands(SlashContext context)
         {
             return new ErrorEvent($"{name}: {wrong.Message}");
         }
-        catch (Exception unanswered) when (unanswered is AskTimeoutException or ArgumentException or PeerUnavailableException)
+        catch (Exception failure) when (failure is AskTimeoutException or ArgumentException or PeerUnavailableException)
         {
-            return new ErrorEvent($"{name} failed: {unanswered.Message}");
+            return new ErrorEvent($"{name} failed: {failure.Message}");
         }
         catch (OperationCanceledException)
         {

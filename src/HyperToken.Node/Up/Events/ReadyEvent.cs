@@ -20,10 +20,10 @@ internal sealed record ReadyEvent(string Engine, int Peers, double JoinSeconds, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Admin { get; init; }
 
-    public static ReadyEvent Of(TimeSpan joined, IReadOnlyCollection<PeerReport> reports) => new(
+    public static ReadyEvent Of(TimeSpan joinTime, IReadOnlyCollection<PeerReport> reports) => new(
         Node.VersionInfo.EngineName,
         reports.Count,
-        Math.Round(joined.TotalSeconds, 3),
+        Math.Round(joinTime.TotalSeconds, 3),
         MinAvgMax.Of([.. reports.Select(report => report.Links.Count)]),
         MinAvgMax.Of([.. reports.Select(report => report.Table.Count)]))
     {

@@ -44,5 +44,5 @@ internal sealed record RoleStatistics(
         + (Candidates > 0 ? $", {Candidates} of them candidates" : "")
         + (LeavesBySupernodes.Count == 0
             ? ""
-            : $"; supernodes per leaf: {string.Join(", ", LeavesBySupernodes.Reverse().Select(held => $"{held.Key} for {held.Value}"))}");
+            : $"; supernodes per leaf: {string.Join(", ", LeavesBySupernodes.Reverse().Select(bin => $"{bin.Key} for {bin.Value}"))}");
 }

@@ -105,9 +105,9 @@ internal sealed class LineEditor : ILineSource
     {
         try
         {
-            while (Press(readKey()))
-            {
-            }
+            var isInputOpen = true;
+            while (isInputOpen)
+                isInputOpen = Press(readKey());
         }
         catch (Exception closed) when (closed is InvalidOperationException or IOException)
         {

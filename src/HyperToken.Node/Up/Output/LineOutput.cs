@@ -10,22 +10,24 @@ internal sealed class LineOutput(EventWriter events, TextWriter error) : IUpOutp
 {
     private StartTicker? _ticker;
 
-    public void ShowStartProgress(StartProgress progress) => Replace(new StartTicker(progress, error));
+    public void ShowStartProgress(StartProgress progress) => ReplaceTicker(new StartTicker(progress, error));
 
-    public void ShowStatistics(Func<int> livePeers, BroadcastTotals totals) => Replace(null);
+    public void ShowStatistics(Func<int> livePeers, BroadcastTotals totals) => StopTicker();
 
     public void Report(ProgramEvent programEvent)
     {
-        Replace(null);
+        StopTicker();
         events.Report(programEvent);
     }
 
     public ValueTask DisposeAsync()
     {
-        Replace(null);
+        StopTicker();
         events.Dispose();
         return ValueTask.CompletedTask;
     }
 
-    private void Replace(StartTicker? ticker) => Interlocked.Exchange(ref _ticker, ticker)?.Dispose();
+    private void StopTicker() => ReplaceTicker(null);
+
+    private void ReplaceTicker(StartTicker? ticker) => Interlocked.Exchange(ref _ticker, ticker)?.Dispose();
 }

@@ -12,7 +12,7 @@ internal sealed class LiveRates
     /// <summary>The latency of the last broadcast.</summary>
     public Latency Latency { get; private set; } = Latency.Of([]);
 
-    /// <summary>Deliveries a second over the last five seconds.</summary>
+    /// <summary>Deliveries a second over the last five seconds. Reading it discards older entries, so it is not thread-safe.</summary>
     public double DeliveriesPerSecond
     {
         get
