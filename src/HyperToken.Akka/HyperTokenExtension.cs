@@ -153,20 +153,20 @@ public sealed class HyperTokenExtension : IExtension
             memory.Stopped.Register(certificate.Dispose);
         }
 
-        var seed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
+        var randomSeed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
         var blueprint = new PeerBlueprint(
             contact,
             keys,
             Diallers(options, memory.Authentication, settings.Link),
             settings,
-            seed,
+            randomSeed,
             options.Observer,
             InProcessNetwork,
             Clock,
             Materializer,
             memory)
         {
-            ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
+            ClaimFile = await OpenClaimFileAndLoadAsync(options, settings, memory).ConfigureAwait(false),
         };
         var actor = await StartActorAsync(blueprint, log).ConfigureAwait(false);
         options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), LeavePhase.MaxLeaveDuration(settings));
@@ -203,7 +203,7 @@ public sealed class HyperTokenExtension : IExtension
     }
 
     /// <summary>Loads the peer's stored claims. Returns the actor that writes the claim file, or null if the peer uses none.</summary>
-    private async Task<IActorRef?> ReadClaimsAsync(PeerOptions options, HyperTokenSettings settings, PeerMemory memory)
+    private async Task<IActorRef?> OpenClaimFileAndLoadAsync(PeerOptions options, HyperTokenSettings settings, PeerMemory memory)
     {
         // A peer that nobody can dial stays a leaf, and leaves keep no claims.
         if (settings.ClaimsFile is not { } path || !memory.Self.IsDialable)
@@ -234,7 +234,8 @@ public sealed class HyperTokenExtension : IExtension
     /// <summary>Adjusts the settings to where a peer runs.</summary>
     private static HyperTokenSettings SettingsOf(Contact self, HyperTokenSettings settings, PeerOptions options)
     {
-        var isInClosedCluster = options.Cluster?.Self == self.Address && settings.Peer.Signatures == SignaturePolicy.On
+        var advertisesClusterAddress = options.Cluster?.Self == self.Address;
+        var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On
             && settings is { NetworkSecret: null, AllowedPeers.Count: 0 };
         return settings with
         {

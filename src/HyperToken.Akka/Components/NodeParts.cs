@@ -26,7 +26,7 @@ internal sealed class NodeParts
     private readonly HyperTokenExtension _extension;
     private readonly LogHandle _log;
     private readonly SignalOutbox _outbox = new();
-    private readonly Dictionary<PeerId, ILink> _announced = [];
+    private readonly Dictionary<PeerId, ILink> _announcedLinks = [];
     private PeerBlueprint _blueprint = null!;
     private IActorRef _self = ActorRefs.Nobody;
     private LinkBook _links = null!;
@@ -53,7 +53,7 @@ internal sealed class NodeParts
     public void OnPeerStarted(PeerBlueprint blueprint, IActorRef self, LinkBook links, Action onLogStarted)
     {
         (_blueprint, _self, _links, _onLogStarted) = (blueprint, self, links, onLogStarted);
-        foreach (var id in _announced.Keys.ToArray())
+        foreach (var id in _announcedLinks.Keys.ToArray())
             OnLinkChanged(id);
 
         if (_log.HasFile)
@@ -62,7 +62,7 @@ internal sealed class NodeParts
         _outbox.Flush();
     }
 
-    /// <summary>Fails the publishers that wait for log files, because their messages may never be sent.</summary>
+    /// <summary>Fails the publishers that wait for their messages to reach a log file, because these may never be sent.</summary>
     public void OnPeerCrashed(Exception cause)
     {
         Flush(recipientCount: 0);
@@ -73,16 +73,20 @@ internal sealed class NodeParts
     /// <summary>Notifies the parts that a link has opened or closed, or has replaced another.</summary>
     public void OnLinkChanged(PeerId id)
     {
-        if ((Log is null && Topics is null) || (_links.Find(id) is var link && link == _announced.GetValueOrDefault(id)))
+        if (Log is null && Topics is null)
+            return;
+
+        var link = _links.Find(id);
+        if (link == _announcedLinks.GetValueOrDefault(id))
             return;
 
         if (link is not null)
         {
-            _outbox.Signal(Describe(_announced[id] = link));
+            _outbox.Signal(Describe(_announcedLinks[id] = link));
             return;
         }
 
-        _announced.Remove(id);
+        _announcedLinks.Remove(id);
         _outbox.Signal(new NeighbourUnlinked(id));
         if (!_blueprint.Memory.Table.Contains(id))
             _outbox.Signal(new NeighbourGone(id));
@@ -161,6 +165,8 @@ internal sealed class NodeParts
     public void Flush(int recipientCount)
     {
         Log?.Flush(recipientCount);
+
+        // Publications are paused while the peer makes its first attempt to join.
         if (Topics is not null && _isJoining != _blueprint.Memory.Publications.IsPaused)
             _outbox.Signal(new JoiningChanged(_isJoining = !_isJoining));
 
@@ -183,6 +189,7 @@ internal sealed class NodeParts
         _outbox.Signal(new HandOverLog());
     }
 
+    /// <summary>Returns the log, and starts it first unless it is running.</summary>
     public PeerLog StartLog()
     {
         if (Log is not null)
@@ -214,7 +221,7 @@ internal sealed class NodeParts
             _outbox.Signal(_members, part);
 
         foreach (var link in _links.Select(contact => _links.Find(contact.Id)).OfType<ILink>())
-            _outbox.Signal(Describe(_announced[link.Remote.Id] = link), part);
+            _outbox.Signal(Describe(_announcedLinks[link.Remote.Id] = link), part);
 
         // The other part must know the new part's actor before it receives a request from there.
         _outbox.Flush();
@@ -222,7 +229,7 @@ internal sealed class NodeParts
 
     /// <summary>
     /// Passes a packet to the topics. In a private network the first packet starts them: even a peer that uses no topics must report
-    /// whether it has a log file or neighbours of earlier releases.
+    /// whether it has a log file, and whether any of its neighbours runs an earlier release.
     /// </summary>
     private void OnPacket(PeerId from, SessionPacket packet)
     {

@@ -28,7 +28,8 @@ public sealed record HyperTokenSettings
     private const int FrameOverhead = 1 << 10;
 
     /// <summary>
-    /// By default, peers of version 0.1 accept frames of 1 MiB plus this overhead. They close a link that delivers a larger frame.
+    /// The bytes of a frame that are not payload, for peers of version 0.1. By default, they accept frames of 1 MiB plus this overhead,
+    /// and close a link that delivers a larger frame.
     /// </summary>
     private const int OldFrameOverhead = 4 << 10;
 
@@ -86,7 +87,7 @@ public sealed record HyperTokenSettings
     /// <summary>The step of the migration from DistributedPubSub (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
     internal PubSubMigrationStep DistributedPubSub { get; init; }
 
-    /// <summary>A copy for auxiliary peers and for groups of peers, because only the application's own peer may use the log file.</summary>
+    /// <summary>A copy for any further peers in the process, because only the application's own peer may use the log file.</summary>
     internal HyperTokenSettings WithoutLogFile => this with { Log = Log with { Path = null } };
 
     /// <summary>Whether the configuration changes an obsolete setting.</summary>
@@ -145,11 +146,11 @@ public sealed record HyperTokenSettings
     private static PeerSettings FitToMemory(PeerSettings peer, MemoryBudgets budgets)
     {
         var (repair, longest) = (peer.Broadcast.Repair, peer.Broadcast.MaxPayloadBytes);
-        var kept = budgets.Fit(MemoryBudgets.RepairPath, (int)repair.MaxBytes, minimum: longest + (longest / 8));
+        var repairBytes = budgets.Fit(MemoryBudgets.RepairPath, (int)repair.MaxBytes, minimum: longest + (longest / 8));
         return peer with
         {
             MemoryShare = budgets.Share,
-            Broadcast = peer.Broadcast with { Repair = repair with { MaxBytes = kept } },
+            Broadcast = peer.Broadcast with { Repair = repair with { MaxBytes = repairBytes } },
             Claims = peer.Claims with { MaxBytes = budgets.Fit($"{Root}.claims.max-bytes", (int)peer.Claims.MaxBytes) },
         };
     }
@@ -333,10 +334,15 @@ public sealed record HyperTokenSettings
     };
 }
 
-/// <summary>The steps of migrating a running cluster from DistributedPubSub, in reverse order.</summary>
+/// <summary>The steps of migrating a running cluster from DistributedPubSub: first Publish, then Listen, then Off.</summary>
 internal enum PubSubMigrationStep
 {
+    /// <summary>Uses only HyperToken.</summary>
     Off,
+
+    /// <summary>Subscribes to both systems, and publishes through HyperToken.</summary>
     Listen,
+
+    /// <summary>Subscribes to both systems, and publishes through DistributedPubSub.</summary>
     Publish,
 }

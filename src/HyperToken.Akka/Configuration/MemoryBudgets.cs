@@ -31,7 +31,8 @@ internal sealed class MemoryBudgets(Config config, Config defaults, long availab
     /// </summary>
     public static void LogIfLowered(HyperTokenSettings settings, Config config, ILoggingAdapter log)
     {
-        if (settings.Peer.MemoryShare == default)
+        var hasFullBudgets = settings.Peer.MemoryShare == default;
+        if (hasFullBudgets)
             return;
 
         var isSetByUser = new MemoryBudgets(config, HyperTokenSettings.DefaultConfig, AvailableBytes).IsSet(RepairPath);

@@ -9,8 +9,8 @@ internal sealed record SettingWarnings(IReadOnlyList<UnitlessDuration> Durations
 
     public void WriteTo(LimitLog log)
     {
-        foreach (var time in Durations)
-            log.WarnOf(time.Path + time.WithUnit, time.Warning(time.Path));
+        foreach (var duration in Durations)
+            log.WarnOf(kind: duration.Path + duration.WithUnit, message: duration.Warning(duration.Path));
     }
 
     /// <summary>

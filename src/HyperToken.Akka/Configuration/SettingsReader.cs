@@ -96,13 +96,14 @@ internal sealed class SettingsReader
     public string? Secret(string name, int minLength) => Text(name) is { Length: > 0 } text ? CheckSecret(name, text, minLength) : null;
 
     /// <summary>
-    /// One or more secrets, as a list or separated by spaces. Environment variables need spaces, because a secret itself may look like a
-    /// list.
+    /// One or more secrets, as a list or separated by spaces. An environment variable must use the second form: its text is not parsed as
+    /// a list, because a secret may itself contain brackets and commas.
     /// </summary>
     public IReadOnlyList<string> Secrets(string name, int minLength)
     {
-        string[] secrets =
-            [.. List(name, "", static text => text).SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
+        // List accepts every entry here, because its error message would reveal a rejected secret.
+        var entries = List(name, allowed: "", static text => text);
+        string[] secrets = [.. entries.SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
         if (secrets.SkipLast(1).Any(secret => secret.EndsWith(',')))
             throw new HyperTokenConfigurationException(
                 PathOf(name), "a text with commas between its secrets", "a list, or a text with only spaces between them");

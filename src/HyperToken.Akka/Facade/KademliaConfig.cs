@@ -7,10 +7,13 @@ public sealed record KademliaConfig
 {
     private static readonly KademliaSettings Defaults = new();
 
-    /// <summary>How many contacts a bucket holds and a lookup returns: 1 to 255, default 20. Unless it is set, lookups adapt it.</summary>
+    /// <summary>
+    /// How many contacts a bucket holds and a lookup returns: 1 to 255, default 20. Unless it is set, lookups query additional contacts
+    /// while queries fail.
+    /// </summary>
     public int K { get => ExplicitK ?? Defaults.K; init => ExplicitK = value; }
 
-    /// <summary>How many queries a lookup has in flight: 1 to 32, default 3. Unless it is set, lookups adapt it.</summary>
+    /// <summary>How many queries a lookup has in flight: 1 to 32, default 3. Unless it is set, it rises while queries fail.</summary>
     public int Alpha { get => ExplicitAlpha ?? Defaults.Alpha; init => ExplicitAlpha = value; }
 
     /// <summary>How long a bucket may go unused before the peer refreshes it: 1 s to 7 d, default 1 h.</summary>

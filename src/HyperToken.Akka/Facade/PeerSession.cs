@@ -6,7 +6,7 @@ using HyperToken.Seeds;
 
 namespace HyperToken;
 
-/// <summary>Runs a manager's peer from connect to disconnect. Open it only once. Closing is safe at any time, and more than once.</summary>
+/// <summary>Runs a manager's peer from connect to disconnect. Open it once. Close it at any time after that, even repeatedly.</summary>
 internal sealed class PeerSession
 {
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -17,7 +17,7 @@ internal sealed class PeerSession
     /// <summary>The peer, once it runs and its events are subscribed to.</summary>
     public HyperTokenPeer? Peer => _peer;
 
-    /// <summary>Starts the peer and joins.</summary>
+    /// <summary>Starts the peer, and returns the result of its first attempt to join: through the relay if there is one.</summary>
     public async Task<JoinCompleted> OpenAsync(
         HyperTokenExtension extension, PeerOptions options, Action<IPeerEvent> handler, IReadOnlyList<Contact> seeds, ISeedSource? relay)
     {

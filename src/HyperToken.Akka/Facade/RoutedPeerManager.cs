@@ -77,7 +77,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// <summary>Raised when the peer gets another role, in a network of supernodes and leaves.</summary>
     public event EventHandler<PeerRoleChanged>? RoleChanged;
 
-    /// <summary>The peer's id, the same for every connection.</summary>
+    /// <summary>The peer's id, which stays the same when the manager reconnects.</summary>
     public PeerId LocalId { get; }
 
     /// <summary>The peer itself, for everything that the manager does not offer; null while disconnected.</summary>
@@ -164,7 +164,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     public Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload) =>
         RequirePeer().SendToClientAsync(clientId, type, payload);
 
-    /// <summary>Switches to another strategy until the next connection, without losing or repeating a message.</summary>
+    /// <summary>Switches to another strategy until the manager disconnects, without losing or repeating a message.</summary>
     /// <param name="strategy">
     /// The strategy. With <see cref="RoutingStrategy.Auto"/> the peer picks the strategy that suits the network's current size.
     /// </param>
@@ -195,7 +195,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// Closes a session. It stays registered, so that <c>ConnectAsync</c> throws, until the id is free and the last event was raised.
+    /// Closes a session. It stays registered, so that <c>ConnectAsync</c> throws, until its peer has stopped and all events were raised.
     /// </summary>
     private async Task CloseAsync(PeerSession session)
     {

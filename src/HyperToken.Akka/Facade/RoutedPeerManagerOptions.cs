@@ -40,7 +40,7 @@ public sealed record RoutedPeerManagerOptions
     public AutoRoutingThresholds? AutoThresholds { get; init; }
 
     /// <summary>
-    /// The peer's id, the same for every connection. By default, the id of a new key; with a <see cref="Url"/>, always the id of
+    /// The peer's id, which survives reconnecting. By default, the id of a new key; with a <see cref="Url"/>, always the id of
     /// <see cref="Keys"/>.
     /// </summary>
     public PeerId? LocalPeerId { get; init; }

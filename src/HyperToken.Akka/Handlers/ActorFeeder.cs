@@ -20,7 +20,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     /// </summary>
     private readonly bool _hasMailbox = actor is ActorRefWithCell;
     private volatile Receipt? _inProgress;
-    private int _calls;
+    private int _pendingFeedCalls;
 
     public Subscriber Subscriber => subscriber;
 
@@ -31,10 +31,11 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     /// </summary>
     public void Feed()
     {
-        if (Interlocked.Increment(ref _calls) > 1)
+        if (Interlocked.Increment(ref _pendingFeedCalls) > 1)
             return;
 
-        for (var calls = 1; calls > 0; calls = Interlocked.Add(ref _calls, -calls))
+        // Each pass serves the calls counted before it began. Calls that arrive during a pass cause another one.
+        for (var calls = 1; calls > 0; calls = Interlocked.Add(ref _pendingFeedCalls, -calls))
         {
             while (subscriber.TryTake(previous: null) is { } receipt)
                 Tell(receipt);
@@ -48,7 +49,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     public void OnSubscribedAgain()
     {
         const string Cause = "The actor has restarted, or has subscribed again, before it confirmed the message.";
-        subscriber.UpdateWorker(static (worker, _, now) => worker.FailHeld(Cause, now), 0);
+        subscriber.UpdateWorker(static (worker, _, now) => worker.FailHeld(Cause, now), state: 0);
 
         // The message in progress fails only if the actor itself subscribes. Another caller may find the actor still working on it.
         if (actor.Equals(ActorCell.GetCurrentSelfOrNoSender()))
@@ -65,7 +66,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     public void ProbeAgain(Receipt receipt)
     {
         if (receipt.Attempt.IsRunning && _hasMailbox)
-            actor.Tell(ProbeRequest, new Probe(this, receipt, isLast: true));
+            actor.Tell(ProbeRequest, new Probe(this, receipt, isAfterMessage: true));
     }
 
     private void Tell(Receipt receipt)
@@ -77,22 +78,22 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         }
 
         if (_hasMailbox)
-            actor.Tell(ProbeRequest, new Probe(this, receipt, isLast: false));
+            actor.Tell(ProbeRequest, new Probe(this, receipt, isAfterMessage: false));
 
         actor.Tell(Confirmable.Of(receipt), receipt.Incoming.Sender);
         if (_hasMailbox)
-            actor.Tell(ProbeRequest, new Probe(this, receipt, isLast: true));
+            actor.Tell(ProbeRequest, new Probe(this, receipt, isAfterMessage: true));
         else
             receipt.OnSubscriberMovedOn();
     }
 
-    private void OnProbeReply(Receipt receipt, bool isLast, bool isAlive)
+    private void OnProbeReply(Receipt receipt, bool isAfterMessage, bool isAlive)
     {
         if (!isAlive)
         {
             OnActorStopped();
         }
-        else if (isLast)
+        else if (isAfterMessage)
         {
             Interlocked.CompareExchange(ref _inProgress, null, receipt);
             receipt.OnSubscriberMovedOn();
@@ -106,7 +107,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     /// <summary>
     /// The sender of a probe. It receives the reply on the actor's own thread, so the next message follows without a pause.
     /// </summary>
-    private sealed class Probe(ActorFeeder feeder, Receipt receipt, bool isLast) : MinimalActorRef
+    private sealed class Probe(ActorFeeder feeder, Receipt receipt, bool isAfterMessage) : MinimalActorRef
     {
         public override ActorPath Path => feeder.Subscriber.Peer.Extension.System.DeadLetters.Path;
 
@@ -115,7 +116,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         protected override void TellInternal(object message, IActorRef sender)
         {
             if (message is ActorIdentity answer)
-                feeder.OnProbeReply(receipt, isLast, isAlive: answer.Subject is not null);
+                feeder.OnProbeReply(receipt, isAfterMessage, isAlive: answer.Subject is not null);
         }
     }
 }

@@ -14,7 +14,10 @@ internal sealed class ActorFeeders
     /// <summary>A group has many members, so its key includes the actor. A named subscription has only one subscriber.</summary>
     private readonly Dictionary<(SubscriptionKey Key, IActorRef? Member), ActorFeeder> _feeders = [];
 
-    /// <summary>Returns the subscriber that feeds an actor, and starts a new one if there is none.</summary>
+    /// <summary>
+    /// Returns the subscriber that feeds an actor, and starts a new one if there is none. If there is one, the actor counts as restarted,
+    /// which fails the messages that it has taken but not confirmed.
+    /// </summary>
     public Subscriber Subscribe(SubscriptionKey key, IActorRef actor, Func<Subscriber> create)
     {
         ActorFeeder? known;

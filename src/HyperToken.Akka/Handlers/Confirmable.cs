@@ -50,7 +50,9 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     /// <remarks>
     /// In a group this can turn true while the message waits or is handled, so read it right before the work that must not repeat.
     /// </remarks>
-    public bool MayBeRepeated => _isMarked || (Receipt?.Incoming.Lease is { HasEnded: true } && (_isMarked = true));
+    public bool MayBeRepeated =>
+        // The assignment keeps the result true even if the lease is renewed later.
+        _isMarked || (Receipt?.Incoming.Lease is { HasEnded: true } && (_isMarked = true));
 
     /// <summary>The context of the publishing span, or the default. Loops and handlers already run in a child of that span.</summary>
     public ActivityContext TraceContext =>
@@ -82,7 +84,9 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
         Receipt?.Fail("The handler has asked for another attempt.", delay);
     }
 
-    /// <summary>Holds the message back until an operator retries or skips it. Without a name or a group, it is dropped.</summary>
+    /// <summary>
+    /// Holds the message back until an operator retries or skips it. A subscription without a name or a group drops it instead.
+    /// </summary>
     /// <param name="reason">The cause that operators see. It is truncated to 200 characters.</param>
     public void Park(string reason)
     {

@@ -56,6 +56,7 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
         _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new ExternalSignal(request), Timeout.InfiniteTimeSpan));
     }
 
+    /// <summary>Removes the registration as it was requested: without the member number that the topics have assigned since.</summary>
     protected override Task UnsubscribeAsync() =>
         Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(_registration with { MemberNumber = 0 }, new HostHandle(this)));
 

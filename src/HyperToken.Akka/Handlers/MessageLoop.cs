@@ -19,16 +19,18 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
         private readonly Subscriber _subscriber;
         private readonly MessageReader<T> _reader;
         private readonly CancellationTokenSource _stop;
-        private readonly Lazy<Task> _stopped;
+        private readonly Lazy<Task> _unsubscribeOnce;
         private Confirmable<T>? _current;
         private Activity? _span;
 
         public Enumerator(Subscriber subscriber, SubscriptionOptions<T> options, CancellationTokenSource stop)
         {
-            (_subscriber, _stop, _stopped) = (subscriber, stop, new Lazy<Task>(subscriber.StopAsync));
+            (_subscriber, _stop, _unsubscribeOnce) = (subscriber, stop, new Lazy<Task>(subscriber.StopAsync));
             _reader = new MessageReader<T>(subscriber, options.OnGap) { AutoConfirms = !options.IsDurable };
             subscriber.Start();
-            stop.Token.Register(() => _ = _stopped.Value);
+
+            // The first read of Value stops the subscriber, either on cancellation or on disposal.
+            stop.Token.Register(() => _ = _unsubscribeOnce.Value);
         }
 
         public Confirmable<T> Current
@@ -59,7 +61,7 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
             _current?.Receipt!.OnSubscriberMovedOn();
             EndSpan();
             _stop.Dispose();
-            return new ValueTask(_stopped.Value);
+            return new ValueTask(_unsubscribeOnce.Value);
         }
 
         private async ValueTask<bool> ReadAsync()

@@ -9,7 +9,7 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
 {
     private const int MaxWarnings = 16;
 
-    private readonly HashSet<Type> _otherTypes = [];
+    private readonly HashSet<Type> _warnedTypes = [];
     private Receipt? _last;
 
     /// <summary>Whether asking for the next message confirms the previous one. True for a subscription without a name or a group.</summary>
@@ -37,8 +37,9 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
     private void ConfirmOtherType(Receipt receipt)
     {
         receipt.Confirm();
-        if (subscriber.Key is { Name.Length: > 0, IsTransient: false } && _otherTypes.Count < MaxWarnings
-            && receipt.Incoming.Content.GetType() is var type && _otherTypes.Add(type))
+        var isNamedOrGroup = subscriber.Key is { Name.Length: > 0, IsTransient: false };
+        if (isNamedOrGroup && _warnedTypes.Count < MaxWarnings
+            && receipt.Incoming.Content.GetType() is var type && _warnedTypes.Add(type))
         {
             Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber)).Warning(
                 "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled", subscriber.Key, typeof(T), type);

@@ -63,7 +63,7 @@ public static class NamedStreams
         NamedSubscriber.CheckName(key.Name, "name");
         ArgumentNullException.ThrowIfNull(onGap);
 
-        // These rules set no time-out: a stream that crashes ends its subscriber, which returns the unconfirmed messages.
+        // These rules set no time-out: a stream that crashes ends its subscriber, which releases its messages for redelivery.
         var window = peer.Log.Settings.SubscriberWindow;
         var setup = new SubscriberSetup(new HandlerRules { MaxUnconfirmed = window }, window) { Start = start };
         return Source.FromGraph(new SubscriberSource<T>(() => new NamedSubscriber(peer, topics, key, setup), onGap));

@@ -29,6 +29,8 @@ internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, 
         }
 
         topics.SlowSubscribers.OnDropped(registration.Name, Setup.Window);
+
+        // Count the object in the gap that is still queued, or else queue a new gap.
         if (_overflowCounter?.TryIncrement() != true)
             Add(new Incoming(_overflowCounter = new OverflowCounter(registration.Name)), isNotice: true);
     }

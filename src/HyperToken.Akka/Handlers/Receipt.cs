@@ -13,7 +13,10 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 
     public Incoming Incoming => (Incoming)attempt.Job.Content.Target!;
 
-    /// <summary>The gap that is being delivered, or null for a message.</summary>
+    /// <summary>
+    /// The gap that is being delivered, or null for a message. Read it only once: for a buffer overflow, reading closes the
+    /// <see cref="OverflowCounter"/> and consumes its count.
+    /// </summary>
     public SubscriptionGap? Gap =>
         attempt.Job.IsNotice ? Incoming.Content as SubscriptionGap ?? ((OverflowCounter)Incoming.Content).Close() : null;
 
@@ -33,6 +36,7 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 
     public void RestartTimeout() => subscriber.UpdateWorker(static (_, attempt, now) => Worker.RestartTimeout(attempt, now), attempt);
 
+    /// <summary>Fails the attempt. The next one follows after <paramref name="pause"/>, or after the back-off if that is null.</summary>
     public void Fail(string cause, TimeSpan? pause) =>
         subscriber.UpdateWorker(
             static (worker, state, now) => worker.Fail(state.attempt, state.cause, state.pause, now), (attempt, cause, pause));

@@ -19,7 +19,7 @@ internal abstract class Subscriber : IWorkerOutput
     private readonly TaskCompletionSource<Exception?> _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Queue<TaskCompletionSource> _waiting = [];
     private CancellationTokenRegistration _peerStopped;
-    private Instant _armedAt = Instant.Never;
+    private Instant _timerDueAt = Instant.Never;
     private volatile bool _isClosed;
 
     protected Subscriber(HyperTokenPeer peer, SubscriptionKey key, SubscriberSetup setup)
@@ -76,12 +76,12 @@ internal abstract class Subscriber : IWorkerOutput
         OnAbandoned();
     }
 
-    public void Stop() => UpdateWorker(static (worker, _, _) => worker.Stop(), 0);
+    public void Stop() => UpdateWorker(static (worker, _, _) => worker.Stop(), state: 0);
 
     /// <summary>Returns all messages to the subscription, and delivers no more.</summary>
     public void Close()
     {
-        UpdateWorker(static (worker, _, _) => worker.Close(), 0);
+        UpdateWorker(static (worker, _, _) => worker.Close(), state: 0);
         lock (_lock)
         {
             if (_isClosed)
@@ -209,10 +209,10 @@ internal abstract class Subscriber : IWorkerOutput
     /// <summary>Sets the timer, and wakes a reader if there is work. Returns whether there is.</summary>
     private bool AfterUpdate()
     {
-        if (_worker.NextDeadline < _armedAt && !_isClosed)
+        if (_worker.NextDeadline < _timerDueAt && !_isClosed)
         {
-            _armedAt = _worker.NextDeadline;
-            var wait = Math.Ceiling((_armedAt - Peer.Extension.Clock.Now).TotalMilliseconds);
+            _timerDueAt = _worker.NextDeadline;
+            var wait = Math.Ceiling((_timerDueAt - Peer.Extension.Clock.Now).TotalMilliseconds);
             _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(wait, 0, int.MaxValue)), Timeout.InfiniteTimeSpan);
         }
 
@@ -224,7 +224,7 @@ internal abstract class Subscriber : IWorkerOutput
 
     private void OnTimer() => UpdateWorker(static (worker, self, now) =>
     {
-        self._armedAt = Instant.Never;
+        self._timerDueAt = Instant.Never;
         worker.Advance(now);
     }, this);
 }
@@ -250,5 +250,6 @@ internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
     /// <summary>Returns the ordering key of an object or a gap. Items with equal keys are handled in order.</summary>
     public object? OrderingKeyOf(object content) => IsStrictlyOrdered ? StrictOrderKey : OrderBy?.Invoke(content);
 
-    public TimeSpan GetLookback(TimeProvider calendar) => calendar.GetUtcNow() - Start.Time ?? TimeSpan.Zero;
+    /// <summary>Returns how long ago <see cref="Start"/> is, or zero if the subscription starts now.</summary>
+    public TimeSpan GetLookback(TimeProvider wallClock) => (wallClock.GetUtcNow() - Start.Time) ?? TimeSpan.Zero;
 }

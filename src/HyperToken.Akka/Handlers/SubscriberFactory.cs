@@ -29,7 +29,7 @@ internal sealed class SubscriberFactory<T>
             throw new ArgumentException(
                 $"'{topic}' is not a valid pattern. A pattern has {TopicPattern.SyntaxDescription}.", nameof(topic));
         if (!IsPlain)
-            NamedSubscriber.CheckName(LoggedName, nameof(topic));
+            NamedSubscriber.CheckName(EncodedTopic, nameof(topic));
         if ((options.Name ?? options.Group) is { } name)
             NamedSubscriber.CheckName(name, options.Name is null ? nameof(options.Group) : nameof(options.Name));
 
@@ -44,7 +44,8 @@ internal sealed class SubscriberFactory<T>
 
     private bool IsPlain => !_options.IsDurable && _options.Start.Time is null;
 
-    private string LoggedName => TopicOrPattern.HasWildcard(_topic) ? TopicOrPattern.OfPattern(_topic) : _topic;
+    /// <summary>The topic as a <see cref="SubscriptionKey"/> holds it, where a pattern differs from a topic of the same text.</summary>
+    private string EncodedTopic => TopicOrPattern.HasWildcard(_topic) ? TopicOrPattern.OfPattern(_topic) : _topic;
 
     /// <param name="runsConcurrently">Whether handlers run concurrently. A loop always takes one message at a time.</param>
     public Subscriber Create(bool runsConcurrently)
@@ -55,11 +56,11 @@ internal sealed class SubscriberFactory<T>
         {
             { Group: { } group } =>
                 handle.GroupTypes.Add(
-                    new GroupMember(peer, handle, new SubscriptionKey(LoggedName, group) { IsGroup = true }, setup), typeof(T)),
-            { Name: { } name } => new NamedSubscriber(peer, handle, new SubscriptionKey(LoggedName, name), setup),
+                    new GroupMember(peer, handle, new SubscriptionKey(EncodedTopic, group) { IsGroup = true }, setup), typeof(T)),
+            { Name: { } name } => new NamedSubscriber(peer, handle, new SubscriptionKey(EncodedTopic, name), setup),
             _ when IsPlain => new PlainSubscriber(peer, handle, plain, setup with { Window = _options.BufferSize }),
             _ => new NamedSubscriber(
-                peer, handle, new SubscriptionKey(LoggedName, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
+                peer, handle, new SubscriptionKey(EncodedTopic, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
         };
     }
 

@@ -27,7 +27,7 @@ public sealed record SubscriptionOptions<T>
 
     /// <summary>
     /// The maximum number of messages that are being handled or unconfirmed at once, 1 to 1,024. With the default of 1 and no
-    /// <see cref="OrderBy"/>, nothing overtakes a failed message outside a group.
+    /// <see cref="OrderBy"/>, later messages wait while a failed one is retried, except in a group.
     /// </summary>
     public int Concurrency { get; init; } = 1;
 

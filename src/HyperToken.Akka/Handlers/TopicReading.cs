@@ -29,7 +29,10 @@ public static class TopicReading
         return Source.From(() => Isolate(messages));
     }
 
-    /// <summary>Keeps each message's tracing span out of the threads of the stream, which other streams share.</summary>
+    /// <summary>
+    /// Keeps each message's tracing span out of the threads of the stream, which other streams share. Reading an item makes its span
+    /// current, and an async method such as this one does not pass that change on to its caller.
+    /// </summary>
     private static async IAsyncEnumerable<T> Isolate<T>(
         IAsyncEnumerable<T> items, [EnumeratorCancellation] CancellationToken stop = default)
     {
