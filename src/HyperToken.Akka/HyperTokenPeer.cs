@@ -22,8 +22,8 @@ namespace HyperToken;
 
 /// <summary>
 /// A running peer, as the application sees it. It is thread-safe. A call fails with <see cref="PeerUnavailableException"/> if the peer has
-/// stopped or crashes before it responds, and with <see cref="AskTimeoutException"/> after <c>hypertoken.ask-timeout</c>. A message's time
-/// in transit does not count, and broadcasts have their own time-out, <c>hypertoken.publish.max-wait</c>.
+/// stopped or crashes before it responds, and with <see cref="AskTimeoutException"/> after <c>hypertoken.ask-timeout</c>. That time-out is
+/// extended for a direct message in transit, and broadcasts have their own, <c>hypertoken.publish.max-wait</c>.
 /// </summary>
 /// <remarks>The peer leaves its network by itself when its actor system shuts down: see <see cref="HyperTokenExtension"/>.</remarks>
 public sealed class HyperTokenPeer : IAsyncDisposable
@@ -154,7 +154,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     /// <summary>
     /// Publishes a message to every peer, and reports the progress. The task completes when other peers have all of the message and can
-    /// spread it without this peer. A small message is reported once, when the links have accepted it.
+    /// spread it without this peer. For a small message, progress is reported once, when the links have accepted it.
     /// </summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
@@ -184,7 +184,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Publishes a message to every peer. The task completes when enough peers have it in their log files.</summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
-    /// <param name="copies">The number of files, 1 to 8. This peer's own counts.</param>
+    /// <param name="copies">The number of files, 1 to 8. This peer's own file counts as one.</param>
     /// <param name="limit">How long to wait for them, at most an hour.</param>
     /// <exception cref="TimeoutException">The message was published, but too few files are known to have it.</exception>
     /// <exception cref="Storage.LogFileException">The message was sent, but this peer's file cannot be written.</exception>
@@ -373,6 +373,6 @@ public sealed class HyperTokenPeer : IAsyncDisposable
                 "Set PeerOptions.Address, or let it join another peer.");
         }
 
-        return new JoinCompleted(links, 0, 0);
+        return new JoinCompleted(Contacts: links, Lookups: 0, Queries: 0);
     }
 }

@@ -4,7 +4,7 @@ using Akka.Event;
 namespace HyperToken;
 
 /// <summary>
-/// Logs each kind of frequent warning at most once a minute, mainly when a configured limit is reached. Counters record every occurrence.
+/// Logs each kind of frequent warning at most once a minute, mainly when a configured limit is reached.
 /// </summary>
 internal sealed class LimitLog
 {
@@ -22,7 +22,7 @@ internal sealed class LimitLog
     /// <param name="consequence">A description of what is rejected or dropped.</param>
     public void WarnOfLimit(string setting, string consequence)
     {
-        if (IsDue(setting))
+        if (TryStartInterval(setting))
             _log.Warning("{Setting} takes effect: {Consequence}", setting, consequence);
     }
 
@@ -34,11 +34,12 @@ internal sealed class LimitLog
     /// <param name="message">The warning.</param>
     public void WarnOf(string kind, string message)
     {
-        if (IsDue(kind))
+        if (TryStartInterval(kind))
             _log.Warning("{Message}", message);
     }
 
-    private bool IsDue(string kind)
+    /// <summary>Starts a new interval for a kind of warning, unless one is running. If it does, the caller logs the warning.</summary>
+    private bool TryStartInterval(string kind)
     {
         var now = _time.GetTimestamp();
         return _lastWarnedAt.TryAdd(kind, now)

@@ -20,7 +20,7 @@ public sealed record EntryView(string Id, int Bucket, int Failures, double SeenM
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public double? RoundTripMs { get; init; }
 
-    /// <summary>Lists all contacts of a table: the farthest bucket first, and in a bucket the least recently seen contact.</summary>
+    /// <summary>Lists all contacts of a table: the farthest bucket first, and in each the least recently seen first.</summary>
     internal static IReadOnlyList<EntryView> Of(NeighbourSnapshot table, Instant now)
     {
         var entries = new List<EntryView>(table.Count);

@@ -25,7 +25,7 @@ internal sealed record HostHealth(HyperTokenPeer Peer, PeerReport Report)
         }
     }
 
-    /// <summary>Some neighbours that have stopped answering without a goodbye, the latest first.</summary>
+    /// <summary>Up to <see cref="MaxSilent"/> neighbours that stopped answering without a goodbye, the shortest silence first.</summary>
     public IEnumerable<(PeerId Id, TimeSpan Silence)> SilentNeighbours()
     {
         var table = Report.Table;

@@ -18,6 +18,7 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
 }
 
 /// <summary>The answer to <c>log</c>. <see cref="LogReport"/> explains the fields.</summary>
+/// <remarks><c>IsNameTaken</c> is <see cref="LogReport.HasDuplicateName"/>.</remarks>
 internal sealed record LogView(
     string Id,
     string? NodeName,
@@ -29,6 +30,7 @@ internal sealed record LogView(
 {
     public IReadOnlyList<UnattendedView> Unattended { get; init; } = [];
 
+    /// <summary>The problems that need an operator, as sentences from <see cref="SubscriptionTroubles"/>.</summary>
     public IReadOnlyList<string> Troubles { get; init; } = [];
 
     /// <summary>The log file's retention time; null without a file. <see cref="KeepBytes"/> is its size limit.</summary>

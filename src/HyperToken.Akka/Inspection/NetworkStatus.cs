@@ -27,6 +27,7 @@ public sealed class NetworkStatus
     internal static readonly string Version =
         typeof(NetworkStatus).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
+    /// <summary>How many of the peers that last requested this peer's status get a goodbye.</summary>
     private const int MaxRequesters = 8;
     private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
 
@@ -115,18 +116,18 @@ public sealed class NetworkStatus
         var question = StatusQuestion.To((ulong)Random.Shared.NextInt64(), report.EstimatedPeers);
         var answers = new ConcurrentDictionary<PeerId, (NodeStatus Status, NodeView View)>();
 
-        // It is not disposed, because late answers still release it.
+        // The semaphore is not disposed, because late answers still release it.
         var arrived = new SemaphoreSlim(0);
         var began = Stopwatch.GetTimestamp();
-        _actor.Tell(new StatusActor.AddResponseHandler(question.Number, Add));
+        _actor.Tell(new StatusActor.AddResponseHandler(question.Number, OnAnswer));
         try
         {
             var reach =
                 await _peer.BroadcastAcknowledgedAsync(
                     StatusQuestion.MessageType, question.ToPayload(), _peer.CapReachTimeout(CountTimeout)).ConfigureAwait(false);
-            var counted = Stopwatch.GetTimestamp();
-            while (answers.Count < reach.Reached && Stopwatch.GetElapsedTime(counted) < ResponseTimeout)
-                await arrived.WaitAsync(ResponseTimeout - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero)
+            var countedAt = Stopwatch.GetTimestamp();
+            while (answers.Count < reach.Reached && Stopwatch.GetElapsedTime(countedAt) < ResponseTimeout)
+                await arrived.WaitAsync(ResponseTimeout - Stopwatch.GetElapsedTime(countedAt) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero)
                     .ConfigureAwait(false);
 
             // Responses may still arrive. Take a snapshot, so that the list and the missing peers are consistent.
@@ -135,7 +136,7 @@ public sealed class NetworkStatus
             var isSample = question.Share < 1;
             var (missing, left) = isSample
                 ? ([], [])
-                : FindMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
+                : UpdateMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
             var isolationReason = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
             var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
             return new NetworkView(
@@ -153,7 +154,7 @@ public sealed class NetworkStatus
             _actor.Tell(new StatusActor.RemoveResponseHandler(question.Number));
         }
 
-        void Add(StatusActor.Answer answer)
+        void OnAnswer(StatusActor.Answer answer)
         {
             // Any peer can respond unasked, so limit the responses. Random sampling stays well below twice the expected number.
             if (answers.Count >= 2 * MaxAnswers)
@@ -165,7 +166,8 @@ public sealed class NetworkStatus
         }
     }
 
-    private (MissingNode[] Missing, MissingNode[] Left) FindMissing(Dictionary<PeerId, NodeStatus> answers, PeerReport report)
+    /// <summary>Records who has answered. Returns the peers that are silent, and those that have shut down gracefully.</summary>
+    private (MissingNode[] Missing, MissingNode[] Left) UpdateMissing(Dictionary<PeerId, NodeStatus> answers, PeerReport report)
     {
         lock (_missingLock)
         {

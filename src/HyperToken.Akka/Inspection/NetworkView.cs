@@ -12,7 +12,7 @@ namespace HyperToken.Inspection;
 /// <param name="Nodes">The answers, this peer's own first. Peers without a <see cref="NetworkStatus"/> do not answer.</param>
 /// <param name="Missing">
 /// Peers that responded or were lost as neighbours within the last ten minutes, and do not respond now: they have crashed or are cut off.
-/// Excludes peers that shut down gracefully or were replaced. Empty in a sample.
+/// Excludes peers that shut down gracefully or were replaced by a new peer, as after a restart. Empty in a sample.
 /// </param>
 public sealed record NetworkView(
     string Id, long Peers, bool IsWhole, bool IsSample, IReadOnlyList<NodeView> Nodes, IReadOnlyList<MissingNode> Missing)

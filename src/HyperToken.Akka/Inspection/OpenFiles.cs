@@ -8,7 +8,7 @@ internal static class OpenFiles
     private const int RlimitNofileLinux = 7;
     private const int RlimitNofileMacOS = 8;
 
-    /// <summary>The number that are open; null where the system does not list them, or has no descriptor left for that.</summary>
+    /// <summary>Counts the open descriptors; null if the system does not list them, or no descriptor is left to read the list.</summary>
     public static int? Count()
     {
         try

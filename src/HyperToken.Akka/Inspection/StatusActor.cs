@@ -33,14 +33,14 @@ internal sealed class StatusActor : UntypedActor
                 if (!question.IsFor(_peer.Id))
                     break;
                 if (_responsesInFlight < StatusQuestion.MaxAtOnce)
-                    Begin(question, body.Origin, received.Hops);
+                    BeginResponse(question, body.Origin, received.Hops);
                 else
                     _peer.Extension.LimitLog.WarnOf(
                         nameof(StatusActor), $"Peer {_peer.Id.ShortId} is asked for its status too often, and answers only some.");
 
                 break;
-            case MessageReceived { Body: { Target: not null } body } when NodeStatus.TryRead(body, out var number) is { } status:
-                if (_responseHandlers.TryGetValue(number, out var handler))
+            case MessageReceived { Body: { Target: not null } body } when NodeStatus.TryRead(body, out var questionNumber) is { } status:
+                if (_responseHandlers.TryGetValue(questionNumber, out var handler))
                     handler(new Answer(body.Origin, status));
 
                 break;
@@ -71,7 +71,7 @@ internal sealed class StatusActor : UntypedActor
         }
     }
 
-    private void Begin(StatusQuestion question, PeerId from, int hops)
+    private void BeginResponse(StatusQuestion question, PeerId from, int hops)
     {
         _responsesInFlight++;
         _peer.Status?.OnStatusRequested(from);
@@ -95,6 +95,7 @@ internal sealed class StatusActor : UntypedActor
 
     internal sealed record Answer(PeerId From, NodeStatus Status);
 
+    /// <summary>This peer's response to a status request was sent, or has failed.</summary>
     private sealed class Answered : IInternalMessage
     {
         public static readonly Answered Instance = new();

@@ -25,7 +25,7 @@ internal interface ILink : IPeerConnection
 
     LinkTrust Trust => LinkTrust.None;
 
-    /// <summary>The frames that the other side accepts beyond those of version 1. Peers of this process accept all.</summary>
+    /// <summary>The frames that the other side accepts beyond those of protocol version 1. Peers of this process accept all.</summary>
     LinkAbilities Abilities => LinkAbilities.All;
 
     bool SupportsLog => Abilities.HasFlag(LinkAbilities.Log);
@@ -48,7 +48,8 @@ internal interface ILink : IPeerConnection
     bool TrySendInline(in EncodedFrame frame, Instant now) => TrySend(frame, now);
 
     /// <summary>
-    /// Whether the publisher may continue. If not, the link calls <paramref name="onCapacity"/> when it has capacity again or closes.
+    /// Returns whether the publisher may continue. If not, registers <paramref name="onCapacity"/>, which the link calls when it has
+    /// capacity again or closes.
     /// </summary>
     bool HasCapacity(Action onCapacity);
 

@@ -25,8 +25,10 @@ internal sealed class KeepAlive
         Gone,
     }
 
+    /// <summary>Whether a frame equals <paramref name="kind"/>, which is <see cref="Probe"/> or <see cref="Response"/>.</summary>
     public static bool Is(in EncodedFrame frame, in EncodedFrame kind) => frame.Head.Span.SequenceEqual(kind.Head.Span);
 
+    /// <summary>Records a periodic check. One silent interval calls for a probe; after two, the peer counts as gone.</summary>
     /// <param name="bytesReceived">The total number of bytes received on the connection.</param>
     public Verdict Check(long bytesReceived)
     {

@@ -74,6 +74,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
                 _link.Close(LinkCloseReason.Gone);
                 break;
             case KeepAliveTick when _link.CheckKeepAlive():
+                // The other side still counts as alive. The check has sent a probe, if one was due.
                 break;
             case KeepAliveTick:
                 _log.Debug("The other side has been silent, and has not answered a probe");
@@ -110,6 +111,8 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
             return;
 
         _bytesAtPing = _link.Report().Traffic.BytesIn;
+
+        // Passing LastUsed as the time keeps the sending of this ping from counting as a use of the link.
         _link.TrySend(FrameCodec.Encode(new PingFrame(Request: 0)), _link.LastUsed);
         Timers.StartSingleTimer(nameof(PingDeadline), new PingDeadline(), _settings.HandshakeTimeout);
     }
@@ -144,7 +147,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
                 $"{_link.Remote} is connected to another peer that runs with this peer's key, and refuses this one. "
                 + "Give each peer a key file of its own.");
 
-        // Normal closes gracefully, whatever reason the other side gave. That side keeps reading until our close frame arrives, so it gets
+        // Close gracefully, whatever reason the other side gave. That side keeps reading until our close frame arrives, so it gets
         // everything that was sent to it.
         _link.Close(LinkCloseReason.Normal, reported: reason);
     }
@@ -154,7 +157,9 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     /// <summary>This side has closed the link.</summary>
     internal sealed record Closed(LinkCloseReason Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>Requests a liveness check, because the other side may have died without closing the link.</summary>
+    /// <summary>
+    /// Requests a liveness check, because another process has connected with the key of the other side, which may be dead.
+    /// </summary>
     internal sealed class CheckLiveness : IInternalMessage
     {
         public static readonly CheckLiveness Instance = new();

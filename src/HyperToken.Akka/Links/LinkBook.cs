@@ -15,8 +15,8 @@ internal sealed class LinkBook : ILinkedContacts
 {
     private readonly ConcurrentDictionary<PeerId, ILink> _links = new(concurrencyLevel: 1, capacity: 31);
     private readonly List<ILink> _closing = [];
-    private LinkTraffic _closed;
-    private (Frame Frame, EncodedFrame Bytes)? _last;
+    private LinkTraffic _endedTraffic;
+    private (Frame Frame, EncodedFrame Bytes)? _lastBroadcast;
 
     /// <summary>
     /// Sends a frame over the link to a peer. Any of this peer's actors may call it. Returns false if there is no open link.
@@ -74,34 +74,34 @@ internal sealed class LinkBook : ILinkedContacts
     /// <summary>Returns the traffic of all links since the peer started or last crashed, including closed links.</summary>
     public LinkTraffic TotalTraffic()
     {
-        CountEnded();
-        return _links.Values.Concat(_closing).Aggregate(_closed, (sum, link) => sum + link.Report().Traffic);
+        TallyAndForgetEndedLinks();
+        return _links.Values.Concat(_closing).Aggregate(_endedTraffic, (sum, link) => sum + link.Report().Traffic);
     }
 
     /// <summary>Keeps a removed link until it ends, because it may still carry traffic that must be counted.</summary>
     private void Retire(ILink link)
     {
-        CountEnded();
+        TallyAndForgetEndedLinks();
         _closing.Add(link);
     }
 
-    private void CountEnded() => _closing.RemoveAll(link =>
+    private void TallyAndForgetEndedLinks() => _closing.RemoveAll(link =>
     {
         if (!link.IsEnded)
             return false;
 
-        _closed += link.Report().Traffic;
+        _endedTraffic += link.Report().Traffic;
         return true;
     });
 
     /// <summary>Encodes a frame. Caches the last broadcast, because the same frame goes to many contacts.</summary>
     private EncodedFrame Encode(Frame frame)
     {
-        if (_last is { } last && ReferenceEquals(last.Frame, frame))
+        if (_lastBroadcast is { } last && ReferenceEquals(last.Frame, frame))
             return last.Bytes;
 
         var bytes = FrameCodec.Encode(frame) with { Decoded = frame };
-        _last = frame is BroadcastFrame ? (frame, bytes) : null;
+        _lastBroadcast = frame is BroadcastFrame ? (frame, bytes) : null;
         return bytes;
     }
 }

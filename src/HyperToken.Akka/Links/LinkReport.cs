@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links;
 
-/// <summary>A snapshot of one open link. Repaired messages are counted per peer instead, because they may arrive over any link.</summary>
+/// <summary>A snapshot of one open link. It has no count of repaired messages, which are counted per peer.</summary>
 /// <param name="Contact">The peer at the other end.</param>
 /// <param name="Traffic">The link's traffic so far.</param>
 /// <param name="QueuedFrames">Frames in the send queue. For a direct link, these are the frames in the other peer's mailbox.</param>

@@ -23,7 +23,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     private const string WrongProtocol = "it does not speak the overlay's protocol.";
     private const string KeyNotProven = "it does not hold the key that it shows.";
 
-    private readonly RecentChallenges _sent = new();
+    private readonly RecentChallenges _sentChallenges = new();
 
     public TlsHandshake Tls { get; } = new(keys, settings.Link);
 
@@ -90,9 +90,9 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     /// <summary>Completes when the other side is authenticated, or when both have agreed on TLS.</summary>
     private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken cancellation)
     {
-        _sent.Add(handshake.Challenge);
+        _sentChallenges.Add(handshake.Challenge);
         await WriteAsync(channel.Output, handshake.Challenge, cancellation).ConfigureAwait(false);
-        var proof = await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
+        var ownProof = await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
         if (!Admission.Allows(handshake.Remote))
             throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which hypertoken.allowed-peers does not name.");
 
@@ -111,7 +111,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
             };
         }
 
-        await WriteAsync(channel.Output, proof, cancellation).ConfigureAwait(false);
+        await WriteAsync(channel.Output, ownProof, cancellation).ConfigureAwait(false);
         await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
         if (!Admission.TryAdmit(channel, handshake))
             throw Failure(channel, HandshakeError.OtherNetwork, isTwin: false);
@@ -125,9 +125,10 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         if (error == HandshakeError.OtherNetwork)
             Admission.OnSecretMismatch(channel.RemoteName);
 
+        // Self means that the other side has this peer's key. Unless this peer sent that challenge itself, it is a second peer: a twin.
         return error == HandshakeError.None
             ? reply
-            : throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sent.Contains(frame));
+            : throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sentChallenges.Contains(frame));
     }
 
     private static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken cancellation)

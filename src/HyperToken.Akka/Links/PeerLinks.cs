@@ -125,7 +125,7 @@ internal sealed class PeerLinks(
         if (!link.IsOpen)
             self.Peer.Tell(new PeerActor.LinkDown(link, LinkCloseReason.Normal));
         else if (book.Count > blueprint.Settings.MaxLinks)
-            CloseExcessBeside(link, now);
+            CloseExcessLinks(link, now);
     }
 
     private void LogOpening(ILink link)
@@ -170,7 +170,8 @@ internal sealed class PeerLinks(
             (current as StreamLink)?.CheckLiveness();
     }
 
-    private void CloseExcessBeside(ILink newest, Instant now)
+    /// <summary>Closes links that exceed the link limit, but never <paramref name="newest"/>.</summary>
+    private void CloseExcessLinks(ILink newest, Instant now)
     {
         var memory = blueprint.Memory;
         foreach (var contact in LinkBudget.ExcessBeside(

@@ -14,6 +14,7 @@ internal sealed record SubscriptionsView(
     string Id, IReadOnlyList<SubscriptionLine> Subscriptions, int More, IReadOnlyList<string> SilentNodes);
 
 /// <summary>Shows a subscription or a group. <see cref="SubscriptionStatus"/> explains the figures.</summary>
+/// <remarks><c>Key</c> is a short hash that an operator can type in place of an ambiguous name.</remarks>
 internal sealed record SubscriptionLine(
     string Key, string Name, string Kind, string? Topic, string? Node, string State, long Behind, double DelayMs, int Failing, int Parked)
 {
@@ -48,7 +49,7 @@ internal sealed record FailedMessageView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Text { get; init; }
 
-    /// <summary>The content otherwise.</summary>
+    /// <summary>The content, if it is not text.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public byte[]? Base64 { get; init; }
 
@@ -57,7 +58,8 @@ internal sealed record FailedMessageView(
         var line = FailedLine.Of(failed);
         var view = new FailedMessageView(
             subscription, line.Id, line.State, line.Attempts, line.Cause, line.PublishedAt, failed.Topic, line.Type, Bytes: null);
-        if (failed.PublishedAt is null)
+        var isContentUnavailable = failed.PublishedAt is null;
+        if (isContentUnavailable)
             return view with
             {
                 Note = "The content is available only while the subscription runs. 'hypertoken log' finds the id in a file.",

@@ -23,7 +23,7 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
     /// Creates a command from its <see cref="Parameters"/>. The callback returns an empty string for a missing parameter.
     /// </summary>
     public static SubscriptionCommand Of(SubscriptionVerb verb, Func<string, string> parameter) =>
-        new(verb, parameter("name"), verb.ValueName is { } takes ? parameter(takes) : "", parameter("topic"), parameter("node"));
+        new(verb, parameter("name"), verb.ValueName is { } valueName ? parameter(valueName) : "", parameter("topic"), parameter("node"));
 
     /// <summary>Validates the arguments without asking a node. Returns the error, or null.</summary>
     public string? FindError(DateTimeOffset now) => Verb.ValueName switch

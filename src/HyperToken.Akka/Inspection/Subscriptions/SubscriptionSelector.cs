@@ -10,7 +10,7 @@ internal static class SubscriptionSelector
     private const int MaxCandidates = 10;
     private const int ShortHashBytes = 4;
 
-    /// <summary>Returns a short hash that distinguishes subscriptions of the same name. It never changes, and needs no quotes.</summary>
+    /// <summary>Returns a short hash that distinguishes subscriptions of the same name. It is stable, and needs no shell quoting.</summary>
     public static string ShortHashOf(SubscriptionId id)
     {
         var parts = JsonSerializer.SerializeToUtf8Bytes<object?[]>([id.Name, id.Topic, id.IsPattern, id.IsGroup, id.Node]);

@@ -36,7 +36,7 @@ internal static partial class SubscriptionTroubles
         ];
     }
 
-    /// <summary>Returns a name for a command that an operator may paste into a shell, or a placeholder if that would not be safe.</summary>
+    /// <summary>Returns a subscription's name for use in a shell command, or a placeholder if pasting it would not be safe.</summary>
     public static string ShellSafeName(string name) =>
         ShellSafePattern().Match(name) is { Success: true } match ? match.Groups[1].Value : "NAME";
 
@@ -54,7 +54,7 @@ internal static partial class SubscriptionTroubles
         else if (report.StuckAt is { } stuck)
         {
             var id = ObjectStamp.FormatId(stuck.Id);
-            yield return $"{subject} has been stuck at message {id} for {Span(stuck.For)}. " + (stallReason ??
+            yield return $"{subject} has been stuck at message {id} for {FormatDuration(stuck.For)}. " + (stallReason ??
                 "Its handler has not returned, or its actor or stream has not confirmed. Unless it is still working, fix it and restart.");
         }
         else if (report.OldestFailure is { IsParked: false } failure && (report.IsStalled || failure.Attempts >= AttemptsThreshold))
@@ -76,13 +76,14 @@ internal static partial class SubscriptionTroubles
 
     private static string Count(long number, string thing) => $"{number} {thing}{(number == 1 ? "" : "s")}";
 
-    private static string Span(TimeSpan span) => span.TotalMinutes < 2 ? $"{(long)span.TotalSeconds} s" : $"{(long)span.TotalMinutes} min";
+    private static string FormatDuration(TimeSpan span) =>
+        span.TotalMinutes < 2 ? $"{(long)span.TotalSeconds} s" : $"{(long)span.TotalMinutes} min";
 
     private static string Truncate(string name) => name.Length <= MaxNameLength
         ? name
         : $"{name[..(MaxNameLength - (char.IsLowSurrogate(name[MaxNameLength]) ? 1 : 0))]}…";
 
-    /// <summary>Matches a name that needs no quotes, and the remark that a report adds for a group or another node.</summary>
+    /// <summary>Captures a name that needs no shell quoting, without the suffix "(group)" or "(of NODE)" that a report may add.</summary>
     [GeneratedRegex(@"^([A-Za-z0-9_][A-Za-z0-9_.:/-]{0,39})(?: \((?:group|of .*)\))?\z")]
     private static partial Regex ShellSafePattern();
 }

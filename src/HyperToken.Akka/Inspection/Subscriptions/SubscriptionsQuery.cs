@@ -22,7 +22,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
     public bool AsksOthers => true;
 
     public Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? RunAsync(SubscriptionCommand.Of(SubscriptionVerb.List, static _ => ""), stop)
+        ? RunAsync(SubscriptionCommand.Of(SubscriptionVerb.List, parameter: static _ => ""), stop)
         : throw new InspectionException($"'{argument}' is not a verb here; 'hypertoken {Name}' has {SubscriptionVerb.Names}.");
 
     /// <returns>A record for System.Text.Json.</returns>
@@ -48,7 +48,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         }
         catch (InvalidOperationException refused) when (refused.GetType() == typeof(InvalidOperationException))
         {
-            // The admin rejects a request with exactly this type. A subclass, such as ObjectDisposedException, is a real failure.
+            // SubscriptionAdmin rejects a request with exactly this type. A subclass, such as ObjectDisposedException, is a real failure.
             throw new InspectionException(refused.Message);
         }
     }

@@ -8,7 +8,10 @@ namespace HyperToken.Links.Channels;
 internal readonly record struct FrameReadResult(EncodedFrame Frame, StreamEnd? End);
 
 /// <summary>How a byte stream ended.</summary>
-/// <param name="Reason">The reason that the other side gave; <see cref="LinkCloseReason.Gone"/> if it gave none.</param>
+/// <param name="Reason">
+/// The reason that the other side gave; <see cref="LinkCloseReason.Gone"/> if it gave none, or <see cref="LinkCloseReason.Faulty"/> if it
+/// sent invalid bytes.
+/// </param>
 /// <param name="Error">The error in the received bytes, if any.</param>
 /// <param name="IsAborted">Whether this side ended the stream.</param>
 internal sealed record StreamEnd(LinkCloseReason Reason, FrameError Error = FrameError.None, bool IsAborted = false)

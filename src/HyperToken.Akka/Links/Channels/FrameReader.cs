@@ -77,12 +77,12 @@ internal sealed class FrameReader
     private bool TryTake(out FrameReadResult result)
     {
         result = default;
-        Span<byte> start = stackalloc byte[FrameWriter.LengthBytes];
+        Span<byte> lengthPrefix = stackalloc byte[FrameWriter.LengthBytes];
         if (_buffer.Length < FrameWriter.LengthBytes)
             return false;
 
-        _buffer.Slice(0, FrameWriter.LengthBytes).CopyTo(start);
-        var length = BinaryPrimitives.ReadInt32BigEndian(start);
+        _buffer.Slice(0, FrameWriter.LengthBytes).CopyTo(lengthPrefix);
+        var length = BinaryPrimitives.ReadInt32BigEndian(lengthPrefix);
         if (length == 0)
             return TryTakeCloseFrame(out result);
 
@@ -100,7 +100,7 @@ internal sealed class FrameReader
         _buffer = _buffer.Slice(FrameWriter.LengthBytes + length);
         Volatile.Write(ref _frames, _frames + 1);
         Volatile.Write(ref _bytes, _bytes + length);
-        result = new FrameReadResult(new EncodedFrame(frame, default), null);
+        result = new FrameReadResult(new EncodedFrame(frame, default), End: null);
         return true;
     }
 

@@ -55,7 +55,7 @@ internal sealed class FrameWriter
         var staysOpen = false;
         try
         {
-            staysOpen = await WriteAllAsync(frames, closeReason).ConfigureAwait(false) && closeReason is null;
+            staysOpen = await TryWriteAllAsync(frames, closeReason).ConfigureAwait(false) && closeReason is null;
         }
         finally
         {
@@ -84,7 +84,7 @@ internal sealed class FrameWriter
             Complete();
     }
 
-    private async ValueTask<bool> WriteAllAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? closeReason)
+    private async ValueTask<bool> TryWriteAllAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? closeReason)
     {
         for (var i = 0; i < frames.Count; i++)
         {
@@ -98,7 +98,8 @@ internal sealed class FrameWriter
             else
             {
                 WriteLength(frame.Length);
-                if (!await WritePiecesAsync(frame.Head).ConfigureAwait(false) || !await WritePiecesAsync(frame.Tail).ConfigureAwait(false))
+                if (!await TryWritePiecesAsync(frame.Head).ConfigureAwait(false)
+                    || !await TryWritePiecesAsync(frame.Tail).ConfigureAwait(false))
                     return false;
             }
 
@@ -112,7 +113,7 @@ internal sealed class FrameWriter
             _output.Write([(byte)reason]);
         }
 
-        return await FlushAsync().ConfigureAwait(false);
+        return await TryFlushAsync().ConfigureAwait(false);
     }
 
     private void WriteWhole(in EncodedFrame frame)
@@ -131,24 +132,25 @@ internal sealed class FrameWriter
     }
 
     /// <summary>Writes a long frame piece by piece, so that it never fills the stream.</summary>
-    private async ValueTask<bool> WritePiecesAsync(ReadOnlyMemory<byte> bytes)
+    private async ValueTask<bool> TryWritePiecesAsync(ReadOnlyMemory<byte> bytes)
     {
         for (var written = 0; written < bytes.Length; written += _flushBytes)
         {
             _output.Write(bytes.Span.Slice(written, Math.Min(_flushBytes, bytes.Length - written)));
-            if (!await FlushAsync().ConfigureAwait(false))
+            if (!await TryFlushAsync().ConfigureAwait(false))
                 return false;
         }
 
         return true;
     }
 
-    private async ValueTask<bool> FlushAsync()
+    private async ValueTask<bool> TryFlushAsync()
     {
         var flushed = await _output.FlushAsync().ConfigureAwait(false);
         return !flushed.IsCanceled && !flushed.IsCompleted;
     }
 
+    /// <summary>Ends a write. Returns whether the stream stays open, which an abort during the write prevents.</summary>
     private bool EndWriting(bool staysOpen)
     {
         lock (_lock)

@@ -22,14 +22,15 @@ internal sealed class AckDelay : IDisposable
     }
 
     /// <summary>Records a queued acknowledgement. A quiet link sends it immediately, because no other frame is likely to follow.</summary>
-    /// <param name="isFirst">Whether the queue was empty, which means that the writer is asleep.</param>
+    /// <param name="isFirst">True for the first frame that is queued while the writer sleeps.</param>
     /// <param name="now">The current time.</param>
     public void OnQueued(bool isFirst, Instant now)
     {
         lock (_lock)
         {
             // Count only while the writer sleeps: a writer that is awake sends the acknowledgement anyway.
-            _held += isFirst || _held > 0 ? 1 : 0;
+            var isWriterAsleep = isFirst || _held > 0;
+            _held += isWriterAsleep ? 1 : 0;
             if (now >= _busyUntil || _held >= AckPolicy.MaxDelayed)
                 Release();
             else if (isFirst)

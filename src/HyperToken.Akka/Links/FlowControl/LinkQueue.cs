@@ -75,6 +75,7 @@ internal sealed class LinkQueue
     /// <summary>The number of messages in the dropped payload frames. A pack holds several.</summary>
     public long Dropped => Volatile.Read(ref _dropped);
 
+    /// <summary>The number of queued payload frames: the small and the large broadcasts.</summary>
     private int Payloads => _small.Count + _large.Count;
 
     /// <summary>Queues a frame. A payload frame evicts older payload frames if the queue is full.</summary>
@@ -102,7 +103,7 @@ internal sealed class LinkQueue
                 _controlBytes += frame.Length;
             }
 
-            return WakeUp() ? AddResult.Wake : AddResult.Queued;
+            return TryMarkAwake() ? AddResult.Wake : AddResult.Queued;
         }
     }
 
@@ -116,7 +117,7 @@ internal sealed class LinkQueue
                 return false;
 
             _closeReason = closeReason;
-            return WakeUp();
+            return TryMarkAwake();
         }
     }
 
@@ -134,7 +135,8 @@ internal sealed class LinkQueue
     }
 
     /// <summary>
-    /// Whether a publisher may continue. If not, a later batch signals the free capacity with <see cref="Batch.FreesCapacity"/>.
+    /// Returns whether a publisher may continue. If not, records that it waits, so that a later batch signals the free capacity with
+    /// <see cref="Batch.FreesCapacity"/>.
     /// </summary>
     public bool HasCapacity()
     {
@@ -200,11 +202,12 @@ internal sealed class LinkQueue
         return frame.Length;
     }
 
-    private bool WakeUp()
+    /// <summary>Marks the writer as awake. Returns true if it was asleep, so that the caller must wake it.</summary>
+    private bool TryMarkAwake()
     {
-        var wakes = !_isAwake;
+        var wasAsleep = !_isAwake;
         _isAwake = true;
-        return wakes;
+        return wasAsleep;
     }
 
     private void DropOldest()

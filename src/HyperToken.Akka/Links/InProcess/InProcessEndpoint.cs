@@ -6,7 +6,7 @@ namespace HyperToken.Links;
 
 /// <summary>
 /// A peer's endpoint for in-process links. It survives restarts, during which incoming links queue in the peer's mailbox. It owns every
-/// connection, in use or not, so that none outlives the peer. The <see cref="LinkBook"/> records which are in use.
+/// connection, even one over a network, so that none outlives the peer. The <see cref="LinkBook"/> records which are in use.
 /// </summary>
 internal sealed class InProcessEndpoint
 {

@@ -87,8 +87,8 @@ internal sealed class InProcessLink : ILink
             }
         }
         else if (SendQueuePolicy.Exceeds(
-            QueuedFrames, QueuedBytes, frame.Length, _limits.QueueFrames + _limits.ControlFrames, (long)_limits.QueueBytes
-                + _limits.ControlBytes))
+            QueuedFrames, QueuedBytes, frame.Length,
+            _limits.QueueFrames + _limits.ControlFrames, (long)_limits.QueueBytes + _limits.ControlBytes))
         {
             Close(LinkCloseReason.Overflow);
             _near.Peer.Tell(new PeerActor.LinkDown(this, LinkCloseReason.Overflow), ActorRefs.NoSender);
@@ -109,12 +109,12 @@ internal sealed class InProcessLink : ILink
 
     public bool HasCapacity(Action onCapacity)
     {
-        if (!IsFull)
+        if (!IsAtHighWatermark)
             return true;
 
         // Register the callback, then check again: the other side may have freed capacity before the callback was set.
         Interlocked.Exchange(ref _onCapacity, onCapacity);
-        return _connection.IsClosed || !IsFull;
+        return _connection.IsClosed || !IsAtHighWatermark;
     }
 
     public void MarkUsed(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
@@ -158,7 +158,7 @@ internal sealed class InProcessLink : ILink
         _remote.Peer.Tell(new PeerActor.LinkDown(_other, reason), ActorRefs.NoSender);
     }
 
-    private bool IsFull => SendQueuePolicy.IsAtHighWatermark(QueuedFrames, QueuedBytes, _limits);
+    private bool IsAtHighWatermark => SendQueuePolicy.IsAtHighWatermark(QueuedFrames, QueuedBytes, _limits);
 
     private void SignalCapacity()
     {

@@ -19,7 +19,8 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
     }
 
     /// <summary>
-    /// Reports the latest link to a peer if it has closed. Also call it before a dial, because a closed link takes time to end.
+    /// Reports the link last dialled to <paramref name="peer"/>, if it has closed. Call it when a link ends, and also before a dial,
+    /// because the actor of a closed link takes time to stop.
     /// </summary>
     public void ReportIfClosed(in PeerId peer, Instant now)
     {
@@ -35,7 +36,10 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
             dials.OnShortLivedLink(latest.Address, now);
     }
 
-    /// <summary>Whether an address is in back-off, for a caller that does not know the peer's id.</summary>
+    /// <summary>
+    /// Reports the closed links to an address, then returns whether short-lived links have put it in back-off. For a caller that does not
+    /// know the peer's id.
+    /// </summary>
     public bool IsInBackoff(string address, Instant now)
     {
         foreach (var (peer, _) in _latest.Where(each => each.Value.Address == address).ToArray())

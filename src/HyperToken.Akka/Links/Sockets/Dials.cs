@@ -126,7 +126,7 @@ internal sealed class Dials
         _shortLivedBackoff.Succeeded(address);
     }
 
-    /// <summary>Returns the next contact to dial, or null if none waits or too many are being dialled.</summary>
+    /// <summary>Dequeues a contact and counts its dial as running. Returns null if none waits, or too many dials are running.</summary>
     public Contact? Next()
     {
         if (_dialling >= _maxDialling || !_waiting.TryDequeue(out var contact))

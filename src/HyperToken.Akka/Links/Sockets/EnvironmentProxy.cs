@@ -50,16 +50,17 @@ internal sealed class EnvironmentProxy : IWebProxy
             return true;
         if (IPAddress.TryParse(host.IdnHost, out var address))
             return (IPNetwork.TryParse(entry, out var range) && range.Contains(address))
-                || (IPEndPoint.TryParse(entry, out var endpoint) && endpoint.Address.Equals(address) && IsPort(endpoint.Port));
+                || (IPEndPoint.TryParse(entry, out var endpoint) && endpoint.Address.Equals(address) && MatchesPort(endpoint.Port));
 
         var (name, port) = entry.LastIndexOf(':') is var colon and > 0 && int.TryParse(entry.AsSpan(colon + 1), out var number)
             ? (entry[..colon], number)
             : (entry, 0);
         name = name.TrimStart('*').TrimStart('.');
-        return IsPort(port)
+        return MatchesPort(port)
             && (host.IdnHost.Equals(name, StringComparison.OrdinalIgnoreCase)
                 || host.IdnHost.EndsWith($".{name}", StringComparison.OrdinalIgnoreCase));
 
-        bool IsPort(int wanted) => wanted == 0 || wanted == host.Port;
+        // Port 0 means that the entry names no port.
+        bool MatchesPort(int wanted) => wanted == 0 || wanted == host.Port;
     }
 }
