@@ -113,7 +113,7 @@ internal sealed class LeafDuties(
             return;
 
         // Probably a supernode that joined through this peer and is looking for the others.
-        turn.Send(from, new RegisteredFrame(RegisterOutcome.NotSupernode, 0, 0, Supernodes.NetworkSize, [.. Supernodes.Loads], null));
+        turn.Send(from, NotSupernodeResponse(Supernodes.NetworkSize, [.. Supernodes.Loads], rival: null));
         if (own.Phase != RolePhase.Entering)
             Supernodes.RegisterUntilEnough(directory, turn);
     }
@@ -126,7 +126,7 @@ internal sealed class LeafDuties(
         SupernodeLoad[] known =
         [
             .. Supernodes.Loads
-                .Concat(directory.ChooseReferrals(from.Id, Instant.Zero, random))
+                .Concat(directory.ChooseReferrals(from.Id, since: Instant.Zero, random))
                 .DistinctBy(load => load.Contact.Id)
                 .Where(load => load.Contact.Id != from.Id),
         ];
@@ -134,7 +134,7 @@ internal sealed class LeafDuties(
             _election.AddRival(new Rival(from, register.Score), turn.Now);
 
         var rival = known.Length == 0 && own.Self.IsDialable ? BestRival(turn.Now) : null;
-        turn.Send(from, new RegisteredFrame(RegisterOutcome.NotSupernode, 0, 0, networkSize, known, rival));
+        turn.Send(from, NotSupernodeResponse(networkSize, known, rival));
     }
 
     /// <summary>Forgets a contact that is gone.</summary>
@@ -201,19 +201,19 @@ internal sealed class LeafDuties(
     /// Reports the join once the peer has a primary supernode, the one that sends it broadcasts. A peer that was elected while joining
     /// waits until the peers it has notified attach to it, or until a time-out. Until then, its broadcasts would reach nobody.
     /// </summary>
-    /// <remarks>The role has to be published first, because the application may send a request at once.</remarks>
+    /// <remarks>Call it after publishing the role, because the application may send a request as soon as it has joined.</remarks>
     public void ReportJoin(LeafSet leaves, Turn turn)
     {
-        var isElected = _expectedLeaves is not null
+        var isWaitForLeavesOver = _expectedLeaves is not null
             && (turn.Now >= _expectedLeavesDeadline
                 || _expectedLeaves.IsSubsetOf(leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact.Id)));
-        if (isElected)
+        if (isWaitForLeavesOver)
             (_expectedLeaves, _expectedLeavesDeadline) = (null, Instant.Never);
-        if (_isJoinReported || !(isElected || Supernodes.HasPrimary))
+        if (_isJoinReported || !(isWaitForLeavesOver || Supernodes.HasPrimary))
             return;
 
         _isJoinReported = true;
-        turn.Signal(new JoinCompleted(Supernodes.Count, 0, 0));
+        turn.Signal(new JoinCompleted(Supernodes.Count, Lookups: 0, Queries: 0));
     }
 
     /// <summary>Records that the peer is a leaf again, but still in the mesh.</summary>
@@ -247,6 +247,9 @@ internal sealed class LeafDuties(
 
     /// <summary>Records that the peer joins as a supernode, not as a leaf. <see cref="Joining.Membership"/> reports that join.</summary>
     public void OnJoinedAsSupernode() => _isJoinReported = true;
+
+    private static RegisteredFrame NotSupernodeResponse(int networkSize, IReadOnlyList<SupernodeLoad> referrals, Rival? rival) =>
+        new(RegisterOutcome.NotSupernode, PrimaryLeaves: 0, StandbyLeaves: 0, networkSize, referrals, rival);
 
     private void RegisterWith(IReadOnlyList<Contact> contacts, Turn turn)
     {

@@ -25,8 +25,8 @@ internal sealed class LeafSet
     public IEnumerable<Leaf> All => _leaves.Values;
 
     /// <summary>Attaches a leaf, switches it between primary and standby, or records its heartbeat.</summary>
-    /// <returns>The leaf's current kind, and whether it has changed.</returns>
-    public (RegisterOutcome Outcome, bool IsNew) Register(Contact contact, RegisterFrame register, Instant now)
+    /// <returns>Whether the leaf is now primary, standby or refused, and whether the call attached, switched or removed it.</returns>
+    public (RegisterOutcome Outcome, bool HasChanged) Register(Contact contact, RegisterFrame register, Instant now)
     {
         _leaves.TryGetValue(contact.Id, out var known);
         var isPrimary = register.IsPrimary && (known is { IsPrimary: true } || PrimaryCount < _settings.MaxLeaves);

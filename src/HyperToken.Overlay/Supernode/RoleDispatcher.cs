@@ -15,6 +15,7 @@ internal readonly struct RoleDispatcher(
     /// <summary>The estimated number of peers in the network, or 0 if it is unknown.</summary>
     public int EstimatedSize => own.Role == PeerRole.Supernode ? (int)supernode.Census().Peers : leaf.Supernodes.NetworkSize;
 
+    /// <summary>Whether enough peers qualify as supernodes. A leaf assumes so while it has a primary supernode.</summary>
     public bool HasStablePeers => own.Role == PeerRole.Supernode ? supernode.HasStablePeers : leaf.Supernodes.HasPrimary;
 
     /// <summary>Counts or estimates the peers of the network, for the automatic choice of a strategy.</summary>
@@ -22,12 +23,13 @@ internal readonly struct RoleDispatcher(
         ? supernode.SizeOfNetwork(isMesh: strategy == RoutingStrategy.Naive)
         : new SizeSample(leaf.Supernodes.NetworkSize, IsExact: false);
 
+    /// <summary>Handles a frame. <paramref name="hasRoles"/> says whether the current strategy uses supernodes and leaves.</summary>
     public void OnFrame(Contact from, Frame frame, bool hasRoles, Turn turn)
     {
         if (from.Id == own.Self.Id || !RoleFrames.IsPlausible(frame))
             return;
 
-        // The contact's role may have changed since the link was opened.
+        // The contact's role may have changed since the link was opened. Reporting the link again updates the stored contact.
         if (turn.Neighbours.HasLink(from.Id) && turn.Neighbours.Find(from.Id)?.Mode != from.Mode)
             turn.Neighbours.OnLinkOpened(from);
 

@@ -27,6 +27,8 @@ public sealed class SupernodeComponent
     private readonly RoleDispatcher _dispatcher;
     private Instant _nextHeartbeat = Instant.Never;
     private Instant _nextEvaluation = Instant.Never;
+
+    // After a change of strategy, unused links are not closed before this time.
     private Instant _linksStayUntil;
     private RoutingStrategy _strategy;
     private AutomaticStrategy? _automatic;
@@ -118,7 +120,7 @@ public sealed class SupernodeComponent
                 _automatic?.Begin(now);
                 break;
             case StrategyWanted wanted:
-                Follow(wanted.Strategy, now);
+                ResetAutomaticStrategy(wanted.Strategy, now);
                 break;
             case StrategyChanged changed:
                 OnStrategyChanged(changed, output);
@@ -159,7 +161,7 @@ public sealed class SupernodeComponent
         if (_nextHeartbeat <= now)
         {
             ScheduleHeartbeat(now);
-            SendHeartbeats(turn);
+            RunHeartbeatDuties(turn);
         }
 
         Publish(output);
@@ -198,7 +200,7 @@ public sealed class SupernodeComponent
             BeginAsLeaf(last, strategy, seeds, turn);
 
         if (isAutomatic)
-            Follow(RoutingStrategy.Auto, now);
+            ResetAutomaticStrategy(RoutingStrategy.Auto, now);
 
         Publish(output);
     }
@@ -228,13 +230,14 @@ public sealed class SupernodeComponent
     private void Start(RoleStarted started, Turn turn)
     {
         _directory.BootstrapPeers = [.. started.Seeds.Where(seed => seed.Id != Self.Id)];
-        if (_nextHeartbeat != Instant.Never && !started.IsServer)
+        var isFirstStart = _nextHeartbeat == Instant.Never;
+        if (!isFirstStart && !started.IsServer)
         {
             JoinAgain(turn);
             return;
         }
 
-        if (_nextHeartbeat == Instant.Never)
+        if (isFirstStart)
             _meter.StartedAt = turn.Now;
 
         _strategy = started.Strategy;
@@ -251,7 +254,7 @@ public sealed class SupernodeComponent
         _nextEvaluation = turn.Now + Jittered(_settings.EvaluationInterval);
         _own.HasChanged = true;
         UpdateScore(turn.Now);
-        SendHeartbeats(turn);
+        RunHeartbeatDuties(turn);
         ScheduleHeartbeat(turn.Now);
     }
 
@@ -261,7 +264,7 @@ public sealed class SupernodeComponent
         if (Role == PeerRole.Supernode)
         {
             turn.Signal(new MeshWanted(_directory.BootstrapPeers));
-            turn.Signal(new JoinCompleted(_neighbours.Table.Count, 0, 0));
+            turn.Signal(new JoinCompleted(_neighbours.Table.Count, Lookups: 0, Queries: 0));
         }
         else
         {
@@ -281,7 +284,8 @@ public sealed class SupernodeComponent
         if (_own.Phase != RolePhase.Supernode || !HasRoles)
             return;
 
-        if (_supernode.Evaluate(turn))
+        var shouldStepDown = _supernode.Evaluate(turn);
+        if (shouldStepDown)
         {
             _own.Enter(RolePhase.SteppingDown, turn.Output);
             _leaf.SeekSupernodes(turn);
@@ -297,7 +301,7 @@ public sealed class SupernodeComponent
         _directory.FreshSince = _nextHeartbeat + (-SupernodeDirectory.FreshHeartbeats * _settings.HeartbeatInterval);
     }
 
-    private void SendHeartbeats(Turn turn)
+    private void RunHeartbeatDuties(Turn turn)
     {
         if (Role == PeerRole.Supernode)
             _supernode.Heartbeat(turn);
@@ -311,7 +315,7 @@ public sealed class SupernodeComponent
             _leaf.CloseStrayLinks(turn.Output);
     }
 
-    private void Follow(RoutingStrategy wanted, Instant now)
+    private void ResetAutomaticStrategy(RoutingStrategy wanted, Instant now)
     {
         _automatic = null;
         if (wanted != RoutingStrategy.Auto)

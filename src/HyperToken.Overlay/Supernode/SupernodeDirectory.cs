@@ -75,7 +75,7 @@ internal sealed class SupernodeDirectory
             _known[id] = known with { PrimaryLeaves = Math.Min(known.PrimaryLeaves + 1, SupernodeFrameCodec.MaxLeaves) };
     }
 
-    /// <summary>Removes a peer that is gone or no longer a supernode.</summary>
+    /// <summary>Removes a peer that is gone or no longer a supernode, but keeps it among the <see cref="Fallbacks"/>.</summary>
     public void Remove(in PeerId id)
     {
         if (!_known.Remove(id, out var known))
@@ -135,6 +135,7 @@ internal sealed class SupernodeDirectory
             new SupernodeLoad(known.Contact, known.PrimaryLeaves, known.StandbyLeaves))];
     }
 
+    /// <summary>Distrust expires at the same age at which an entry becomes stale.</summary>
     private bool IsTrusted(Entry known) => !_distrusted.TryGetValue(known.Contact.Id, out var since) || since < FreshSince;
 
     private static Entry LessLoaded(Entry one, Entry other) =>

@@ -100,7 +100,7 @@ internal sealed class SupernodeDuties(
         if (outcome == RegisterOutcome.Full && others.Count > 0)
             directory.CountReferral(others[0].Contact.Id);
 
-        turn.Send(from, new RegisteredFrame(outcome, Leaves.PrimaryCount, Leaves.StandbyCount, (int)Census().Peers, others, null));
+        turn.Send(from, new RegisteredFrame(outcome, Leaves.PrimaryCount, Leaves.StandbyCount, (int)Census().Peers, others, Rival: null));
     }
 
     /// <summary>Expires unresponsive leaves, and announces this supernode to other supernodes.</summary>
@@ -108,6 +108,8 @@ internal sealed class SupernodeDuties(
     {
         own.HasChanged |= Leaves.Expire(turn.Now);
         Gossip(turn.Output);
+
+        // Sample the send queues to measure the uplink, unless its bandwidth is configured or cannot affect the role.
         if (settings is { ConfiguredBandwidth: null, IsPermanent: false })
             turn.Signal(SendQueuesWanted.Instance);
 
@@ -142,7 +144,8 @@ internal sealed class SupernodeDuties(
     {
         var others = directory.ChooseReferrals(own.Self.Id, directory.FreshSince, random);
         foreach (var leaf in Leaves.All)
-            output.Send(leaf.Contact, new RegisteredFrame(RegisterOutcome.NotSupernode, 0, 0, 0, others, null));
+            output.Send(leaf.Contact, new RegisteredFrame(
+                RegisterOutcome.NotSupernode, PrimaryLeaves: 0, StandbyLeaves: 0, NetworkSize: 0, others, Rival: null));
 
         Leaves.Clear();
         own.Enter(RolePhase.Leaf, output);
@@ -189,8 +192,8 @@ internal sealed class SupernodeDuties(
 
     /// <summary>
     /// Lists the supernodes that a leaf can fail over to. Under a strategy without roles no peer announces itself as a supernode, but every
-    /// peer accepts a leaf that cannot be dialled. The list then contains neighbours. They are always the same neighbours, because each has
-    /// to start its supernode role for the leaf.
+    /// peer accepts a leaf that cannot be dialled. The list then contains neighbours. It always names the closest ones, so that few peers
+    /// have to start a supernode role for the leaf.
     /// </summary>
     private IReadOnlyList<SupernodeLoad> ReferralsFor(Contact leaf, bool hasRoles)
     {
@@ -199,7 +202,8 @@ internal sealed class SupernodeDuties(
         if (hasRoles || leaf.IsDialable || known.Count >= wanted)
             return known;
 
-        var nearby = neighbours.Table.Closest(own.Self.Id, wanted, skipSuspects: true).Select(contact => new SupernodeLoad(contact, 0, 0));
+        var nearby = neighbours.Table.Closest(own.Self.Id, wanted, skipSuspects: true)
+            .Select(contact => new SupernodeLoad(contact, PrimaryLeaves: 0, StandbyLeaves: 0));
         return [.. known.Concat(nearby).DistinctBy(load => load.Contact.Id).Take(wanted)];
     }
 

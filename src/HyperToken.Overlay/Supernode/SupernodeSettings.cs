@@ -72,8 +72,8 @@ public sealed record SupernodeSettings
     internal double? ConfiguredBandwidth { get; init; }
 
     /// <summary>
-    /// The time that a leaf waits for its primary to send an announced message before it asks a standby: at least 0, 200 ms by
-    /// default.
+    /// The time that a leaf waits for its primary to send a message of which it has only the id, before it asks a standby: at least 0,
+    /// 200 ms by default.
     /// </summary>
     public TimeSpan AnnouncementWait { get; init; } = TimeSpan.FromMilliseconds(200);
 }

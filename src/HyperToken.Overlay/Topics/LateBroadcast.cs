@@ -31,7 +31,7 @@ internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
     public static bool IsDroppedNotice(EnvelopeBody message) =>
         message is { Type: TopicMessage.MessageType, ClientId: null } && Of(message.Payload) is { Dropped: > 0 };
 
-    /// <summary>Adds the description to a payload. Protobuf merges the fields of messages that follow each other.</summary>
+    /// <summary>Appends the <see cref="Delay"/> to a payload. Protobuf merges the fields of messages that follow each other.</summary>
     public byte[] AddTo(ReadOnlySpan<byte> payload) =>
         [.. payload, .. Write(new() { DelayMillis = (ulong)Delay.TotalMilliseconds })];
 

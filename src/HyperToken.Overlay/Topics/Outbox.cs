@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 /// <remarks>
 /// A newly discovered log may have been offline for a long time, and all nodes that knew of it may have restarted. So that log is sent all
-/// retained messages, and the count of the dropped ones. A new subscription skips both because of their age.
+/// retained messages, and the count of the dropped ones. A subscription that is really new skips both, because they predate it.
 /// </remarks>
 internal sealed class Outbox(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
@@ -132,6 +132,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
 
     private void Broadcast(RetainedMessage retained)
     {
+        // The item is an encoded SessionItem whose only field is the payload.
         ReadOnlyMemory<byte> item = retained.Item;
         if (retained.IsBroadcast || !ProtobufReader.TryReadField(ref item, out _, out _, out var payload))
             return;

@@ -7,7 +7,7 @@ internal sealed class PatternIndex<T>
 {
     /// <summary>
     /// Patterns come from other nodes, so the depth of the trie is limited: that bounds the stack, and the memory for one pattern.
-    /// Patterns that match a topic in this many words are compared with it one by one.
+    /// Longer patterns are indexed by this many leading words. If those match a topic, the patterns are compared with it one by one.
     /// </summary>
     public const int MaxDepth = 16;
 

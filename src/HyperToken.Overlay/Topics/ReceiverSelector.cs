@@ -19,7 +19,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
             .Where(to => routed.Scope?.Served.Contains(to) != true)
             .Sum(to => SendTo(to, routed, deliverHere));
 
-    /// <summary>Whether a receiver on another node misses an object that stays on this one.</summary>
+    /// <summary>Whether a receiver on another node would miss an object if it were delivered only on this node.</summary>
     public bool IsWantedElsewhere(TopicRoute route, string name) => route switch
     {
         TopicRoute.Topic or TopicRoute.TopicIfSubscribed => registry.ReceiversOf(name) is { Nodes.Length: > 0 } or { NeedsBroadcast: true },
@@ -32,10 +32,10 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
     /// <summary>Sends a message to one of the nodes with a registration, by round robin. Returns false if there is none.</summary>
     public bool SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn, DeliverHere deliverHere)
     {
-        if (registry.FindAll(
-            to.Kind,
-            to.Name,
-            to.Label).MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastChosenRound)) is not { } chosen)
+        // False sorts first: this node if it is preferred, then responsive nodes, and among those the one chosen longest ago.
+        var chosen = registry.FindAll(to.Kind, to.Name, to.Label)
+            .MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastChosenRound));
+        if (chosen is null)
             return false;
 
         chosen.LastChosenRound = ++_round;
@@ -94,11 +94,16 @@ internal enum TopicRoute
     Topic,
 
     /// <summary>
-    /// Like <see cref="Topic"/>, but an object without subscribers is not retained for late subscribers, so it can be sent again.
+    /// Like <see cref="Topic"/>, but an object without subscribers is not retained for late subscribers, so the caller can send it
+    /// again without causing a duplicate.
     /// </summary>
     TopicIfSubscribed,
     OneActor,
+
+    /// <summary>An actor of this node or, if it has none, one actor of another node.</summary>
     OwnActorOrOne,
+
+    /// <summary>An actor of this node or, if it has none, all actors of the other nodes.</summary>
     OwnActorOrAll,
     AllActors,
     OtherNodesActors,

@@ -13,7 +13,8 @@ internal sealed class BandwidthMeter
     private const int MinSaturatedLinks = 3;
 
     /// <summary>
-    /// The weight of a sample above the capacity. A single sample proves little, because empty socket buffers absorb a burst.
+    /// How far the estimated capacity moves towards a sampled rate that exceeds it. A single sample proves little, because empty socket
+    /// buffers absorb a burst.
     /// </summary>
     private const double RecoveryWeight = 0.125;
 

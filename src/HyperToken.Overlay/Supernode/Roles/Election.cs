@@ -21,7 +21,7 @@ internal sealed class Election
     /// <summary>All known peers that know no supernode either.</summary>
     public IEnumerable<Contact> Rivals => _rivals.Values.Select(rival => rival.Rival.Contact);
 
-    /// <summary>Records whether this peer knows a supernode.</summary>
+    /// <summary>Enters the election if this peer knows no supernode. Otherwise leaves it, and forgets the rivals.</summary>
     public void SetWithoutSupernode(bool isWithoutSupernode, Instant now)
     {
         if (!isWithoutSupernode)
@@ -58,19 +58,19 @@ internal sealed class Election
 /// <summary>The vote on a leaf that a supernode has invited. The leaf becomes a supernode if more supernodes agree than disagree.</summary>
 internal sealed class Candidacy
 {
-    private readonly HashSet<PeerId> _asked;
+    private readonly HashSet<PeerId> _yetToVote;
     private int _for;
     private int _against;
 
     public Candidacy(IEnumerable<Contact> asked, Instant deadline)
     {
-        _asked = [.. asked.Select(contact => contact.Id)];
+        _yetToVote = [.. asked.Select(contact => contact.Id)];
         Deadline = deadline;
     }
 
     public Instant Deadline { get; }
 
-    public bool HasAllVotes => _asked.Count == 0;
+    public bool HasAllVotes => _yetToVote.Count == 0;
 
     /// <summary>Whether the candidate is confirmed by the votes so far.</summary>
     public bool IsConfirmed => _for > _against;
@@ -78,7 +78,7 @@ internal sealed class Candidacy
     /// <summary>Repeated and unsolicited votes are ignored.</summary>
     public void RecordVote(in PeerId from, bool isConfirmed)
     {
-        if (!_asked.Remove(from))
+        if (!_yetToVote.Remove(from))
             return;
 
         _for += isConfirmed ? 1 : 0;

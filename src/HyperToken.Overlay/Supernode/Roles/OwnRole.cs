@@ -23,7 +23,7 @@ internal sealed class OwnRole(Contact self)
     /// <summary>Whether the peer meets the minimum requirements for a supernode.</summary>
     public bool IsEligible { get; set; }
 
-    /// <summary>Whether the peer's uplink was saturated below the minimum bandwidth of a supernode.</summary>
+    /// <summary>Whether the peer's measured upload capacity is below the minimum bandwidth of a supernode.</summary>
     public bool HasSlowUplink { get; set; }
 
     /// <summary>Whether the peer's role, supernodes or leaves have changed since they were last published.</summary>

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Supernode;
 /// than the uptime required of a supernode.
 /// </summary>
 /// <remarks>
-/// The rate starts with a few assumed successes. So a single failure after a start does not disqualify a peer, and old failures
+/// The failure rate always includes a few assumed successes. So a single failure after a start does not disqualify a peer, and old failures
 /// fade when nothing happens for long. A peer that served badly an hour ago may try again.
 /// </remarks>
 internal sealed class ReliabilityMeter

@@ -25,17 +25,17 @@ internal sealed class StepDownRule
     private const float ClearLead = 0.1f;
 
     private readonly SupernodeSettings _settings;
-    private Instant? _since;
+    private Instant? _unwantedSince;
     private Instant? _slowSince;
 
     public StepDownRule(SupernodeSettings settings) => _settings = settings;
 
     /// <summary>Starts over, because the peer has just become a supernode.</summary>
-    public void Reset() => _since = _slowSince = null;
+    public void Reset() => _unwantedSince = _slowSince = null;
 
     /// <summary>
-    /// Whether a supernode with a slow uplink should step down, even without a surplus. Most other supernodes must be clearly better: if
-    /// all uplinks are saturated, fewer supernodes would increase the overload.
+    /// Tracks how long the uplink has been slow, and returns whether the supernode should step down for that, even without a surplus. Most
+    /// other supernodes must be clearly better: if all uplinks are saturated, fewer supernodes would increase the overload.
     /// </summary>
     /// <param name="own">This peer.</param>
     /// <param name="otherScores">The scores of other supernodes, 0 where unknown.</param>
@@ -47,6 +47,10 @@ internal sealed class StepDownRule
             && 2 * otherScores.Count(score => score > own.Score + ClearLead) > otherScores.Count(score => score > 0);
     }
 
+    /// <summary>
+    /// Tracks how long this supernode has been unwanted (one of far too many, or weak). After the grace period, each call draws at random
+    /// whether it should step down.
+    /// </summary>
     /// <param name="census">The estimated size of the network.</param>
     /// <param name="surplus">The number of supernodes above the target, negative if there are too few.</param>
     /// <param name="score">The peer's own score.</param>
@@ -59,12 +63,12 @@ internal sealed class StepDownRule
         var isWeak = score < _settings.MinScore && surplus >= 1;
         if (!isTooMany && !isWeak)
         {
-            _since = null;
+            _unwantedSince = null;
             return false;
         }
 
-        _since ??= now;
+        _unwantedSince ??= now;
         var share = Math.Min(MaxShrinkShare, surplus / census.Supernodes);
-        return now - _since >= _settings.GracePeriod && random.Next(1 << 20) < share * (1 << 20);
+        return now - _unwantedSince >= _settings.GracePeriod && random.Next(1 << 20) < share * (1 << 20);
     }
 }

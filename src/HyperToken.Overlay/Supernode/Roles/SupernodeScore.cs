@@ -20,10 +20,10 @@ public static class SupernodeScore
     public static double Of(in NodeStats stats, SupernodeMinima minima)
     {
         ArgumentNullException.ThrowIfNull(minima);
-        return (Part(stats.Uptime.Ticks, minima.MinUptime.Ticks) * UptimeWeight)
-            + (Part(stats.BandwidthOut, minima.MinBandwidth) * BandwidthWeight)
+        return (ShareOfWeight(stats.Uptime.Ticks, minima.MinUptime.Ticks) * UptimeWeight)
+            + (ShareOfWeight(stats.BandwidthOut, minima.MinBandwidth) * BandwidthWeight)
             + (Reliability(stats.FailureRate) * ReliabilityWeight)
-            + (Part(stats.Connections, minima.MinConnections) * ConnectionsWeight);
+            + (ShareOfWeight(stats.Connections, minima.MinConnections) * ConnectionsWeight);
     }
 
     /// <summary>Whether uptime, bandwidth and connections all meet their minimum. Reliability has none.</summary>
@@ -35,16 +35,16 @@ public static class SupernodeScore
             && Reaches(stats.Connections, minima.MinConnections);
     }
 
-    private static double Part(double value, double minimum) =>
-        minimum > 0 ? Math.Min(Amount(value) / (2 * minimum), 1) : 1;
+    private static double ShareOfWeight(double value, double minimum) =>
+        minimum > 0 ? Math.Min(Sanitized(value) / (2 * minimum), 1) : 1;
 
-    private static bool Reaches(double value, double minimum) => !(Amount(value) < minimum);
+    private static bool Reaches(double value, double minimum) => !(Sanitized(value) < minimum);
 
     private static double Reliability(double failureRate) =>
         double.IsNaN(failureRate) ? 0 : 1 - Math.Clamp(failureRate, 0, 1);
 
     /// <summary>Makes a value finite, so that infinity is never divided by infinity.</summary>
-    private static double Amount(double value) => double.IsNaN(value) ? 0 : Math.Clamp(value, 0, double.MaxValue);
+    private static double Sanitized(double value) => double.IsNaN(value) ? 0 : Math.Clamp(value, 0, double.MaxValue);
 }
 
 /// <summary>

@@ -34,6 +34,8 @@ internal sealed class GroupDispatcher(
     private HostHandle _orderedBy;
     private TimeSpan _lookback;
     private Phase _phase;
+
+    /// <summary>The number of the registry sync that began with this node's claim. A node that has answered it knows the claim.</summary>
     private ulong _claimSync;
     private Instant _retryAt;
 
@@ -72,13 +74,13 @@ internal sealed class GroupDispatcher(
         + (context.Self.ClusterAddress.Length > 0 ? TakeOverAfter : context.RepairSettings.Window);
 
     /// <summary>Whether the jobs are ordered although no local member supplies keys, or the other way round.</summary>
-    private bool HasOrderingChanged => Jobs?.IsOrdered == (_ordering.Count == 0);
+    private bool HasOrderingChanged => Jobs is { } jobs && jobs.IsOrdered != (_ordering.Count > 0);
 
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
     /// <summary>
-    /// Whether this node is the oldest with a group member, and so has to dispatch. Members of a cluster come first, because they keep each
-    /// other's cursors.
+    /// Whether this node is the oldest with a group member, and so has to dispatch. Nodes of an Akka cluster come first, because they keep
+    /// each other's cursors.
     /// </summary>
     private bool IsOldest =>
         Members.Select(member => member.Node).MinBy(node => (node.ClusterAddress.Length == 0, node.Incarnation, node.Id.Prefix))
@@ -127,12 +129,12 @@ internal sealed class GroupDispatcher(
         switch (_phase)
         {
             case Phase.Following when IsOldest && context.IsDueElseSchedule(_retryAt):
-                exchange.Register(Claim, 1);
+                exchange.Register(Claim, count: 1);
                 (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.BeginSync(), Instant.Zero);
                 break;
             case Phase.Stopped when Jobs?.HasAssignments != true:
             case Phase.Claiming when !IsOldest:
-                exchange.Register(Claim, 0);
+                exchange.Register(Claim, count: 0);
                 (_phase, Jobs) = (Phase.Following, null);
                 break;
             case Phase.Claiming when IsUncontested():

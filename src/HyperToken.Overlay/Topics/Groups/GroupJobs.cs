@@ -26,7 +26,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     public bool IsOrdered { get; init; }
 
     /// <summary>
-    /// Whether any message is still assigned. Its member may then hold it without the duplicate mark, or confirm it late.
+    /// Whether any message is still assigned. A member may then hold it without knowing that it may be repeated, or confirm it late.
     /// </summary>
     public bool HasAssignments => _byDelivery.Values.Any(job => job.Assignments.Count > 0);
 
@@ -96,7 +96,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
             _queue.PutBack(job, outcome.Kind == OutcomeKind.Failed ? context.Now + outcome.RetryDelay : Instant.Zero);
     }
 
-    /// <summary>Removes a finished job once no member holds it.</summary>
+    /// <summary>Removes an ended job once no member holds it.</summary>
     public void Release(GroupJob job)
     {
         if (job is { IsFinished: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.DeliveryNumber) == job)
@@ -123,7 +123,10 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         LoadOf(member) is var load
         && load.OpenTaskCount < (member.Node.SupportsWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
 
-    /// <summary>Returns false if the job has to wait. During a rolling update, a member that can read it may yet join.</summary>
+    /// <summary>
+    /// Assigns a job, or returns false if it has to wait. A job that no member can read is settled as unreadable only after a time-out,
+    /// because during a rolling update a member that can read it may yet join.
+    /// </summary>
     private bool TryDispatch(GroupJob job, Listener[] members)
     {
         if (Choose(job, members) is { } member)
@@ -198,7 +201,10 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
 
     public bool IsAssigned => Assignments.Exists(each => each.State != AssignmentState.Revoked);
 
-    /// <summary>Whether the group's subscription needs no outcome any more.</summary>
+    /// <summary>
+    /// Whether the group's subscription needs no outcome any more. A parked job is <see cref="JobState.Finished"/> for the queue, but has
+    /// not ended, because a late confirmation counts.
+    /// </summary>
     public bool IsFinished { get; set; }
 }
 
@@ -208,7 +214,7 @@ internal sealed class MemberLoad
     /// <summary>The number of its tasks (the messages assigned to it) without a result.</summary>
     public int OpenTaskCount { get; set; }
 
-    /// <summary>The number of tasks that the member can hold, or null until it has reported one.</summary>
+    /// <summary>The number of tasks that the member can hold, or null until it has reported that number.</summary>
     public int? Capacity { get; set; }
 
     public (ulong Number, Instant At)? LastConfirmed { get; set; }

@@ -12,9 +12,9 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
     private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _openTasks = [];
-    private readonly Dictionary<Registration, (int Room, TopicNode? Dispatcher)> _capacities = [];
+    private readonly Dictionary<Registration, (int Capacity, TopicNode? Dispatcher)> _capacities = [];
 
-    /// <summary>The results that are delayed, because their dispatcher would redeliver the message immediately.</summary>
+    /// <summary>The results that are held back, because their dispatcher would otherwise redeliver the message immediately.</summary>
     private readonly PriorityQueue<(OpenTask Task, Outcome Outcome), Instant> _delayed = new();
     private Instant _nextExpiryCheckAt;
 
@@ -43,9 +43,10 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         }
 
         _openTasks[(dispatcher, task.Number)] = open;
-        var (capacity, notified) = _capacities.GetValueOrDefault(open.Member, (1, null));
+        var (capacity, lastDispatcher) = _capacities.GetValueOrDefault(open.Member, (Capacity: 1, Dispatcher: null));
         _capacities[open.Member] = (capacity, dispatcher);
-        if (task.AsksRoom || notified != dispatcher)
+        var needsCapacityReport = task.AsksRoom || lastDispatcher != dispatcher;
+        if (needsCapacityReport)
             OnCapacityChanged(open.Member, capacity);
 
         output.Deliver(task.Id == 0 ? message : message with { Stamp = new ObjectStamp(task.Id, new Instant(task.PublishedAt)) }, open);
@@ -57,7 +58,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         if (!_capacities.TryGetValue(member, out var known))
             return;
 
-        _capacities[member] = known with { Room = capacity };
+        _capacities[member] = known with { Capacity = capacity };
         if (known.Dispatcher is { SupportsWorkers: true, IsGone: false } dispatcher)
             sessions.Send(dispatcher, new SessionItem { Room = new MemberRoom { Member = member.ToMessage(), Room = capacity } });
     }
@@ -229,7 +230,7 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
 }
 
 /// <summary>
-/// A member's copy of <see cref="OpenTask.LeaseUntil"/>. A revocation reaches this copy before the dispatcher gets the response.
+/// A member's copy of <see cref="OpenTask.LeaseUntil"/>. A revocation reaches this copy before the dispatcher gets its acknowledgement.
 /// </summary>
 internal interface ILeaseCopy
 {

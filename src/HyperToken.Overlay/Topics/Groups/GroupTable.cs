@@ -36,8 +36,12 @@ internal sealed class GroupTable(
         _assigner.CheckAssignments(hasChanged);
         foreach (var (key, group) in _groups)
         {
-            if ((hasChanged || group.IsChanging) && !group.Advance())
-                _groups.Remove(key);
+            if (hasChanged || group.IsChanging)
+            {
+                var isStillNeeded = group.Advance();
+                if (!isStillNeeded)
+                    _groups.Remove(key);
+            }
 
             group.Jobs?.Dispatch();
         }

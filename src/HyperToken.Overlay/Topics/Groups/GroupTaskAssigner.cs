@@ -10,8 +10,8 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 /// <remarks>
 /// An unmarked message comes with a lease, a time limit after which the member's node marks it by itself. The dispatcher renews the lease
-/// while that node responds. It gives the message to another member only when the first member has confirmed the revocation, or the lease
-/// has expired.
+/// while that node responds. It gives the message to another member only when the first member has acknowledged the revocation, or the
+/// lease has expired.
 /// </remarks>
 internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessions)
 {
@@ -39,7 +39,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsPossibleDuplicate ? Instant.Zero : until };
         _assignments.Add(assignment.Number, assignment);
         job.Assignments.Add(assignment);
-        ScheduleCheck(DueAt(assignment));
+        ScheduleCheck(UpdateDueAt(assignment));
         (load.OpenTaskCount, member.LastChosenRound) = (load.OpenTaskCount + 1, (long)assignment.Number);
         context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
         var message = job.Delivered.Message;
@@ -62,11 +62,11 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         sessions.Send(member.Node, new SessionItem { Task = task });
     }
 
-    /// <summary>Revokes all assignments of a finished job.</summary>
+    /// <summary>Revokes all assignments of a job that has ended.</summary>
     public void RevokeAll(GroupJob job)
     {
         for (var i = job.Assignments.Count - 1; i >= 0; i--)
-            Check(job.Assignments[i]);
+            Advance(job.Assignments[i]);
     }
 
     public void OnResult(TopicNode from, GroupTaskResult result)
@@ -77,7 +77,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         if (result.IsRevoked)
         {
             assignment.LeaseUntil = Instant.Zero;
-            Check(assignment);
+            Advance(assignment);
             return;
         }
 
@@ -103,7 +103,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
         _checkAt = Instant.Never;
         foreach (var assignment in _assignments.Values)
-            Check(assignment);
+            Advance(assignment);
 
         var leased = _assignments.Values.Where(each => each is { State: AssignmentState.Open, LeaseUntil.Micros: > 0 });
         foreach (var ofNode in leased.GroupBy(each => (each.Member.Node, each.Job.Owner.Group)))
@@ -114,7 +114,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     /// Returns the time at which an assignment times out. A member with a <see cref="Handlers.Worker"/> reports its own time-outs. A member
     /// of an earlier version only has a mailbox, so the dispatcher applies the time-out.
     /// </summary>
-    private Instant DueAt(Assignment assignment)
+    private Instant UpdateDueAt(Assignment assignment)
     {
         if (assignment.Member.Node.SupportsWorkers)
             return Instant.Never;
@@ -126,9 +126,10 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         return assignment.Since + context.LogSettings.ConfirmTimeout;
     }
 
-    private void Check(Assignment assignment)
+    /// <summary>Takes the steps that are due: begins the revocation, completes it once the lease is over, removes the assignment.</summary>
+    private void Advance(Assignment assignment)
     {
-        var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, DueAt(assignment));
+        var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, UpdateDueAt(assignment));
         if (assignment.State == AssignmentState.Open && (job.IsFinished || node.IsGone || node.IsSilent || context.Now >= dueAt))
         {
             assignment.State = AssignmentState.Revoking;
@@ -157,8 +158,8 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     private void Renew(TopicNode node, GroupDispatcher group, IEnumerable<Assignment> assignments)
     {
         var until = LeaseEndOf(group);
-        if (assignments.All(each => each.LeaseUntil + (RenewInterval / 2) > until)
-            || node.Session?.LastReceivedAt + (2 * RenewInterval) < context.Now)
+        var areLeasesFresh = assignments.All(each => each.LeaseUntil + (RenewInterval / 2) > until);
+        if (areLeasesFresh || node.Session?.LastReceivedAt + (2 * RenewInterval) < context.Now)
             return;
 
         foreach (var assignment in assignments)
@@ -198,6 +199,7 @@ internal sealed class Assignment(ulong number, GroupJob job, Listener member)
 
     public AssignmentState State { get; set; }
 
+    /// <summary>The start of the confirmation time-out. It moves forward when the member confirms an earlier message.</summary>
     public Instant Since { get; set; }
 
     /// <summary>The end of the lease, or zero if the member already sees the message as a possible duplicate.</summary>

@@ -11,7 +11,10 @@ internal sealed class BroadcastReceiver
     /// <summary>How long an object waits for an earlier one: longer than a peer needs to fetch what it has missed in a partition.</summary>
     private static readonly TimeSpan OrderTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>How long a node counts as new: longer than it needs to join, and to fetch what it has missed meanwhile.</summary>
+    /// <summary>
+    /// How long a node counts as new: longer than it needs to join, and to fetch what it has missed meanwhile. A new node begins each
+    /// publisher's messages with the first that it receives.
+    /// </summary>
     private static readonly TimeSpan StartupPeriod = TimeSpan.FromSeconds(30);
 
     private readonly TopicContext _context;

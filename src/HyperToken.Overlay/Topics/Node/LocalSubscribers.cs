@@ -25,7 +25,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <summary>Whether any subscriber wants objects without waiting for earlier ones.</summary>
     public bool HasUnorderedSubscribers => _unorderedCount > 0;
 
-    /// <summary>Every member of a group.</summary>
+    /// <summary>This node's members of all groups.</summary>
     public IEnumerable<(Registration Member, HostHandle Subscriber)> Members =>
         _byRegistration.Where(each => each.Key.Kind == RegistrationKind.Member).Select(each =>
             (each.Key, each.Value.Subscribers.GetAt(0).Key));
@@ -101,16 +101,18 @@ internal sealed class LocalSubscribers(TopicRouter router)
         var direct = _byRegistration.GetValueOrDefault(new Registration(RegistrationKind.Topic, topic))?.Subscribers;
         for (var i = 0; i < direct?.Count; i++)
         {
-            if (direct.GetAt(i) is var (subscriber, wanted) && wanted == (isUnordered ?? wanted))
+            if (direct.GetAt(i) is var (subscriber, wantsUnordered) && (isUnordered is null || wantsUnordered == isUnordered))
                 _found.Add(subscriber);
         }
 
         foreach (var pattern in _patterns.Matching(topic))
         {
-            // A subscription to the topic itself decides how the subscriber gets it.
-            foreach (var (subscriber, wanted) in _byRegistration[pattern].Subscribers)
+            // If a subscriber also subscribes to the topic itself, that subscription decides whether it gets objects in order.
+            foreach (var (subscriber, wantsUnordered) in _byRegistration[pattern].Subscribers)
             {
-                if (wanted == (isUnordered ?? wanted) && direct?.ContainsKey(subscriber) != true && _foundByPattern.Add(subscriber))
+                if ((isUnordered is null || wantsUnordered == isUnordered)
+                    && direct?.ContainsKey(subscriber) != true
+                    && _foundByPattern.Add(subscriber))
                     _found.Add(subscriber);
             }
         }

@@ -17,7 +17,8 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router, ITo
         AwaitListeners,
 
         /// <summary>
-        /// All nodes confirm that they know each other's changes. This follows both steps above, and is the only step for a new subscriber.
+        /// The request waits until this node and the responsive nodes know each other's registrations. This follows either step above, and
+        /// is the only step for a new subscriber outside a group.
         /// </summary>
         AwaitSync,
 

@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 {
     private readonly List<(HostHandle Caller, Instant Deadline)> _leavingGroups = [];
-    private readonly List<HostHandle> _callers = [];
+    private readonly List<HostHandle> _leaveTopicsCallers = [];
     private Phase _phase;
     private Instant _deadline = Instant.Never;
     private ulong _sync;
@@ -34,7 +34,7 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 
     public void Begin(LeaveTopics request)
     {
-        _callers.Add(request.Caller);
+        _leaveTopicsCallers.Add(request.Caller);
         (_phase, _deadline) = (_phase == Phase.Staying ? Phase.SendingObjects : _phase, Instant.Min(_deadline, request.Deadline));
     }
 
@@ -43,7 +43,7 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
     {
         if (_leavingGroups.Count > 0)
             CompleteLeaveGroupsRequests();
-        if (_callers.Count == 0)
+        if (_leaveTopicsCallers.Count == 0)
             return;
 
         var isOverdue = context.IsDueElseSchedule(_deadline);
@@ -65,8 +65,8 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
         if (!HasLeft)
             return;
 
-        _callers.ForEach(caller => context.Answer(caller));
-        _callers.Clear();
+        _leaveTopicsCallers.ForEach(caller => context.Answer(caller));
+        _leaveTopicsCallers.Clear();
     }
 
     private void CompleteLeaveGroupsRequests()

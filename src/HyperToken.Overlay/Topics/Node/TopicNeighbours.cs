@@ -49,7 +49,7 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
         context.Signal(new SendPacket(to, packet, _links.GetValueOrDefault(to)?.Link ?? HostHandle.None));
 
     /// <summary>
-    /// Opens a link unless there is one, or the peer is at its limit. Beyond the limit, each new link would close another one.
+    /// Opens a link unless there is one, or this peer is at its link limit. Beyond the limit, each new link would close another one.
     /// </summary>
     public void Connect(Contact to)
     {
@@ -70,6 +70,8 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
     {
         if (!router.IsStarted)
             return;
+
+        // Outside an Akka cluster there is no list of members to wait for.
         if (!router.IsReady && (context.Self.ClusterAddress.Length == 0 || (_clusterMembers is not null && !_isJoining)))
             router.OnJoined(expectsOthers: _clusterMembers?.Count > 0);
 

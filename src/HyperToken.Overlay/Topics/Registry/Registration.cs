@@ -50,7 +50,7 @@ internal enum RegistrationKind
     /// <summary>The node runs a group's subscription, or is about to.</summary>
     Dispatcher = 7,
 
-    /// <summary>The node has a log file.</summary>
+    /// <summary>The node logs all topics: it has a log file, or a named subscription or group member with a pattern.</summary>
     File = 8,
 
     /// <summary>The node has a neighbour that runs a version without sessions.</summary>

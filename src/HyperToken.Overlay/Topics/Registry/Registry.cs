@@ -12,6 +12,8 @@ internal sealed class Registry(TopicContext context)
     public const string AllTopics = "";
 
     private const int MaxListeners = 1_000_000;
+
+    /// <summary>The limit on <see cref="OfflineLogTopics"/>. Beyond it, all topics are broadcast.</summary>
     private const int MaxAbsentLogs = 4096;
 
     private readonly Dictionary<TopicNode, Dictionary<Registration, Listener>> _byNode = [];
@@ -32,7 +34,7 @@ internal sealed class Registry(TopicContext context)
 
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
-    /// <summary>The topics that are broadcast for a log or a peer of an earlier version that is offline, and until when.</summary>
+    /// <summary>The topics that are still broadcast for an offline log or an offline peer of an earlier version, and until when.</summary>
     public IEnumerable<KeyValuePair<string, Instant>> OfflineLogTopics => _offlineLogTopics.Where(each => each.Value > context.Now);
 
     public IEnumerable<Listener> Of(TopicNode node) => _byNode.GetValueOrDefault(node)?.Values ?? Enumerable.Empty<Listener>();
@@ -41,11 +43,11 @@ internal sealed class Registry(TopicContext context)
 
     /// <summary>Returns the listeners of one kind with a name and a label.</summary>
     public IEnumerable<Listener> FindAll(RegistrationKind kind, string name, string label) =>
-        Named(name).Where(each => each.Registration.Kind == kind && each.Registration.Label == label);
+        ListenersOf(name).Where(each => each.Registration.Kind == kind && each.Registration.Label == label);
 
     /// <summary>Returns the subscribers and the queues (DistributedPubSub's groups) of a topic.</summary>
     public IEnumerable<Listener> SubscribersOf(string topic) =>
-        Named(topic).Concat(_patterns.Matching(topic).ToArray())
+        ListenersOf(topic).Concat(_patterns.Matching(topic).ToArray())
             .Where(each => each.Registration.Kind == RegistrationKind.Queue || each.Registration.Covers(topic));
 
     /// <summary>Returns the other nodes that get a topic through their sessions, and whether any listener needs its broadcast.</summary>
@@ -73,9 +75,9 @@ internal sealed class Registry(TopicContext context)
 
     /// <summary>Whether a log wants a topic, or did before it went offline.</summary>
     public bool IsLogged(string topic) =>
-        HasOfflineLog(topic) || HasOfflineLog(AllTopics) || Named(topic).Exists(IsOfLog) || Named(AllTopics).Exists(IsOfLog);
+        HasOfflineLog(topic) || HasOfflineLog(AllTopics) || ListenersOf(topic).Exists(IsOfLog) || ListenersOf(AllTopics).Exists(IsOfLog);
 
-    /// <summary>Adds, changes or ends a registration. Returns true if it is new.</summary>
+    /// <summary>Sets a registration's number of actors; 0 ends it. Returns true if the registration is new.</summary>
     public bool Set(TopicNode node, Registration registration, int count)
     {
         var known = Find(node, registration);
@@ -116,7 +118,7 @@ internal sealed class Registry(TopicContext context)
 
     private bool HasOfflineLog(string topic) => _offlineLogTopics.GetValueOrDefault(topic) > context.Now;
 
-    private List<Listener> Named(string name) => _byName.GetValueOrDefault(name) ?? [];
+    private List<Listener> ListenersOf(string name) => _byName.GetValueOrDefault(name) ?? [];
 
     private bool TryAdd(Listener listener)
     {
@@ -135,7 +137,7 @@ internal sealed class Registry(TopicContext context)
         if (registration.Kind == RegistrationKind.Pattern)
             _patterns.Add(registration.Name, listener);
         else
-            (_byName[registration.Name] = Named(registration.Name)).Add(listener);
+            (_byName[registration.Name] = ListenersOf(registration.Name)).Add(listener);
 
         CountChange(registration);
         LogsVersion += IsOfLog(listener) ? 1 : 0;

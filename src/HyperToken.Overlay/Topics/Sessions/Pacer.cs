@@ -6,6 +6,7 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class Pacer
 {
+    /// <summary>The pause between segments, as a multiple of the measured queuing delay.</summary>
     private const int DelaysPerPause = 6;
 
     /// <summary>Shorter delays are jitter, or the drift of two clocks.</summary>

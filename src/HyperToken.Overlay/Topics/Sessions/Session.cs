@@ -23,7 +23,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     private const int HeaderBytes = 128;
 
     /// <summary>
-    /// This many items are sent without waiting for more, because the packet is then only a small part of a segment's cost.
+    /// This many items are sent without waiting for more, because a packet's fixed cost is then small beside that of its items.
     /// </summary>
     private const int BatchThreshold = 16;
 
@@ -40,11 +40,11 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     private readonly Queue<(byte[] Segment, Instant SentAt)> _unacknowledged = [];
     private readonly Queue<(byte[] Item, ulong LastSegment)> _inFlight = [];
     private ArrayBufferWriter<byte>? _partial;
-    private int _sentOfFirst;
+    private int _sentBytesOfFirstItem;
     private int _unacknowledgedBytes;
     private ulong _sent;
     private ulong _received;
-    private ulong? _gapAfter;
+    private ulong? _gapReportedAfter;
     private (int Segments, int Bytes, Instant Since) _pendingAck = (0, 0, Instant.Never);
     private (bool Answer, bool Gap) _due;
     private (long Micros, Instant At)? _clockOffset;
@@ -107,7 +107,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// <summary>Sends as many segments as the window allows, and any response that is due.</summary>
     public void Flush()
     {
-        // Send nothing new to a silent node: if this session ended, the next session would send the items again.
+        // Send nothing new to a silent node: if this session ends, only unsent items can go to another node without risking duplicates.
         var isBatching = BatchDeadline is not null;
         while (!isBatching && _unsent.Count > 0 && _unacknowledged.Count < WindowSegments
             && _unacknowledgedBytes < WindowBytes && !IsSilent)
@@ -150,7 +150,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// </summary>
     public bool OnPacket(SessionPacket packet, Action<ReadOnlyMemory<byte>> onItem)
     {
-        // Clocks drift, so a good measurement expires.
+        // The largest offset comes from the fastest packet, and so is the most accurate. It expires, because clocks drift.
         var offset = packet.Clock - context.Now.Micros;
         if (_clockOffset is not { } known || offset > known.Micros || context.Now - known.At > 2 * IdleInterval)
             _clockOffset = (offset, context.Now);
@@ -166,8 +166,8 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         if (packet.Segment.IsEmpty || packet.Sent != _received + 1)
         {
             // One gap is reported once, however many segments follow it.
-            _due.Gap |= packet.Sent > _received && (packet.IsProbe || _gapAfter != _received);
-            _gapAfter = _due.Gap ? _received : _gapAfter;
+            _due.Gap |= packet.Sent > _received && (packet.IsProbe || _gapReportedAfter != _received);
+            _gapReportedAfter = _due.Gap ? _received : _gapReportedAfter;
             return true;
         }
 
@@ -240,11 +240,11 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         for (var remaining = segment.AsSpan(); !remaining.IsEmpty;)
         {
             var item = _unsent.Peek();
-            var part = item.AsSpan(_sentOfFirst, Math.Min(item.Length - _sentOfFirst, remaining.Length));
+            var part = item.AsSpan(_sentBytesOfFirstItem, Math.Min(item.Length - _sentBytesOfFirstItem, remaining.Length));
             part.CopyTo(remaining);
             remaining = remaining[part.Length..];
-            _sentOfFirst = (_sentOfFirst + part.Length) % item.Length;
-            if (_sentOfFirst == 0)
+            _sentBytesOfFirstItem = (_sentBytesOfFirstItem + part.Length) % item.Length;
+            if (_sentBytesOfFirstItem == 0)
                 _inFlight.Enqueue((_unsent.Dequeue(), segmentNumber));
         }
 

@@ -26,7 +26,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>
     /// The incarnations (runs of a node) that have ended. Their late packets, and late introductions, must not open a session.
     /// </summary>
-    private readonly Dictionary<PeerId, (ulong Life, Instant Until)> _ended = [];
+    private readonly Dictionary<PeerId, (ulong Incarnation, Instant Until)> _ended = [];
 
     /// <summary>For each address that has left the cluster, the node whose session has ended for that reason.</summary>
     private readonly Dictionary<string, PeerId> _removedMembers = [];
@@ -86,9 +86,13 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
                 RemoveMember(node);
         }
 
-        // A new process can send its hello while the cluster still lists its predecessor. Its session was then removed by mistake.
+        // A new process can send its hello while the cluster still lists its predecessor. Its session was then removed by mistake, so
+        // allow a new one once the address is listed again. Also forget the addresses whose entry in _ended has expired.
         foreach (var (member, id) in _removedMembers.Where(each => members.Contains(each.Key) || !_ended.ContainsKey(each.Value)).ToArray())
-            _ = _removedMembers.Remove(member) && _ended.Remove(id);
+        {
+            if (_removedMembers.Remove(member))
+                _ended.Remove(id);
+        }
     }
 
     /// <summary>Ends the session of the process that a node has replaced at its address.</summary>
@@ -102,7 +106,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
     public void OnPacket(PeerId sender, SessionPacket packet)
     {
-        if (packet.Life <= _ended.GetValueOrDefault(sender).Life || NodeOf(sender, packet) is not { Session: { } session } node)
+        if (packet.Life <= _ended.GetValueOrDefault(sender).Incarnation
+            || GetOrAddNode(sender, packet) is not { Session: { } session } node)
             return;
 
         var isNew = !node.IsOpen;
@@ -114,7 +119,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             handler.OnOpened(node);
         }
 
-        if (!session.OnPacket(packet, item => handler.OnItem(node, item)))
+        var isWellFormed = session.OnPacket(packet, item => handler.OnItem(node, item));
+        if (!isWellFormed)
         {
             context.ReportDropped(1, nameof(OnPacket), $"Node {node.Name} has sent malformed data, and is ignored for a while.");
             RemoveIncarnation(node, hasLeft: false);
@@ -205,7 +211,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             || each.Session.UnsentBytes > 4L * (context.RepairSettings.MaxBytes + (64L << 20))).ToArray())
             Remove(node, hasLeft: false);
 
-        // A process whose clock was set back has an earlier start time than the process that it has replaced.
+        // A process whose clock was set back has an earlier start time than the process that it has replaced, so OnHello misses the
+        // replacement. Detect it here by the order in which the sessions began.
         var silentMembers = Nodes.Where(each => each is { IsSilent: true, ClusterAddress.Length: > 0 });
         foreach (var node in silentMembers.Where(each => Nodes.Any(other => Replaces(other, each))).ToArray())
             RemoveIncarnation(node, hasLeft: false);
@@ -235,7 +242,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     }
 
     /// <summary>Gets or adds the sender's node. Returns null if the packet belongs to an earlier session of either side.</summary>
-    private TopicNode? NodeOf(PeerId sender, SessionPacket packet)
+    private TopicNode? GetOrAddNode(PeerId sender, SessionPacket packet)
     {
         var node = _nodes.GetValueOrDefault(sender);
         if (packet.From < node?.Session!.RemoteNumber)
@@ -252,6 +259,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         if (node is null || packet.To == 0 || packet.To == node.Session!.Number)
             return node;
 
+        // The packet is for an earlier session of this side. Unless a probe is pending, send one to announce the new session.
         if (!node.IsOpen && node.Session.SilentFor == TimeSpan.Zero)
             node.Session.Probe();
 

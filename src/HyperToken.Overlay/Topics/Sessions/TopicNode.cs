@@ -18,7 +18,7 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// <summary>Its address in a cluster, or empty.</summary>
     public string ClusterAddress { get; set; } = "";
 
-    /// <summary>Whether this node's cluster has listed it. Only then does its absence from that list mean that it is gone.</summary>
+    /// <summary>Whether the Akka cluster has ever listed the node. Only then does its absence from the list mean that it is gone.</summary>
     public bool WasClusterMember { get; set; }
 
     /// <summary>Its contact, or null until its first message in the session has brought a valid one.</summary>
