@@ -27,7 +27,7 @@ public static class PeerWiring
         LookupCompleted { Purpose: LookupPurpose.Application } => PeerPart.Peer | PeerPart.Application,
         LookupCompleted or LeafLocated => PeerPart.Peer,
 
-        // An unreachable contact leaves the routing table, fails in running lookups, and is replaced on the path of the frame.
+        // An unreachable contact leaves the routing table and fails in running lookups. The peer may reroute the unsent frame.
         SendFailed => PeerPart.Peer | PeerPart.Table | PeerPart.Lookups | PeerPart.Role,
         LinkWanted or LinkUnwanted => PeerPart.Links,
         LinkOpened => PeerPart.Peer | PeerPart.Role | PeerPart.Application,

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Records;
 
 /// <summary>
-/// Filters the contacts that other peers send to a peer on a network. It accepts only records that their peers have signed, and
-/// prefers the newer of two records. Verified records are cached, so that their signatures are not checked again.
+/// Filters the contacts in frames from the network. It accepts a contact record only if the peer that it describes has signed it,
+/// and prefers the newer of two records. Verified records are cached, so that their signatures are not checked again.
 /// </summary>
 internal sealed class ContactVerifier
 {
@@ -62,7 +62,7 @@ internal sealed class ContactVerifier
         var accepted = new List<Contact>(received.Count);
         foreach (var contact in received)
         {
-            if (!TryAccept(sender, contact, now, out var known))
+            if (!ResolveUnlessForged(sender, contact, now, out var known))
                 return null;
             if (known is not null)
                 accepted.Add(known);
@@ -76,14 +76,14 @@ internal sealed class ContactVerifier
         var others = new List<SupernodeLoad>(frame.Others.Count);
         foreach (var other in frame.Others)
         {
-            if (!TryAccept(from, other.Contact, now, out var known))
+            if (!ResolveUnlessForged(from, other.Contact, now, out var known))
                 return null;
             if (known is not null)
                 others.Add(other with { Contact = known });
         }
 
         Contact? rival = null;
-        if (frame.Rival is not null && !TryAccept(from, frame.Rival.Contact, now, out rival))
+        if (frame.Rival is not null && !ResolveUnlessForged(from, frame.Rival.Contact, now, out rival))
             return null;
 
         return frame with { Others = others, Rival = rival is null ? null : frame.Rival! with { Contact = rival } };
@@ -93,10 +93,11 @@ internal sealed class ContactVerifier
     /// <param name="received">The contact it sent.</param>
     /// <param name="now">The current time.</param>
     /// <param name="accepted">
-    /// The newest verified record of that peer. Null if none is cached, and the contact is unsigned or the sender's budget is spent.
+    /// The newest verified record with the contact's id. Null if none is cached and the received one cannot be verified, because it is
+    /// unsigned or the sender's budget is spent.
     /// </param>
     /// <returns>False if the contact is forged.</returns>
-    private bool TryAccept(in PeerId sender, Contact received, Instant now, out Contact? accepted)
+    private bool ResolveUnlessForged(in PeerId sender, Contact received, Instant now, out Contact? accepted)
     {
         accepted = Find(received.Id);
         if (accepted is not null && (accepted.Sequence > received.Sequence || accepted.IsSameAs(received)))

@@ -47,7 +47,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     /// <summary>Searches for a leaf on behalf of the application. A <see cref="LocateCompleted"/> signal follows in any case.</summary>
     public void Search(in PeerId leaf, uint number, Turn turn)
     {
-        // Requests for one leaf share a search, so their number needs a limit too.
+        // Requests for one leaf share a search, so the limit on searches does not bound the waiting requests.
         if (Running.Sum(search => search.RequestNumbers.Count) >= MaxSearches)
             _counters.LocatesRefused++;
         else if (Begin(leaf, turn) is { } search)
@@ -56,7 +56,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
             return;
         }
 
-        turn.Signal(new LocateCompleted(number, new LocateResult(leaf, [], 0, 0)));
+        turn.Signal(new LocateCompleted(number, new LocateResult(leaf, Supernodes: [], Queries: 0, Rounds: 0)));
     }
 
     /// <summary>Processes a response from a peer that may store the record.</summary>
@@ -106,6 +106,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
         return begun;
     }
 
+    /// <summary>Adopts a valid record that is better than the search's own. Returns false only if the sender is at fault.</summary>
     private bool Consider(LocateSearch search, SignedRecord record, Instant now)
     {
         if (record.Key != search.Key || record.Kind != RecordKind.Locate)

@@ -19,8 +19,8 @@ internal sealed class LocatePublisher
     private const ulong SequenceJump = 1 << 20;
 
     /// <summary>
-    /// The bits for sequence numbers within one incarnation. If they run out, the next incarnation finds its numbers taken and
-    /// jumps ahead.
+    /// The low bits of a sequence number count the records of one run; the rest is the incarnation. If the count overflows, the next
+    /// run may find its numbers taken, and then adds <see cref="SequenceJump"/>.
     /// </summary>
     private const int SequenceBits = 7;
 
@@ -78,8 +78,7 @@ internal sealed class LocatePublisher
         if (_dueAt > turn.Now)
             return;
 
-        // A lookup is running, and the record will be created with the current attachments when it ends. Publish once more for
-        // changes after that.
+        // Only one lookup runs at a time, so postpone this publication.
         if (_lookup is not null)
         {
             _dueAt = turn.Now + Delay;

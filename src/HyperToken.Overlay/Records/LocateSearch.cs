@@ -20,7 +20,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
     private PlanSet _plans;
     private int _queries;
     private int _rounds;
-    private Contact? _target;
+    private Contact? _foundDirectly;
     private bool _hasQueried;
 
     /// <summary>The application's requests for this leaf. They end together with the search.</summary>
@@ -32,7 +32,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
     public IReadOnlyList<Contact> Supernodes { get; private set; } = [];
 
     public LocateResult Result =>
-        new(Key, _target is null ? Supernodes : [_target], _queries, _rounds) { Plans = _target?.Plans ?? _plans };
+        new(Key, _foundDirectly is null ? Supernodes : [_foundDirectly], _queries, _rounds) { Plans = _foundDirectly?.Plans ?? _plans };
 
     /// <summary>
     /// Whether a record is better than the current one. Signed records win over unsigned ones, then the higher sequence wins.
@@ -46,7 +46,8 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
 
     /// <summary>
-    /// Takes the target's plans from a keeper's contacts. The target is among them if it is not a leaf, and missed the lookup's query.
+    /// Takes the plans of the sought peer from a keeper's contacts, if it is among them. That happens when it is a supernode rather
+    /// than a leaf, but did not answer during the lookup.
     /// </summary>
     public void OnContacts(IReadOnlyList<Contact> known) => _plans = known.FirstOrDefault(contact => contact.Id == Key)?.Plans ?? _plans;
 
@@ -57,7 +58,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         _rounds = result.Rounds;
         if (result.Found)
         {
-            _target = result.Closest[0];
+            _foundDirectly = result.Closest[0];
             return;
         }
 

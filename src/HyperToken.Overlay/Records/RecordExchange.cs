@@ -87,8 +87,8 @@ internal sealed class RecordExchange : IPeerFeature
     {
         if (signal is RolePublished role)
             OnRolePublished(role.Snapshot, turn.Now);
-        else if (signal is LookupCompleted { Purpose: LookupPurpose.Locate } lookup && _publisher?.OnLookupCompleted(lookup, turn) != true)
-            _locator?.OnLookupCompleted(lookup, turn);
+        else if (signal is LookupCompleted { Purpose: LookupPurpose.Locate } lookup)
+            OnLookupCompleted(lookup, turn);
     }
 
     /// <summary>Processes a frame about records.</summary>
@@ -136,6 +136,13 @@ internal sealed class RecordExchange : IPeerFeature
         _publisher?.Advance(turn);
     }
 
+    private void OnLookupCompleted(LookupCompleted lookup, Turn turn)
+    {
+        var handledByPublisher = _publisher?.OnLookupCompleted(lookup, turn) == true;
+        if (!handledByPublisher)
+            _locator?.OnLookupCompleted(lookup, turn);
+    }
+
     private void OnRolePublished(RoleSnapshot role, Instant now) =>
         _publisher?.OnRolePublished(_publishes ? role : RoleSnapshot.Unattached, now);
 
@@ -178,7 +185,8 @@ public enum StoreOutcome : byte
     Conflict = 4,
 
     /// <summary>
-    /// Rejected: the store is full, and too few stored records are farther from this peer. Leaves reject all records this way.
+    /// Rejected: the store is full, and evicting the records whose keys are farther from this peer's id would not make room.
+    /// Leaves reject all records this way.
     /// </summary>
     Full = 5,
 

@@ -20,7 +20,8 @@ public sealed class SignedRecord
     /// <summary>The maximum time to live: 10 minutes.</summary>
     public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromMinutes(10);
 
-    private const int KindAt = 21;
+    // Offsets within SignedBytes().
+    private const int KindAt = 21; // The length of Domain.
     private const int KeyAt = KindAt + 1;
     private const int SequenceAt = KeyAt + PeerId.Size;
     private const int TimeToLiveAt = SequenceAt + 8;
@@ -65,7 +66,7 @@ public sealed class SignedRecord
     /// <summary>The owner's public key as SubjectPublicKeyInfo, or empty for peers without keys.</summary>
     public ReadOnlyMemory<byte> PublicKey { get; }
 
-    /// <summary>The owner's signature over all other fields, or empty for peers without keys.</summary>
+    /// <summary>The owner's signature over all other fields except the public key, or empty for peers without keys.</summary>
     public ReadOnlyMemory<byte> Signature { get; }
 
     /// <summary>The length in bytes that counts towards limits: key, content, public key and signature.</summary>
@@ -85,7 +86,7 @@ public sealed class SignedRecord
     /// <param name="sequence">A number higher than that of the owner's last record of this kind, restarts included.</param>
     /// <param name="timeToLive">The time to live, 1 ms to <see cref="MaxTimeToLive"/>, rounded down to whole milliseconds.</param>
     /// <param name="content">The content, at most <see cref="MaxContentLength"/> bytes. It is copied.</param>
-    /// <param name="keys">The owner's key, or null for a peer without keys.</param>
+    /// <param name="keys">The owner's key pair, or null for a peer without keys.</param>
     /// <exception cref="ArgumentException">An argument is invalid.</exception>
     public static SignedRecord Create(
         RecordKind kind, PeerId key, ulong sequence, TimeSpan timeToLive, ReadOnlySpan<byte> content, KeyPair? keys)
@@ -100,7 +101,7 @@ public sealed class SignedRecord
             throw new ArgumentException("The record's id must be the hash of the key that signs it.", nameof(keys));
 
         var millis = (uint)(timeToLive.Ticks / TimeSpan.TicksPerMillisecond);
-        var unsigned = new SignedRecord(kind, key, sequence, millis, content.ToArray(), default, default);
+        var unsigned = new SignedRecord(kind, key, sequence, millis, content.ToArray(), publicKey: default, signature: default);
         return keys is null
             ? unsigned
             : new SignedRecord(kind, key, sequence, millis, unsigned.Content, keys.PublicKey, keys.Sign(unsigned.SignedBytes()));

@@ -13,7 +13,8 @@ namespace HyperToken.Overlay.Relaying;
 /// <param name="counters">Counts the requests.</param>
 internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, RelayCounters counters)
 {
-    /// <summary>The limit for all clients together: half of a peer's concurrent requests. The rest is for its application.</summary>
+    /// <summary>The limit for all clients together: half of the claim requests that a peer runs at once.</summary>
+    /// <remarks>The other half is left for the application that hosts the peer.</remarks>
     public const int MaxRunning = 32;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
@@ -88,9 +89,9 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         var claim = request.Type == "relay:claim" ? ClaimMessage.ReadClaim(message) : null;
         var key = request.Type == "relay:claim" ? claim?.Key : ClaimMessage.ReadKey(message);
         if (key is null)
-            Refuse(request, "A field is missing or wrong.");
+            RejectInvalid(request, "A field is missing or wrong.");
         else if (claim?.Verify() == false)
-            Refuse(request, "The signature does not match the claim.");
+            RejectInvalid(request, "The signature does not match the claim.");
         else
             Start(request, key.Value, claim, turn.Output);
     }
@@ -103,7 +104,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
             OnFailure(_lastNumber, "This relay knows no claims.");
     }
 
-    private void Refuse(Request request, string reason)
+    private void RejectInvalid(Request request, string reason)
     {
         counters.Unreadable++;
         request.Respond(ClaimMessage.Failure(request.Type, request.Number, reason));
@@ -149,7 +150,7 @@ internal sealed class ClientClaimState
     /// <summary>The number of requests in flight.</summary>
     public int Running { get; set; }
 
-    /// <summary>Decides whether to carry out a request. Refused requests do not count.</summary>
+    /// <summary>Charges a request to the client's rate limit. Returns false, and charges nothing, if a limit is reached.</summary>
     public bool Admit(Instant now)
     {
         var refilledAt = (_refilledAt > now ? _refilledAt : now) + RefillInterval;

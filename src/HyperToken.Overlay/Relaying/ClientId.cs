@@ -74,7 +74,7 @@ public static class ClientId
     /// <summary>Finds a client's relay in the result of a lookup.</summary>
     /// <param name="closest">The live peers closest to <paramref name="home"/>, closest first.</param>
     /// <param name="home">The first 64 bits of the relay's id, as returned by <see cref="TryReadHome"/>.</param>
-    /// <returns>The relay's id. Null if the relay does not exist, because it would be the closest peer.</returns>
+    /// <returns>The relay's id. Null if the closest peer has another prefix, which means that no such relay was found.</returns>
     public static PeerId? RelayAmong(IReadOnlyList<Contact> closest, ulong home)
     {
         ArgumentNullException.ThrowIfNull(closest);

@@ -59,7 +59,8 @@ internal sealed class ClientList
         {
             var notices = _batches[batch] ??= new MessageBatch(
                 _clients.Skip(batch * BatchSize).Take(BatchSize).Select(other => other.JoinedNotice));
-            client.Send(notices, except: client.ListIndex / BatchSize == batch ? client.ListIndex % BatchSize : -1);
+            var ownNoticeIndex = client.ListIndex / BatchSize == batch ? client.ListIndex % BatchSize : -1;
+            client.Send(notices, except: ownNoticeIndex);
         }
     }
 

@@ -75,11 +75,13 @@ internal sealed class ClientRouter(
         }
         else if (message.IsSignal && (client.Member is null || message.Post is null))
         {
-            // WebRTC signalling needs a target. A member's numbered broadcast is exempt, because dropping it would leave a gap.
+            // WebRTC signalling needs a target. A signal sent as a room member's post is broadcast anyway: posts are numbered, so
+            // dropping one would leave a gap.
             counters.Unaddressable++;
         }
         else if (client.Permit?.MayPublish == false || client.Audience is null)
         {
+            // A client has no audience while it is neither in a room nor in the lobby.
             counters.Forbidden++;
             client.Send(ServerNotices.Error("This client may not broadcast here."), Urgency.Certain);
         }
@@ -94,7 +96,8 @@ internal sealed class ClientRouter(
         var letter = new Letter { Target = target, Client = client.Id, Room = client.Room ?? "" };
         if (client.Member is { } member)
         {
-            // A page without the member list addresses members by id, and the member may have moved to another relay.
+            // The target may be a member's id. Translate it to that member's current client id, which changes when it moves to another
+            // relay. A page without the member list cannot do that itself.
             letter.Target = rooms.Find(client.Room!)!.Members.Find(target)?.Address ?? target;
             (letter.Author, letter.User) = (member.Id, member.User);
         }
@@ -118,6 +121,8 @@ internal sealed class ClientRouter(
         }
 
         var forwarded = message.From(client.Id);
+
+        // Both calls skip the clients that the sender has already reached over WebRTC, and return how many those were.
         counters.Direct += client.Room is { } code
             ? rooms.Find(code)!.DeliverToAll(forwarded, Urgency.Broadcast, except: client, message.DirectPeerIds)
             : rooms.Lobby.Send(forwarded, Urgency.Broadcast, except: client, message.DirectPeerIds);

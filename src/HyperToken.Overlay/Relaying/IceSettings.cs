@@ -27,20 +27,21 @@ public sealed record IceSettings
     {
         var writer = new JsonWriter(512);
         var servers = Servers.ToLookup(IsTurn);
+        var (stunServers, turnServers) = (servers[false], servers[true]);
         writer.Raw("["u8);
-        if (servers[false].Any())
+        if (stunServers.Any())
         {
-            WriteUrls(writer, servers[false]);
+            BeginObjectWithUrls(writer, stunServers);
             writer.Raw("}"u8);
         }
 
-        if (servers[true].Any() && TurnSecret is not null)
+        if (turnServers.Any() && TurnSecret is not null)
         {
-            if (servers[false].Any())
+            if (stunServers.Any())
                 writer.Raw(","u8);
 
             var credentials = TurnCredentials.Create(TurnSecret, clientId, now + TurnLifetime);
-            WriteUrls(writer, servers[true]);
+            BeginObjectWithUrls(writer, turnServers);
             writer.Raw(",\"username\":"u8);
             writer.String(credentials.UserName);
             writer.Raw(",\"credential\":"u8);
@@ -54,7 +55,7 @@ public sealed record IceSettings
 
     private static bool IsTurn(string server) => server.StartsWith("turn", StringComparison.Ordinal);
 
-    private static void WriteUrls(JsonWriter writer, IEnumerable<string> urls)
+    private static void BeginObjectWithUrls(JsonWriter writer, IEnumerable<string> urls)
     {
         writer.Raw("{\"urls\":["u8);
         var separator = ReadOnlySpan<byte>.Empty;

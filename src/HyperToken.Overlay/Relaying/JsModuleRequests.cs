@@ -23,11 +23,12 @@ internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters cou
     /// </summary>
     public ServerMessage ExtendWelcome(ServerMessage welcome, RelayClient client, Instant now)
     {
+        // A client with a key (the secret that proves its id) has to be told that key, even if it does not use the module.
         if (!client.UsesJsModule && client.Key is null)
             return welcome;
 
         var writer = new JsonWriter(1024);
-        writer.Raw(welcome.In(MessageFormat.Json).Span[..^1]);
+        writer.Raw(welcome.In(MessageFormat.Json).Span[..^1]); // Without the closing brace.
         if (Settings.Ice.Servers.Count > 0)
         {
             writer.Raw(",\"iceServers\":"u8);

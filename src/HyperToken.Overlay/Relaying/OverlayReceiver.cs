@@ -124,13 +124,14 @@ internal sealed class OverlayReceiver(
     {
         if (broadcast.Place is { } place)
             sync.TrackPosition(relay, place, isNext: true);
+
+        var isFromMember = broadcast.Author.Length > 0;
         if (rooms.Find(broadcast.Room) is not { } room
-            || Read(broadcast.Client, broadcast.Message.Memory, relay.Id, relay, isMember: broadcast.Author.Length > 0)
-                is not { } clientMessage)
+            || Read(broadcast.Client, broadcast.Message.Memory, relay.Id, relay, isFromMember) is not { } clientMessage)
             return;
 
         var message = clientMessage.From(broadcast.Client);
-        if (broadcast.Author.Length == 0)
+        if (!isFromMember)
             counters.Direct += room.DeliverToAll(message, Urgency.Broadcast, directRecipients: clientMessage.DirectPeerIds);
         else if (broadcast is { Place: not null, Post: not null })
             posts.Add(room, RoomPost.Of(broadcast, message, clientMessage.DirectPeerIds), now);

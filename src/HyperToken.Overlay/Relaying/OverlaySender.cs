@@ -29,7 +29,7 @@ internal sealed class OverlaySender(
     /// <param name="turn">The current time and the output.</param>
     public void Publish(RelayClient client, ClientMessage message, Place? place, RelayTurn turn)
     {
-        if (!Fits(client, message))
+        if (!CheckLengthAndReport(client, message))
             return;
 
         presence.PublishChanges(turn);
@@ -51,7 +51,7 @@ internal sealed class OverlaySender(
     public void Publish(RelayClient client, ClientMessage message, RoomWrites writes, RelayTurn turn)
     {
         presence.PublishChanges(turn);
-        if (startup.MayHaveOtherRelays && Fits(client, message))
+        if (startup.MayHaveOtherRelays && CheckLengthAndReport(client, message))
             turn.Publish(new RelayMessage { Writes = writes });
     }
 
@@ -72,11 +72,15 @@ internal sealed class OverlaySender(
             letters.Send(home, letter, turn);
     }
 
+    /// <summary>
+    /// The maximum length of a client's message. A member's messages also carry its id and user. The size of its state, without its
+    /// self-description (<c>Me</c>), is reserved for those.
+    /// </summary>
     private int MaxBytesOf(RelayClient client) =>
         settings.MaxPayloadBytes - MaxEnvelopeBytes - (client.Member is { } member ? member.CalculateSize() - member.Me.Length : 0);
 
     /// <summary>Whether the overlay can carry a message. If not, and other relays would miss it, the sender gets an error.</summary>
-    private bool Fits(RelayClient client, ClientMessage message)
+    private bool CheckLengthAndReport(RelayClient client, ClientMessage message)
     {
         var fits = message.Bytes.Length <= MaxBytesOf(client);
         if (!fits && relays.Count > 0)

@@ -48,8 +48,8 @@ public sealed class RelayClient
     internal MemberState? Member { get; set; }
 
     /// <summary>
-    /// Whether the client receives its <see cref="RoomNews"/>. False after a lost connection, until the client has sent its stream
-    /// positions.
+    /// Whether the client receives its <see cref="RoomNews"/>. False after a lost connection, until the client has reported which
+    /// posts it has received.
     /// </summary>
     internal bool ReceivesNews { get; set; }
 
@@ -62,7 +62,7 @@ public sealed class RelayClient
     /// <summary>How the client has left, or how a disconnection would be classified now.</summary>
     internal Departure Departure { get; set; } = Departure.ConnectionLost;
 
-    /// <summary>The group with which the client receives broadcasts. Null while it is neither in a room nor in the lobby.</summary>
+    /// <summary>The set of broadcast receivers that the client is in. Null while it is neither in a room nor in the lobby.</summary>
     internal Audience? Audience { get; set; }
 
     /// <summary>The client's subscription and rate limit for claims, or null before its first request.</summary>

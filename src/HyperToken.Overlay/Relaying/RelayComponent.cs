@@ -167,7 +167,13 @@ public sealed class RelayComponent
     public void Disconnect(IReadOnlyList<RelayClient> clients, Instant now)
     {
         ArgumentNullException.ThrowIfNull(clients);
-        var gone = clients.Where(_clients.Remove).ToArray();
+        List<RelayClient> gone = [];
+        foreach (var client in clients)
+        {
+            if (_clients.Remove(client))
+                gone.Add(client);
+        }
+
         foreach (var client in gone)
         {
             _sessions.Remove(client);
@@ -339,7 +345,8 @@ public sealed class RelayComponent
     private void Synchronize(RelayTurn turn)
     {
         _sync.Advance(turn);
-        if (_start.Advance(turn.Now, IsAlone))
+        var hasStartupJustEnded = _start.Advance(turn.Now, IsAlone);
+        if (hasStartupJustEnded)
             _router.ResolveRoomRequests(turn);
     }
 }

@@ -103,8 +103,8 @@ internal sealed class ProbeSet
 internal sealed class RoundOfProbes
 {
     private const int MaxTries = 3;
-    private readonly Queue<Contact> _waiting = [];
-    private readonly HashSet<PeerId> _open = [];
+    private readonly Queue<Contact> _toPing = [];
+    private readonly HashSet<PeerId> _awaitingPong = [];
     private readonly Dictionary<PeerId, int> _failures = [];
 
     public RoundOfProbes(NeighbourSnapshot table)
@@ -112,7 +112,7 @@ internal sealed class RoundOfProbes
         for (var bucket = PeerId.Bits - 1; bucket >= table.LowestBucket; bucket--)
         {
             foreach (ref readonly var entry in table.Bucket(bucket))
-                _waiting.Enqueue(entry.Contact);
+                _toPing.Enqueue(entry.Contact);
         }
     }
 
@@ -120,17 +120,18 @@ internal sealed class RoundOfProbes
 
     public int Failed { get; private set; }
 
-    public bool IsFinished => _waiting.Count == 0 && _open.Count == 0;
+    public bool IsFinished => _toPing.Count == 0 && _awaitingPong.Count == 0;
 
-    public void Add(Contact contact) => _waiting.Enqueue(contact);
+    public void Add(Contact contact) => _toPing.Enqueue(contact);
 
     public bool TryNext([NotNullWhen(true)] out Contact? contact)
     {
-        if (!_waiting.TryDequeue(out contact))
+        if (!_toPing.TryDequeue(out contact))
             return false;
 
-        Pinged += _failures.ContainsKey(contact.Id) ? 0 : 1;
-        _open.Add(contact.Id);
+        var isRetry = _failures.ContainsKey(contact.Id);
+        Pinged += isRetry ? 0 : 1;
+        _awaitingPong.Add(contact.Id);
         return true;
     }
 
@@ -145,7 +146,7 @@ internal sealed class RoundOfProbes
     }
 
     /// <summary>Records that a contact answered or could not be pinged.</summary>
-    public void MarkDone(in PeerId contact) => _open.Remove(contact);
+    public void MarkDone(in PeerId contact) => _awaitingPong.Remove(contact);
 
     /// <summary>
     /// Records that a contact did not answer. The ping may have been lost, so the contact is pinged again unless it is
@@ -153,13 +154,13 @@ internal sealed class RoundOfProbes
     /// </summary>
     public void OnFailure(Contact contact, bool isGone)
     {
-        if (!_open.Remove(contact.Id))
+        if (!_awaitingPong.Remove(contact.Id))
             return;
 
         var failures = _failures.GetValueOrDefault(contact.Id) + 1;
         _failures[contact.Id] = failures;
         if (!isGone && failures < MaxTries)
-            _waiting.Enqueue(contact);
+            _toPing.Enqueue(contact);
         else
             Failed++;
     }

@@ -196,7 +196,7 @@ public sealed class RoutingTableComponent
     {
         _table.Seen(entry.Contact, entry.LastSeen);
         if (entry.IsSuspect)
-            Suspect(entry.Contact);
+            TrackSuspect(entry.Contact);
 
         for (var failure = 0; failure < entry.Failures; failure++)
             _table.Failed(entry.Contact.Id, refused: false, entry.LastSeen);
@@ -247,7 +247,7 @@ public sealed class RoutingTableComponent
         else if (_table.Contains(contact.Id))
             Refresh(contact, now, output);
         else if (!_table.HasRoomFor(contact.Id))
-            OnSeen(contact, now, output);
+            OnSeen(contact, now, output); // Offers it to the replacement cache. A delayed report never fills a free place.
     }
 
     private SeenOutcome Refresh(Contact contact, Instant now, IPeerOutput output)
@@ -279,10 +279,11 @@ public sealed class RoutingTableComponent
     /// </summary>
     private void OnSuspected(Contact contact, Instant now, IPeerOutput output)
     {
-        if (!_table.Suspect(contact.Id))
+        var becameSuspect = _table.Suspect(contact.Id);
+        if (!becameSuspect)
             return;
 
-        Suspect(contact);
+        TrackSuspect(contact);
         _probes.Ping(contact, now, output);
     }
 
@@ -313,7 +314,7 @@ public sealed class RoutingTableComponent
         output.Signal(new ContactAdded(outcome.Promoted));
     }
 
-    private void Suspect(Contact contact)
+    private void TrackSuspect(Contact contact)
     {
         _snapshots.MarkUrgent();
         _suspects.Add(contact);

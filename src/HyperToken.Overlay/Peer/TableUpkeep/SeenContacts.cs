@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Peer;
 /// </summary>
 internal sealed class SeenContacts
 {
-    /// <summary>The maximum number of contacts in one collected report. The others will send again.</summary>
+    /// <summary>The maximum number of contacts in one collected report. Further contacts are reported after a later frame.</summary>
     public const int MaxBatched = 64;
 
     /// <summary>The maximum number of contacts reported immediately in each interval.</summary>
@@ -20,7 +20,7 @@ internal sealed class SeenContacts
     private readonly TimeSpan _interval;
     private readonly TimeSpan _unknownContactInterval;
     private ContactSample _waiting = new(MaxBatched);
-    private ContactSet? _reported;
+    private ContactSet? _reportedImmediately;
 
     /// <param name="interval">
     /// How long reports of known contacts are batched. An unknown contact is reported again after at most a second.
@@ -57,10 +57,12 @@ internal sealed class SeenContacts
             return;
         }
 
-        if (_waiting.Contains(contact) || _reported?.Find(contact.Id) is not null)
+        if (_waiting.Contains(contact) || _reportedImmediately?.Find(contact.Id) is not null)
             return;
 
         var table = turn.Neighbours.Table;
+
+        // Only a suspect or a newcomer that the table has room for is urgent. A healthy bucket (full, no suspects) rules out both.
         var canWait = table.IsBucketHealthy(contact.Id);
         if (!canWait)
         {
@@ -71,7 +73,7 @@ internal sealed class SeenContacts
             canWait = known is { } entry ? !entry.IsSuspect : !table.HasRoomFor(contact.Id);
         }
 
-        var isNoted = canWait ? _waiting.TryAdd(contact) : TryReport(contact);
+        var isNoted = canWait ? _waiting.TryAdd(contact) : TryMarkReported(contact);
         if (!isNoted)
             return;
 
@@ -81,7 +83,7 @@ internal sealed class SeenContacts
     }
 
     /// <summary>Forgets a contact that has left, so that its return is reported immediately.</summary>
-    public void Forget(in PeerId contact) => _reported?.Remove(contact);
+    public void Forget(in PeerId contact) => _reportedImmediately?.Remove(contact);
 
     public void Advance(Turn turn)
     {
@@ -89,18 +91,18 @@ internal sealed class SeenContacts
             return;
 
         NextDeadline = Instant.Never;
-        _reported = null;
+        _reportedImmediately = null;
         if (_waiting.Count > 0)
             turn.Signal(new ContactsSeen(_waiting.Take()));
     }
 
-    private bool TryReport(Contact contact)
+    private bool TryMarkReported(Contact contact)
     {
-        _reported ??= new ContactSet();
-        if (_reported.Count == MaxImmediate)
+        _reportedImmediately ??= new ContactSet();
+        if (_reportedImmediately.Count == MaxImmediate)
             return false;
 
-        _reported.Set(contact);
+        _reportedImmediately.Set(contact);
         return true;
     }
 }

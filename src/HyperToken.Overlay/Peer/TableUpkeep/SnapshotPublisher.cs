@@ -3,8 +3,8 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Publishes snapshots of a routing table at a limited rate. This is a mutable struct, because hosts read its deadline after every frame:
-/// keep it in a field and never copy it.
+/// Publishes snapshots of a routing table at a limited rate. Hosts read its deadline after every frame, so it is a mutable struct, which
+/// saves an indirection: keep it in a field and never copy it.
 /// </summary>
 internal struct SnapshotPublisher(NeighbourSnapshot initial, TimeSpan interval)
 {
@@ -37,5 +37,6 @@ internal struct SnapshotPublisher(NeighbourSnapshot initial, TimeSpan interval)
         output.Signal(new SnapshotPublished(snapshot));
     }
 
+    /// <summary>Any caller of <c>Snapshot</c> resets the table's own flag, so the table's cached snapshot is compared too.</summary>
     private readonly bool HasChanged(RoutingTable table) => table.HasChanged || !ReferenceEquals(table.Snapshot(), Latest);
 }

@@ -49,7 +49,7 @@ internal sealed class LetterQueue
     /// <summary>Makes the next batch ask the other relay to publish its roster, the full list of its clients.</summary>
     public void RequestRoster() => _wantsRoster = true;
 
-    /// <summary>Returns the next batch. Null if there is none, a batch is in flight, or the relay is unknown.</summary>
+    /// <summary>Puts the next batch in flight. Null if there is none, a batch is in flight, or the relay is unknown.</summary>
     /// <param name="sequence">The sequence number of the new batch.</param>
     /// <param name="now">The current time.</param>
     public Letters? Next(ulong sequence, Instant now)

@@ -67,7 +67,8 @@ internal sealed class LetterReceiver(
         var isSameRoom = letter.Room == (receiver.Room ?? "");
         var isEcho = letter.Client == receiver.Id;
 
-        // Server code and clients under authorization receive letters only from their own room or lobby, or from themselves.
+        // Clients with a permit (the result of an authorization check) and clients inside the relay's process receive letters only
+        // from their own room or lobby, or from themselves.
         var isRestricted = receiver.Permit is not null || receiver.Traits.IsInProcess;
         if (isRestricted && !isEcho && (!isSameRoom || receiver.Permit?.MayEnter == false))
         {
@@ -93,6 +94,7 @@ internal sealed class LetterReceiver(
         if (letter.Room.Length == 0)
             letter.Room = relay.Clients.GetValueOrDefault(letter.Client)?.Room ?? "";
 
+        // A sync letter is for this relay itself: it carries room data that relays exchange to catch up.
         if (letter.IsSync)
             sync.Add(relay, letter.Message);
         else if (RemoteMessageReader.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes) is not { } message)

@@ -26,7 +26,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
     /// <param name="turn">The current time and the output.</param>
     public void Send(ulong home, Letter letter, RelayTurn turn)
     {
-        if (QueueFor(home, turn) is not { } letters)
+        if (OpenQueue(home, turn) is not { } letters)
             counters.Unaddressable++;
         else if (letters.TryAdd(letter, turn.Now))
             SendNext(letters, turn);
@@ -41,7 +41,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
             return;
 
         relay.NextRosterRequestAt = turn.Now + PresencePublisher.RosterInterval;
-        var letters = QueueFor(relay.Id.Prefix, turn)!;
+        var letters = OpenQueue(relay.Id.Prefix, turn)!;
         letters.RequestRoster();
         SendNext(letters, turn);
     }
@@ -87,8 +87,10 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
             Send(letters, letters.BeginRetry(), turn);
     }
 
-    /// <summary>Returns the queue for a relay. Null if the relay is unknown and too many others are being looked up.</summary>
-    private LetterQueue? QueueFor(ulong home, RelayTurn turn)
+    /// <summary>
+    /// Gets or creates the queue for a relay. A new queue for an unknown relay starts a lookup; the result is null if too many are running.
+    /// </summary>
+    private LetterQueue? OpenQueue(ulong home, RelayTurn turn)
     {
         var relay = relays.Find(home);
         if (!_queues.TryGetValue(home, out var letters))

@@ -15,7 +15,7 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
 
     public int Length { get; } = news.In(MessageFormat.Json).Length;
 
-    /// <summary>The total length in bytes of all earlier news messages.</summary>
+    /// <summary>The total size in bytes of all earlier news messages, including the overhead per item.</summary>
     public long Offset => offset;
 
     /// <summary>Set by the next <see cref="ForwardingTree.Advance"/>, because the code that sends news has no clock.</summary>
@@ -49,7 +49,7 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
             return;
 
         context.Counters.ForwardingRepaired++;
-        page.Send(ForwardingNotices.PayloadFollows(Number, []));
+        page.Send(ForwardingNotices.PayloadFollows(Number, links: []));
         page.Send(copy!);
     }
 

@@ -24,7 +24,7 @@ internal sealed class ForwardingTree
     private readonly TreePlanner _planner;
     private Instant _checkAt = Instant.Never;
     private Instant _planAt = Instant.Never;
-    private bool _hasChanged;
+    private bool _needsPlanning;
 
     public ForwardingTree(ForwardingContext context)
     {
@@ -43,7 +43,7 @@ internal sealed class ForwardingTree
     public void Add(RelayClient client, Instant now)
     {
         _pages.Add(client, new TreePage(client, now));
-        _hasChanged = true;
+        _needsPlanning = true;
     }
 
     /// <summary>Removes a client, if it is in the tree. The client and its children are sent their unconfirmed payloads.</summary>
@@ -53,7 +53,7 @@ internal sealed class ForwardingTree
             return;
 
         TreePlanner.Detach(page);
-        _hasChanged = true;
+        _needsPlanning = true;
     }
 
     /// <summary>
@@ -75,23 +75,25 @@ internal sealed class ForwardingTree
             return;
 
         page.UpdateStatistics(statistics);
-        _hasChanged |= page.Tier != PageTier.Leaf && page.Bandwidth < TreePage.ScoreThresholds.MinBandwidth;
+        var isSlowForwarder = page.Tier != PageTier.Leaf && page.Bandwidth < TreePage.ScoreThresholds.MinBandwidth;
+        _needsPlanning |= isSlowForwarder;
     }
 
     /// <summary>Checks the links' deadlines and replans the tree, if either is due.</summary>
     public void Advance(int roomSize, Instant now)
     {
-        if (Sender.StartTimeouts(now))
+        var hasNewTimeouts = Sender.StartTimeouts(now);
+        if (hasNewTimeouts)
             CheckSoon(now);
         if (_checkAt <= now)
             Check(now);
 
-        // While planning is suspended, the tree counts as changed, so that it is planned once the room is large enough.
+        // While planning is suspended, keep the flag set, so that the tree is planned once the room is large enough.
         if (roomSize < MinRoomSize || _pages.Count == 0)
-            (_planAt, _hasChanged) = (Instant.Never, true);
+            (_planAt, _needsPlanning) = (Instant.Never, true);
         else if (_planAt <= now)
             Plan(now);
-        else if (_hasChanged)
+        else if (_needsPlanning)
             _planAt = Instant.Min(_planAt, now + PlanDelay);
     }
 
@@ -100,7 +102,8 @@ internal sealed class ForwardingTree
         switch (linkEvent.Kind)
         {
             case PageLinkEventKind.Signal:
-                _context.Counters.OverLimit += link.TryForwardSignal(page, linkEvent.Text) ? 0 : 1;
+                if (!link.TryForwardSignal(page, linkEvent.Text))
+                    _context.Counters.OverLimit++;
                 break;
             case PageLinkEventKind.Open:
                 link.NoteOpen(page);
@@ -132,7 +135,7 @@ internal sealed class ForwardingTree
     {
         _planner.Plan(now);
         var retryAt = Instant.EarliestOf(_pages.Values, page => page.RetryAt > now ? page.RetryAt : Instant.Never);
-        (_planAt, _hasChanged) = (Instant.Max(now + PlanDelay, Instant.Min(retryAt, now + MaxPlanInterval)), false);
+        (_planAt, _needsPlanning) = (Instant.Max(now + PlanDelay, Instant.Min(retryAt, now + MaxPlanInterval)), false);
         CheckSoon(now);
     }
 
@@ -141,6 +144,6 @@ internal sealed class ForwardingTree
         _context.NoteFailure(link, link.IsOpen ? failure : PageLinkFailure.Unreachable, detail);
         link.Child.NoteFailure(link, now);
         link.End();
-        _hasChanged = true;
+        _needsPlanning = true;
     }
 }

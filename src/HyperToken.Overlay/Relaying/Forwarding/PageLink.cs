@@ -11,8 +11,8 @@ internal sealed class PageLink
     /// <summary>The signalling limit for both ends together. Two SDP descriptions and their ICE candidates take far less.</summary>
     private const int MaxSignalBytes = 64 << 10;
 
-    /// <summary>The window grows by one payload for every this many payloads that are confirmed before a repair.</summary>
-    private const int WindowGrowth = 8;
+    /// <summary>A payload that is confirmed without a repair grows the congestion window by its length divided by this.</summary>
+    private const int WindowGrowthDivisor = 8;
 
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan MinConfirmTimeout = TimeSpan.FromSeconds(2);
@@ -26,7 +26,10 @@ internal sealed class PageLink
     private int _signalBytes;
     private int _inFlightBytes;
 
-    /// <summary>The congestion window. Without it, an overloaded parent would upload only what the relay has already repaired.</summary>
+    /// <summary>
+    /// The congestion window in bytes. Without it, an overloaded parent would fall so far behind that every payload reached the child
+    /// after the relay's own copy.
+    /// </summary>
     private int _window;
 
     /// <summary>The longest time-out of any payload since the link was last idle.</summary>
@@ -97,7 +100,8 @@ internal sealed class PageLink
         {
             _inFlight.Dequeue();
             _inFlightBytes -= oldest.Payload.Length;
-            _window = oldest.Payload.Confirm(Child) ? Math.Min(_window + (oldest.Payload.Length / WindowGrowth), _maxWindow) : _window / 2;
+            var neededNoRepair = oldest.Payload.Confirm(Child);
+            _window = neededNoRepair ? Math.Min(_window + (oldest.Payload.Length / WindowGrowthDivisor), _maxWindow) : _window / 2;
         }
 
         if (_inFlight.Count == 0)

@@ -14,6 +14,8 @@ internal sealed class PayloadSender(ForwardingContext context)
 
     private readonly Queue<ForwardedPayload> _retained = [];
     private readonly List<ForwardedPayload> _untimed = [];
+
+    // Where the last admitted message starts and ends, in a running count of the bytes of all news messages.
     private long _start;
     private long _end;
 
@@ -36,7 +38,7 @@ internal sealed class PayloadSender(ForwardingContext context)
         var payload = new ForwardedPayload(news, _start, context);
         var (pages, links) = FindRoutes(receivers, payload.Length);
         var hash = links.Count > 0 ? Convert.ToBase64String(SHA256.HashData(news.In(MessageFormat.Json).Span)) : "";
-        var forLeaves = ForwardingNotices.ExpectFromParent(payload.Number, payload.Length, hash, []);
+        var forLeaves = ForwardingNotices.ExpectFromParent(payload.Number, payload.Length, hash, links: []);
         foreach (var page in pages.OrderByDescending(page => page.Tier))
         {
             var onward = page.Downlinks.Where(links.Contains).Select(link => link.Id).ToArray();

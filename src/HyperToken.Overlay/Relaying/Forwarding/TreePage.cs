@@ -67,13 +67,13 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
         _lostParents = _lostParents.Plus(1, now);
         var failures = _lostParents.At(now);
 
-        // Spare a parent that serves other children if the link never opened, because many pairs of pages cannot connect. Spare it too if
+        // A parent that serves other children is spared in two cases: the link never opened (many pairs of pages cannot connect), or
         // this child's previous failure was with the same parent.
-        var served = parent.Downlinks.Count(other => other != link && other.IsOpen);
-        if (served == 0 || (link.IsOpen && LastFailedParentId != parent.Client.Id))
+        var otherChildrenServed = parent.Downlinks.Count(other => other != link && other.IsOpen);
+        if (otherChildrenServed == 0 || (link.IsOpen && LastFailedParentId != parent.Client.Id))
             parent._penalty = parent._penalty.Plus(1 / failures, now);
 
-        parent.NoteFailedChild(client.Id, served, now);
+        parent.NoteFailedChild(client.Id, otherChildrenServed, now);
         LastFailedParentId = parent.Client.Id;
         RetryAt = now + TimeSpan.FromSeconds(Math.Min(Math.Pow(4, failures - 1), MaxBackoff.TotalSeconds));
     }

@@ -17,7 +17,8 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
         foreach (var page in pages.Where(page => page.Tier != PageTier.Leaf && !page.MayForward(now)))
             Demote(page);
 
-        // Limit the roots by the willing pages too, and leave one for a branch: a root without branches would save nothing.
+        // A root and its branches take 1 + FanOut willing pages (as many as PagesPerBranch), which also limits the number of roots.
+        // Subtracting one page ensures that the last root has a branch: without one it would save nothing.
         var willing = pages.Where(page => page.MayForward(now)).ToArray();
         var roots = Math.Min(DivideUp(pages.Count, PagesPerRoot), DivideUp(willing.Length - 1, PagesPerBranch));
         var candidates = new Queue<TreePage>(willing.Where(page => page.Tier == PageTier.Leaf).OrderByDescending(page => page.Score(now)));

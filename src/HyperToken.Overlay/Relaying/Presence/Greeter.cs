@@ -52,7 +52,7 @@ internal sealed class Greeter(
             jsModule.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
         SendClientList([client]);
 
-        // A member requests its room again, because it has to send its stream positions.
+        // Only a plain client is told its room. A RoomMember requests the room again itself, to report which posts it has received.
         if (client is { Room: { } room, Member: null })
             client.Send(ServerNotices.RoomJoined(room), Urgency.Certain);
     }

@@ -45,7 +45,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
 
     /// <summary>
     /// Records that a member has re-entered its room on another connection. The old connection is reported as lost rather than closed,
-    /// because other relays may receive this before they learn of the new one.
+    /// because other relays may receive this before they learn of the new connection.
     /// </summary>
     public void NoteReconnected(RelayClient client, Instant now)
     {

@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class RemoteClientList(
     RelaySettings settings, ClientList own, RoomList rooms, RoomMoves moves, SyncQueue sync, RelayCounters counters)
 {
-    /// <summary>The clients that were announced to the lobby. The lobby is notified only of their departures.</summary>
+    /// <summary>The clients that were announced to the lobby. The departures of other clients are not reported to it.</summary>
     private readonly HashSet<RemoteClient> _announced = [];
 
     /// <summary>The number of clients.</summary>
@@ -44,8 +44,10 @@ internal sealed class RemoteClientList(
         }
 
         // A room can become empty at one relay while a client joins it at another. Then only one of the two has the state, so synchronize.
+        // FoundState says whether the room had state at the member's own relay when it entered.
         var member = room is null ? null : state.Member;
-        if (member is not null && member.Entry != client.Member?.Entry && member.FoundState != rooms.HasState(room!))
+        var hasJustEntered = member is not null && member.Entry != client.Member?.Entry;
+        if (hasJustEntered && member!.FoundState != rooms.HasState(room!))
             sync.Schedule(relay);
 
         moves.Move(client, room, member, departure, now);

@@ -114,7 +114,7 @@ internal sealed class PartialRoster
     /// <summary>Adds a client from the current page.</summary>
     public void Add(ClientState client)
     {
-        // Limit the known clients too, because a malicious relay could change them between pages.
+        // Known clients may exceed the limit, but only up to twice it: a malicious relay could make more clients known between pages.
         if (_clients.Count < _maxClients || (_clients.Count < 2L * _maxClients && _known.ContainsKey(client.Id)))
             _clients[client.Id] = client;
     }
@@ -133,9 +133,12 @@ internal static class RemoteMessageReader
     /// The message, or null if the client does not belong to that relay, the message is unreadable, or only relays may send it.
     /// </returns>
     public static ClientMessage? TryRead(
-        string client, ReadOnlyMemory<byte> bytes, in PeerId relay, int maxUnpackedBytes, bool usesJsModule = false) =>
-        ClientId.TryReadHome(client, out var home) && home == relay.Prefix
-        && ClientMessage.TryRead(bytes, maxUnpackedBytes, usesJsModule, out var message) is null && !ServerNotices.IsReserved(message!.Type)
-            ? message
-            : null;
+        string client, ReadOnlyMemory<byte> bytes, in PeerId relay, int maxUnpackedBytes, bool usesJsModule = false)
+    {
+        if (!ClientId.TryReadHome(client, out var home) || home != relay.Prefix)
+            return null;
+
+        var error = ClientMessage.TryRead(bytes, maxUnpackedBytes, usesJsModule, out var message);
+        return error is null && !ServerNotices.IsReserved(message!.Type) ? message : null;
+    }
 }

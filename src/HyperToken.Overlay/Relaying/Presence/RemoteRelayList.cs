@@ -100,9 +100,9 @@ internal sealed class RemoteRelayList(
             sync.TrackPosition(relay, end, isNext: false);
 
         if (presence.Changes.Count == 0)
-            SetAddress(relay, IsForClients(presence.Address) ? presence.Address : null);
+            SetAddress(relay, IsWebSocketAddress(presence.Address) ? presence.Address : null);
         else if (presence.Version == relay.RosterVersion + 1)
-            Update(relay, presence.Version, presence.Changes.Where(client => IsClientOf(relay, client)), now);
+            Update(relay, presence.Version, presence.Changes.Where(client => AcceptOrCountRefusal(relay, client)), now);
     }
 
     /// <summary>Processes a page of a relay's roster. The last one replaces what was known of the relay's clients.</summary>
@@ -121,7 +121,7 @@ internal sealed class RemoteRelayList(
             return;
         }
 
-        foreach (var client in page.Clients.Where(client => IsClientOf(relay, client)))
+        foreach (var client in page.Clients.Where(client => AcceptOrCountRefusal(relay, client)))
             relay.PartialRoster.Add(client);
         if (!page.IsLast)
             return;
@@ -134,7 +134,7 @@ internal sealed class RemoteRelayList(
         sync.Schedule(relay);
     }
 
-    private static bool IsForClients(string address) =>
+    private static bool IsWebSocketAddress(string address) =>
         address.Length <= Contact.MaxAddressLength && address.StartsWith("ws", StringComparison.Ordinal);
 
     private void SetAddress(RemoteRelay relay, string? address)
@@ -159,7 +159,7 @@ internal sealed class RemoteRelayList(
     private TimeSpan SilenceOf(RemoteRelay relay) => (publisher.HeartbeatCount - relay.LastSeenHeartbeat - 1) * settings.HeartbeatInterval;
 
     /// <summary>Validates a client's state. A relay may report only on its own clients.</summary>
-    private bool IsClientOf(RemoteRelay relay, ClientState state)
+    private bool AcceptOrCountRefusal(RemoteRelay relay, ClientState state)
     {
         if (ClientId.TryReadHome(state.Id, out var home) && home == relay.Id.Prefix
             && state.Room.Length <= EnvelopeFields.MaxRoomCodeLength && (state.Member is null || RoomMember.IsValid(state.Member)))
