@@ -43,8 +43,8 @@ internal sealed class OriginOrder<TItem>
     public int Held => _held;
 
     /// <summary>
-    /// The time until which the receiver counts as new. A new receiver may be sent messages from before its start. Messages older than the
-    /// first one passed on for their origin are dropped.
+    /// The time until which the receiver counts as new. A new receiver may be sent messages from before its start. For an origin first
+    /// seen before this time, messages older than the first one passed on are dropped.
     /// </summary>
     public Instant ReceiverIsNewUntil { get; init; } = Instant.Zero;
 
@@ -67,7 +67,7 @@ internal sealed class OriginOrder<TItem>
     public void Add(in PeerId origin, ulong incarnation, ulong sequence, TItem item, Instant now, Action<TItem> next)
     {
         ArgumentNullException.ThrowIfNull(next);
-        var stream = StreamOf(origin, incarnation, sequence, now, next);
+        var stream = OpenStream(origin, incarnation, sequence, now, next);
         stream.LastReceivedAt = now;
         if (!stream.HasBegun && incarnation == stream.Incarnation)
             ChooseStart(stream, sequence, now);
@@ -75,7 +75,7 @@ internal sealed class OriginOrder<TItem>
         if (incarnation < stream.Incarnation || sequence < stream.Next)
         {
             // A late message is passed on out of order. But a new receiver gets nothing older than its first message.
-            if (!stream.BeginsLate || (stream.HasBegun && (incarnation, sequence).CompareTo(stream.First) >= 0))
+            if (!stream.ReceiverWasNew || (stream.HasBegun && (incarnation, sequence).CompareTo(stream.First) >= 0))
                 next(item);
             else
                 DroppedAsTooEarly++;
@@ -98,7 +98,7 @@ internal sealed class OriginOrder<TItem>
     public void ExpectFromStart(in PeerId origin, ulong incarnation, Instant now, Action<TItem> next)
     {
         if (!_streams.ContainsKey(origin))
-            ChooseStart(StreamOf(origin, incarnation, sequence: 1, now, next), sequence: 1, now);
+            ChooseStart(OpenStream(origin, incarnation, sequence: 1, now, next), sequence: 1, now);
     }
 
     /// <summary>Whether the item of a message that has arrived still waits for an earlier one.</summary>
@@ -128,7 +128,8 @@ internal sealed class OriginOrder<TItem>
         SetDeadline();
     }
 
-    private Stream StreamOf(in PeerId origin, ulong incarnation, ulong sequence, Instant now, Action<TItem> next)
+    /// <summary>Finds or adds the origin's stream. Passes on the items held for an earlier incarnation or an evicted origin.</summary>
+    private Stream OpenStream(in PeerId origin, ulong incarnation, ulong sequence, Instant now, Action<TItem> next)
     {
         if (_streams.TryGetValue(origin, out var stream))
         {
@@ -150,16 +151,16 @@ internal sealed class OriginOrder<TItem>
 
         if (_streams.Count >= _maxOrigins)
         {
-            var (silent, forgotten) = _streams.MinBy(known => known.Value.LastReceivedAt.Micros);
-            FlushAll(forgotten, next);
-            _streams.Remove(silent);
+            var (evictedOrigin, evictedStream) = _streams.MinBy(known => known.Value.LastReceivedAt.Micros);
+            FlushAll(evictedStream, next);
+            _streams.Remove(evictedOrigin);
         }
 
         stream = new Stream
         {
             Incarnation = incarnation,
             Next = WaitsForEarlier ? Stream.NotBegun : sequence,
-            BeginsLate = now < ReceiverIsNewUntil,
+            ReceiverWasNew = now < ReceiverIsNewUntil,
         };
         _streams.Add(origin, stream);
         return stream;
@@ -251,7 +252,7 @@ internal sealed class OriginOrder<TItem>
         public bool HasBegun => Next != NotBegun;
 
         /// <summary>Whether the receiver was new when the origin's first message arrived.</summary>
-        public bool BeginsLate { get; init; }
+        public bool ReceiverWasNew { get; init; }
 
         /// <summary>The first message of the origin that was passed on.</summary>
         public (ulong Incarnation, ulong Sequence) First { get; set; }

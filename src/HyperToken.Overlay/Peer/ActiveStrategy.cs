@@ -30,7 +30,7 @@ internal sealed class ActiveStrategy
         IsAutomatic = Current == RoutingStrategy.Auto;
         HasRole = IsAutomatic || StrategyPlans.HasRoles(Current);
         Mesh = MeshFor(Current);
-        UseRecords(role: null, Instant.Zero);
+        UpdateRecordUse(role: null, Instant.Zero);
     }
 
     /// <summary>The current strategy, or <see cref="RoutingStrategy.Auto"/> until the first one was chosen.</summary>
@@ -87,7 +87,7 @@ internal sealed class ActiveStrategy
             _counters.StrategyChanges++;
 
         turn.Signal(new StrategyChanged(from, strategy, networkSize, turn.Now + _settings.Broadcast.Repair.Window));
-        UseRecords(turn.Neighbours.Role, turn.Now);
+        UpdateRecordUse(turn.Neighbours.Role, turn.Now);
         if (Mesh is null)
             return;
 
@@ -100,7 +100,7 @@ internal sealed class ActiveStrategy
     /// Starts using locate records if the strategy is hybrid. They stay in use afterwards, so that deliveries in flight can
     /// finish.
     /// </summary>
-    private void UseRecords(RoleSnapshot? role, Instant now)
+    private void UpdateRecordUse(RoleSnapshot? role, Instant now)
     {
         _records.OnStrategyChanged(Current, role, now);
         if (Current == RoutingStrategy.Hybrid)
@@ -147,6 +147,6 @@ internal sealed class MeshLinks
         }
     }
 
-    /// <summary>Records that a link was opened, was closed or could not be opened.</summary>
+    /// <summary>Forgets the request for a link. Call it when the link has opened, has closed or could not be opened.</summary>
     public void StopWaitingFor(in PeerId id) => _wanted.Remove(id);
 }

@@ -37,6 +37,7 @@ internal sealed class BroadcastOutbox(
     /// <summary>Sends a message at once, by the plan of the current strategy.</summary>
     public (MessageId Id, int SentTo) Publish(EnvelopeBody body, Turn turn) => Publish(body, strategy.Plan, reachLimit: null, turn);
 
+    /// <summary>Sends a message at once. With a <paramref name="reachLimit"/>, the number of peers reached is reported by then.</summary>
     public (MessageId Id, int SentTo) Publish(EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
         // Earlier messages go first, or receivers would have to hold this one back.

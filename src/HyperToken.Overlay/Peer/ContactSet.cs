@@ -13,7 +13,7 @@ internal sealed class ContactSet : ILinkedContacts
 
     private Contact?[] _slots = new Contact?[InitialSize];
 
-    // The length of the array, less one. With this copy, the CPU can fetch a slot without waiting for the start of the array.
+    // The length of the array, less one. It is cached so that a slot's index can be computed without loading the array's length.
     private int _mask = InitialSize - 1;
 
     public int Count { get; private set; }

@@ -23,7 +23,7 @@ internal interface IPeerFeature
     {
     }
 
-    /// <summary>Handles a signal from another component. <see cref="PeerFeatures.IsRelevant"/> filters out the most frequent.</summary>
+    /// <summary>Handles a signal from another component, unless <see cref="PeerFeatures.IsRelevant"/> rejects it.</summary>
     void OnSignal(PeerSignal signal, Turn turn)
     {
     }

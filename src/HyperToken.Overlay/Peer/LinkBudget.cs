@@ -44,13 +44,13 @@ public static class LinkBudget
         if (links.Count <= maxLinks)
             return [];
 
-        var surplus = links.Count - maxLinks + (maxLinks / 8);
+        var closeCount = links.Count - maxLinks + (maxLinks / 8);
         return
         [
             .. links
                 .OrderBy(link => table.Contains(link.Contact.Id))
                 .ThenBy(link => link.LastUsed)
-                .Take(surplus)
+                .Take(closeCount)
                 .Select(link => link.Contact),
         ];
     }

@@ -60,7 +60,7 @@ public sealed class LocalPeer
         _pump = new SignalPump(this, host, scratch.Signals);
     }
 
-    /// <summary>The peer's central component. Call its inputs through this class.</summary>
+    /// <summary>The peer's central component. To change its state, use the wrappers here, which dispatch its signals.</summary>
     public PeerComponent Peer { get; }
 
     /// <summary>The peer's supernode role, or null if it has none.</summary>
@@ -267,12 +267,14 @@ public sealed class LocalPeer
         /// <summary>Whether a component is running, so that new signals have to wait.</summary>
         public bool IsHeld { get; private set; }
 
+        /// <summary>Begins a call into a component. It also clears the cached deadline, which the call may change.</summary>
         public void Hold()
         {
             IsHeld = true;
             _peer._deadline = null;
         }
 
+        /// <summary>Dispatches the queued signals and sends the packs that are due, with or without an earlier hold.</summary>
         public void Release(Instant now)
         {
             Run(now);

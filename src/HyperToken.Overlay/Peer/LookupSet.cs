@@ -1,7 +1,10 @@
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>The running lookups of a <see cref="LocalPeer"/>, in the order in which they started.</summary>
-/// <remarks>This is a mutable struct, because its deadline is read after every frame: keep it in a field and never copy it.</remarks>
+/// <remarks>
+/// This is a mutable struct: keep it in a field and never copy it. A class would add a pointer to follow to the deadline, which is read
+/// after every frame.
+/// </remarks>
 internal struct LookupSet()
 {
     private Entry[] _entries = [];
@@ -30,7 +33,7 @@ internal struct LookupSet()
                 continue;
 
             entry.Lookup.Handle(response, now, output);
-            entry.ReadState();
+            entry.RefreshState();
             Update();
             return true;
         }
@@ -44,7 +47,7 @@ internal struct LookupSet()
         foreach (ref var entry in _entries.AsSpan(0, Count))
         {
             entry.Lookup.Handle(signal, now, output);
-            entry.ReadState();
+            entry.RefreshState();
         }
 
         Update();
@@ -59,7 +62,7 @@ internal struct LookupSet()
                 continue;
 
             entry.Lookup.Advance(now, output);
-            entry.ReadState();
+            entry.RefreshState();
         }
 
         Update();
@@ -94,6 +97,6 @@ internal struct LookupSet()
 
         public Instant Deadline { get; private set; } = lookup.NextDeadline;
 
-        public void ReadState() => (IsCompleted, Deadline) = (Lookup.IsCompleted, Lookup.NextDeadline);
+        public void RefreshState() => (IsCompleted, Deadline) = (Lookup.IsCompleted, Lookup.NextDeadline);
     }
 }

@@ -198,7 +198,7 @@ public sealed class PeerComponent
     {
         // A leaf has no routing table to maintain.
         if (_neighbours.IsLeaf)
-            output.Signal(new MaintenanceCompleted(0, 0, 0, 0));
+            output.Signal(new MaintenanceCompleted(Pinged: 0, Failed: 0, Lookups: 0, Queries: 0));
         else
             _membership.Maintain(output);
     }

@@ -9,7 +9,8 @@ public sealed class PeerCounters
     public long FramesReceived { get; internal set; }
 
     /// <summary>
-    /// Broadcast frames sent; here and below, a pack counts once for each of its messages. It includes those in <see cref="PayloadsLost"/>.
+    /// Broadcast frames sent, including those in <see cref="PayloadsLost"/>. In the counters of broadcast frames, a pack counts once for
+    /// each of its messages.
     /// </summary>
     public long PayloadsSent { get; internal set; }
 
@@ -146,7 +147,7 @@ public sealed class PeerCounters
     /// <summary>Locate records, which name a leaf's supernodes, stored for other peers, renewals included.</summary>
     public long RecordsStored { get; internal set; }
 
-    /// <summary>Records refused for any reason.</summary>
+    /// <summary>Records that this peer refused to store, for any reason.</summary>
     public long RecordsRefused { get; internal set; }
 
     /// <summary>Records removed at the end of their time to live.</summary>
@@ -176,7 +177,7 @@ public sealed class PeerCounters
     /// <summary>Claims that this peer accepted as a keeper, renewals included.</summary>
     public long ClaimsKept { get; internal set; }
 
-    /// <summary>Claims refused for any reason.</summary>
+    /// <summary>Claims that this peer refused to keep, for any reason.</summary>
     public long ClaimsRefused { get; internal set; }
 
     /// <summary>Claims removed when they expired.</summary>

@@ -84,7 +84,7 @@ internal sealed class PeerDispatcher(
     /// </summary>
     public void BeforeLinkOpens(Instant now, IPeerOutput output)
     {
-        // The first condition is part of the second, and cheaper.
+        // IsIsolated also checks the link count. Checking it first is cheaper for a peer that has links.
         if (neighbours.Linked.Count == 0 && features.Outbox.IsIsolated)
             features.Outbox.SendAllPacks(features.BeginTurn(now, output));
     }
@@ -114,6 +114,7 @@ internal sealed class PeerDispatcher(
                 turn.Signal(new QueryAnswered(from, reply.Request, reply.Contacts));
                 _strategy.Mesh?.RequestLinks(reply.Contacts, turn);
                 break;
+            // A leaf that cannot be dialled needs a supernode, so this peer becomes one even if its strategy has no roles.
             case RegisterFrame when !from.IsDialable && _strategy.TryStartRole():
                 turn.Signal(new RoleStarted(membership.Seeds, _strategy.Current, IsServer: true));
                 turn.Signal(new RoleFrameReceived(from, frame));
@@ -122,7 +123,7 @@ internal sealed class PeerDispatcher(
                 when _strategy.HasRole:
                 turn.Signal(new RoleFrameReceived(from, frame));
                 break;
-            // A second hello on an open link is a cluster member's request to sign.
+            // A second hello on an open link is a cluster member's request that this peer sign its messages from now on.
             case HelloFrame:
                 _signatures?.Cluster?.OnSigningRequested();
                 break;
@@ -146,7 +147,7 @@ internal sealed class PeerDispatcher(
         if (neighbours.Role is not { IsLeaf: true } role)
             return;
 
-        // The next broadcast may come before the role has published the change.
+        // The next broadcast may come before the SupernodeComponent has published the change.
         neighbours.Role = role.WithoutSupernode(from.Id);
         turn.Signal(new RoleFrameReceived(from, GoodbyeFrame.Instance));
         features.Broadcasts.OnSupernodeLeft(from, turn);

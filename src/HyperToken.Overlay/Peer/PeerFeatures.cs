@@ -48,7 +48,7 @@ internal sealed class PeerFeatures
 
         var counters = lookups.Counters;
         Broadcasts = new BroadcastRouter(
-            settings.Broadcast, memory, random, counters, scratch, settings.Supernode, _signer, settings.DelaysAcks, OnConflict);
+            settings.Broadcast, memory, random, counters, scratch, settings.Supernode, _signer, settings.DelaysAcks, OnClaimConflict);
         Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.PartialMessages, random, counters, scratch);
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
@@ -80,7 +80,7 @@ internal sealed class PeerFeatures
     public ChunkSender DirectSender => _directSender ??= Start(new ChunkSender(_settings.Broadcast, DirectRouter, Records));
 
     public ClaimExchange Claims => _claims ??= Start(
-        new ClaimExchange(_neighbours.Table.Self, _settings.Claims, _lookups, _lookups.Counters, BroadcastConflict)
+        new ClaimExchange(_neighbours.Table.Self, _settings.Claims, _lookups, _lookups.Counters, BroadcastClaimConflict)
         {
             TimeOrigin = TimeOrigin,
         });
@@ -115,7 +115,7 @@ internal sealed class PeerFeatures
     /// </summary>
     public Turn BeginTurnKeepingDeadline(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.WrapOutput(output) ?? output);
 
-    /// <summary>Returns the feature that handles a frame, or null.</summary>
+    /// <summary>Returns the feature that handles a frame, or null. The first frame about claims starts <see cref="Claims"/>.</summary>
     public IPeerFeature? FeatureOf(Frame frame) => frame switch
     {
         BroadcastFrame or AckFrame or OfferFrame or HaveFrame or WantFrame or ServeFrame or DoneFrame => Broadcasts,
@@ -167,9 +167,9 @@ internal sealed class PeerFeatures
         _directSender?.OnLeafLocated(located, turn);
     }
 
-    private void OnConflict(EnvelopeBody broadcast, Turn turn) => Claims.OnConflict(broadcast, turn);
+    private void OnClaimConflict(EnvelopeBody broadcast, Turn turn) => Claims.OnConflict(broadcast, turn);
 
-    private void BroadcastConflict(byte[] payload, Turn turn)
+    private void BroadcastClaimConflict(byte[] payload, Turn turn)
     {
         if (payload.Length > _settings.Broadcast.MaxPayloadBytes)
         {

@@ -19,7 +19,7 @@ public sealed class PeerNeighbours
     /// <summary>The peer's latest role, with its supernodes or leaves. Null in a network without supernodes.</summary>
     public RoleSnapshot? Role { get; internal set; }
 
-    /// <summary>The peer's own region.</summary>
+    /// <summary>The peer's own geographic region.</summary>
     internal RegionId Region { get; init; }
 
     /// <summary>Whether the peer is a leaf, which relies on supernodes.</summary>
@@ -39,6 +39,7 @@ public sealed class PeerNeighbours
     /// </summary>
     internal void ReadLinksFrom(ILinkedContacts links) => _linked = links;
 
+    // After ReadLinksFrom, the host updates its own set, and these two methods do nothing.
     internal void OnLinkOpened(Contact contact) => (_linked as ContactSet)?.Set(contact);
 
     internal void OnLinkClosed(in PeerId id) => (_linked as ContactSet)?.Remove(id);

@@ -80,7 +80,10 @@ public sealed record PeerSettings
     /// <summary>Scales down the large memory limits that have no setting of their own.</summary>
     internal MemoryShare MemoryShare { get; init; }
 
-    /// <summary>Whether publishers wait until their pack is written to the log file. Packs must not be delayed then.</summary>
+    /// <summary>
+    /// Whether publishers wait until their pack is written to the log file. If so, even a peer without neighbours lets a pack
+    /// fill no longer than usual.
+    /// </summary>
     internal bool HasLogFile { get; init; }
 
     /// <summary>

@@ -41,7 +41,7 @@ public sealed record ContactReturned(Contact Contact) : PeerSignal;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoundTripMeasured(PeerId Contact, TimeSpan RoundTrip) : PeerSignal;
 
-/// <summary>A supernode answered a heartbeat after this time. Its acknowledgements may take as long.</summary>
+/// <summary>A supernode took <paramref name="RoundTrip"/> to answer a heartbeat. Its acknowledgements may take as long.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SupernodeAnswered(Contact Supernode, TimeSpan RoundTrip) : PeerSignal;
 
@@ -140,8 +140,8 @@ public sealed record NeighboursWanted : PeerSignal
 public sealed record PingAnswered(Contact From, ulong Request) : PeerSignal;
 
 /// <summary>
-/// A contact asks for the contacts closest to an id. The routing table itself answers, so the response includes every contact
-/// seen before.
+/// A contact asks for the contacts closest to an id. The routing table itself answers, so the response takes all earlier
+/// <see cref="ContactSeen"/> signals into account, which a snapshot might not.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QueryReceived(Contact From, ulong Request, PeerId Target, int Count) : PeerSignal;

@@ -40,6 +40,8 @@ internal sealed class ChunkReceiver
     public void OnChunk(Contact from, RouteFrame frame, EnvelopeBody chunk, int hops, Turn turn)
     {
         var header = chunk.Chunk!;
+
+        // Chunks have ids of their own. This is the id of the whole message.
         var id = MessageId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation), header.MessageSequence);
         if (_seen.Contains(id, turn.Now))
         {

@@ -22,7 +22,7 @@ internal sealed class ChunkSender : IPeerFeature
     private const int MaxChunks = 64;
 
     /// <summary>The maximum length of a payload for a peer that does not accept chunks. Version 0.1 refuses longer ones.</summary>
-    private const int MaxWholeBytes = 1 << 20;
+    private const int MaxBytesWithoutChunkSupport = 1 << 20;
 
     private readonly BroadcastSettings _settings;
     private readonly DirectRouter _routes;
@@ -65,7 +65,7 @@ internal sealed class ChunkSender : IPeerFeature
             // Add the message before the request goes out: a host may run the whole search synchronously.
             _searching.Add(body);
             if (!_records.Locator.Search(target, turn))
-                OnLeafLocated(new LocateResult(target, [], 0, 0), turn);
+                OnLeafLocated(new LocateResult(target, Supernodes: [], Queries: 0, Rounds: 0), turn);
         }
     }
 
@@ -101,22 +101,24 @@ internal sealed class ChunkSender : IPeerFeature
         if (message.OnAttemptEnded(attempt, chunkOutcome, turn.Now) is { } outcome && _messages.Remove(message))
         {
             turn.Signal(new SendCompleted(message.Id, outcome));
+
+            // Its target has room again: start the waiting messages that fit now.
             _waiting.RemoveAll(TryBegin);
         }
 
         SendNext(turn);
     }
 
-    private void Send(EnvelopeBody body, PlanSet plans, Turn turn)
+    private void Send(EnvelopeBody body, PlanSet targetCapabilities, Turn turn)
     {
-        if (plans.HasFlag(PlanSet.Chunks))
+        if (targetCapabilities.HasFlag(PlanSet.Chunks))
         {
             if (!TryBegin(body))
                 _waiting.Add(body);
 
             SendNext(turn);
         }
-        else if (body.Payload.Length <= MaxWholeBytes)
+        else if (body.Payload.Length <= MaxBytesWithoutChunkSupport)
         {
             _routes.Send(body, turn);
         }

@@ -24,7 +24,8 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
         {
             if (Check(from, frame, out var body) is not SignatureVerdict.Accepted and var verdict)
                 return Refuse(from, frame, verdict, turn.Output);
-            // Forged stands for any fault of the sender. Only the origin is to blame for the length: limits differ between peers.
+            // The verdict Forged blames the sender, here for the length and not for a signature. A sender that only forwarded the message
+            // is not to blame, because its own limit may be higher.
             if (body.Payload.Length > settings.Broadcast.MaxPayloadBytes)
                 return Refuse(from, frame, body.Origin == from.Id ? SignatureVerdict.Forged : SignatureVerdict.Refused, turn.Output);
 

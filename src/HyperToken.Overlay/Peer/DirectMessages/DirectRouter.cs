@@ -163,7 +163,7 @@ public sealed class DirectRouter : IPeerFeature
         else
             TryNext(route, turn);
 
-        // Messages wait to be signed as a batch only while other messages are in flight.
+        // Messages wait to be signed as a batch only while others are in flight. Sign now if all of this peer's messages are waiting.
         if (OwnCount <= Signer?.Waiting)
             Signer.SignAll(turn.Now, turn.Output);
     }
@@ -245,7 +245,8 @@ public sealed class DirectRouter : IPeerFeature
 
     /// <summary>
     /// Chooses the next hop: the target if it is known, otherwise the closest contact that is closer to the target than this peer. Contacts
-    /// with an open link are preferred. A leaf sends only to its supernodes, and a handed-over message goes only to its target.
+    /// with an open link are preferred. A leaf sends only to its supernodes, and a message that was handed to this peer as the
+    /// target's supernode goes only to the target.
     /// </summary>
     private Contact? NextHop(Route route, PeerNeighbours neighbours)
     {

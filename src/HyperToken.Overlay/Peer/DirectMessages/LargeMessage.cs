@@ -48,7 +48,7 @@ internal sealed class LargeMessage
     /// <summary>Whether the next chunk may be sent.</summary>
     public bool IsReady(Instant now) => _waiting.Count > 0 && InFlight < _window.Size && ResumesAt <= now;
 
-    /// <summary>Returns the next chunk, and the attempt to deliver it.</summary>
+    /// <summary>Dequeues the next chunk, counts it as in flight, and returns it with the attempt to deliver it.</summary>
     public (EnvelopeBody Chunk, Attempt Attempt) Next(Instant now)
     {
         var index = _waiting.Dequeue();

@@ -32,8 +32,8 @@ internal sealed class LeafRouter
     public int AwaitingSearchCount => _awaitingSearch.Sum(waiting => waiting.Value.Count);
 
     /// <summary>
-    /// Whether this peer got the message because of a locate record. Otherwise a peer sends a message only to contacts closer
-    /// to the target, except for leaves, which send it to their supernodes.
+    /// Whether this peer got the message because of a locate record. It did if the sender is not a leaf and is closer to the target than
+    /// this peer: in ordinary routing, only the hop from a leaf to its supernode can lead away from the target.
     /// </summary>
     public bool IsHandedOver(Route route, PeerNeighbours neighbours) =>
         route.From is { } from && !IsLeaf(from, neighbours) && route.Frame.Target.CompareDistance(from.Id, _self) < 0;
@@ -43,7 +43,7 @@ internal sealed class LeafRouter
     public bool TryNextSupernode(Route route, Turn turn)
     {
         Forget(route);
-        if (route.LeafDelivery is null && !Begin(route, turn))
+        if (route.LeafDelivery is null && !TryBegin(route, turn))
             return false;
 
         var delivery = route.LeafDelivery!;
@@ -59,7 +59,7 @@ internal sealed class LeafRouter
 
         if (delivery.MaySearch && _locator.Search(route.Frame.Target, turn))
         {
-            Waiting(route.Frame.Target).Add(route);
+            GetOrAddSearchWaiters(route.Frame.Target).Add(route);
             return true;
         }
 
@@ -112,10 +112,10 @@ internal sealed class LeafRouter
 
     /// <summary>
     /// Starts a delivery by locate record. Only two peers on the path search for the record: the one closest to the target, and
-    /// the supernode where the message started, if all others failed. Otherwise a message to a nonexistent id would cause a
+    /// the first supernode on the path, once its next hops have failed. Otherwise a message to a nonexistent id would cause a
     /// search at every hop.
     /// </summary>
-    private bool Begin(Route route, Turn turn)
+    private bool TryBegin(Route route, Turn turn)
     {
         if (turn.Neighbours.IsLeaf || IsHandedOver(route, turn.Neighbours))
             return false;
@@ -129,7 +129,7 @@ internal sealed class LeafRouter
         return true;
     }
 
-    private List<Route> Waiting(in PeerId leaf)
+    private List<Route> GetOrAddSearchWaiters(in PeerId leaf)
     {
         if (!_awaitingSearch.TryGetValue(leaf, out var waiting))
             _awaitingSearch.Add(leaf, waiting = []);

@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Remembers the ids of recent messages to a single peer, so that each is delivered once. It keeps two generations: an id stays for at
+/// Remembers the ids of recent direct messages, so that each is delivered once. It keeps two generations: an id stays for at
 /// least one window and at most two. A full generation is closed early, so memory is bounded under any load.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -30,7 +30,7 @@ public sealed class SeenCache
     /// <summary>The number of ids dropped because a generation was full. Some of them may have been older than the window.</summary>
     public long ForgottenEarly { get; private set; }
 
-    /// <summary>Whether the cache contains an id.</summary>
+    /// <summary>Drops the expired ids, then returns whether the cache contains this one.</summary>
     public bool Contains(MessageId id, Instant now)
     {
         Expire(now);
@@ -63,11 +63,11 @@ public sealed class SeenCache
 
         // Start the next generation exactly where the last one ended. Otherwise ids would stay longer the less often the cache is
         // used. After two idle windows, even the younger generation has expired.
-        var isOver = age >= 2 * _window;
-        if (isOver)
+        var haveBothExpired = age >= 2 * _window;
+        if (haveBothExpired)
             _young?.Clear();
 
-        Rotate(isOver ? now : _youngSince + _window);
+        Rotate(haveBothExpired ? now : _youngSince + _window);
     }
 
     private void Rotate(Instant since)

@@ -16,7 +16,7 @@ public sealed class LookupComponent
     /// </summary>
     private const ulong RetryFlag = 1UL << 32;
 
-    private const int PingsToSilentNeighbour = 2;
+    private const int PingsToSilentClosePeer = 2;
 
     private readonly PeerId _self;
     private readonly LookupRequested _request;
@@ -59,11 +59,14 @@ public sealed class LookupComponent
                 if (_lookup.Answered(answer.From.Id, answer.Contacts, now) is { } roundTrip)
                 {
                     _widener?.OnResponse(answer.From.Id, answer.Contacts);
-                    if (_widener?.IsWidened != true && answer.Request == Number)
+                    var isFirstAttempt = answer.Request == Number;
+                    if (_widener?.IsWidened != true && isFirstAttempt)
                         output.Signal(new RoundTripMeasured(answer.From.Id, roundTrip));
                 }
 
                 break;
+
+            // NodeLookup.Failed records the failure, and returns whether the lookup was waiting for this contact.
             case SendFailed failed when _lookup.Failed(failed.Contact.Id):
                 _widener?.OnFailure(failed.Contact.Id);
                 break;
@@ -121,11 +124,12 @@ public sealed class LookupComponent
         _widener?.OnFailure(contact.Id);
 
         // A latency-sensitive lookup has not waited long enough to count a failure. The routing table pings the contact.
-        output.Signal(_request.Timing is null ? new ContactFailed(contact, Refused: false) : new ContactSuspected(contact));
+        var isLatencySensitive = _request.Timing is not null;
+        output.Signal(isLatencySensitive ? new ContactSuspected(contact) : new ContactFailed(contact, Refused: false));
 
-        // Neighbours discover each other when a peer looks up its own id. Without these pings, one lost frame could leave two neighbours
+        // Peers with close ids discover each other when one looks up its own id. Without these pings, one lost frame could leave two peers
         // unknown to each other, and broadcast trees would skip one of them.
-        for (var ping = 0; ping < PingsToSilentNeighbour && _request.Target == _self; ping++)
+        for (var ping = 0; ping < PingsToSilentClosePeer && _request.Target == _self; ping++)
             output.Send(contact, PingFrame.Untracked);
     }
 

@@ -17,14 +17,14 @@ internal sealed class LookupConditions(KademliaSettings settings)
     /// <summary>The weight of the history in the moving average, in queried contacts. This is about one lookup.</summary>
     private const double HistoryWeight = 20;
 
-    /// <summary>The number of lookups for which a sign of loss counts. Filling a routing table takes about half as many.</summary>
+    /// <summary>For how many lookups <see cref="IsLossy"/> stays true. Filling a routing table takes about half as many.</summary>
     private const int LossMemory = 128;
 
     private double _failedShare;
-    private int _lossyLookups;
+    private int _lossyLookupsLeft;
 
     /// <summary>Whether a silent contact has recently turned out to be alive, so that retrying a query is worth it.</summary>
-    public bool IsLossy => _lossyLookups > 0;
+    public bool IsLossy => _lossyLookupsLeft > 0;
 
     /// <summary>The number of queries to keep in flight.</summary>
     public int Alpha => settings.AdaptsAlpha ? ScaleForFailures(settings.Alpha) : settings.Alpha;
@@ -33,12 +33,12 @@ internal sealed class LookupConditions(KademliaSettings settings)
     public int SparesFor(int width) => settings.AdaptsK ? ScaleForFailures(width) - width : 0;
 
     /// <summary>Records a frame from a contact whose last exchange had failed.</summary>
-    public void OnSuspectResponded() => _lossyLookups = LossMemory;
+    public void OnSuspectResponded() => _lossyLookupsLeft = LossMemory;
 
     public void OnLookupCompleted(LookupResult result)
     {
         _failedShare = ((HistoryWeight * _failedShare) + result.Failures) / (HistoryWeight + result.Queries - result.RetriedQueries);
-        _lossyLookups = result.HasLateAnswers ? LossMemory : Math.Max(0, _lossyLookups - 1);
+        _lossyLookupsLeft = result.HasLateAnswers ? LossMemory : Math.Max(0, _lossyLookupsLeft - 1);
     }
 
     private int ScaleForFailures(int usual) => (int)Math.Round(usual / Math.Max(1 - _failedShare, 1 / MaxFactor));

@@ -91,8 +91,9 @@ internal sealed class LookupStarter
         var number = ++_lastNumber;
         Counters.Lookups++;
 
-        // A bucket refresh is not latency-sensitive. With one query at a time, it finds as many contacts with a third of the queries. A
-        // range lookup for a claim is latency-sensitive, and all of the closest contacts have to respond anyway.
+        // A range lookup for a claim is latency-sensitive, and all of the closest contacts have to respond anyway. A lookup without timing
+        // is maintenance, and a bucket refresh if its width is below k. With one query at a time, a refresh finds as many contacts with a
+        // third of the queries.
         var alpha = range is not null ? Math.Max(_settings.Alpha, _settings.K)
             : timing is not null ? Conditions.Alpha
             : width < _settings.K ? 1

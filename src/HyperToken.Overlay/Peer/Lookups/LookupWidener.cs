@@ -49,7 +49,8 @@ internal sealed class LookupWidener
         _live.Remove(contact);
     }
 
-    /// <summary>Replays a contact's response or failure to a wider lookup. Returns false if the contact has to be queried.</summary>
+    /// <summary>Replays a contact's response or failure to a wider lookup.</summary>
+    /// <returns>False if the contact is new. It counts as queried from now on, so the caller must query it.</returns>
     public bool TryReplay(in PeerId contact, NodeLookup lookup, Instant now)
     {
         if (_queried.Add(contact))
