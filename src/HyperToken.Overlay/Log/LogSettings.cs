@@ -16,7 +16,7 @@ internal sealed record LogSettings
     /// <summary>The user's limit on a subscription's unconfirmed messages, or null if none is set.</summary>
     public int? MaxUnconfirmed { get; init; }
 
-    /// <summary>The maximum number of unconfirmed messages of an actor or a stream.</summary>
+    /// <summary>The maximum number of unconfirmed messages of a subscriber that is an actor or an Akka stream.</summary>
     public int SubscriberWindow => MaxUnconfirmed ?? 64;
 
     public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromSeconds(30);

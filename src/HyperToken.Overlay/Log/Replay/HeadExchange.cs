@@ -47,7 +47,7 @@ internal sealed class HeadExchange(
             HasMore = changed.Length == LogFrame.MaxItems,
             HasFile = hasFile,
             Files = { peersWithFile.Select(peer => ContactCodec.ToRecord(peer.Contact).ToByteString()) },
-            HasTwin = partners.Trusts(from) && IsNameTaken(from, asked.Node),
+            HasTwin = partners.Trusts(from) && RecordNameAndDetectDuplicate(from, asked.Node),
             Running = hasFile ? ByteString.Empty : ends.OwnOpenStream?.Id.ToBytes() ?? ByteString.Empty,
         };
         requests.Answer(from, request, new LogMessage { Heads = list });
@@ -62,6 +62,8 @@ internal sealed class HeadExchange(
         FirstAge = context.AgeOf(stream.FirstAt),
         LastAge = context.AgeOf(stream.LastAt),
         RememberFor = (ulong)Math.Max(0, stream.ForgetAt.Micros - context.Now.Micros),
+
+        // Watched describes this log's own contact with the publisher, so other logs receive 0 (Unknown).
         End = stream.End == StreamEnd.Watched ? 0 : (uint)stream.End,
     };
 
@@ -70,6 +72,7 @@ internal sealed class HeadExchange(
         var forgetAt = context.Now + TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, MaxRemembered.TotalMicroseconds));
         if (catalog.Find(head.Stream.ToStreamId()) is null && !catalog.Admits(forgetAt))
         {
+            // A stream that was due to be forgotten anyway does not count as dropped.
             context.Counters.Dropped += head.RememberFor > 0 ? 1 : 0;
             return;
         }
@@ -126,7 +129,7 @@ internal sealed class HeadExchange(
     /// Records the requester's node name, and returns whether another live node has it too. Two peers with the same name run concurrently
     /// if their requests interleave. Otherwise the node has only restarted.
     /// </summary>
-    private bool IsNameTaken(LogPeer requester, string name)
+    private bool RecordNameAndDetectDuplicate(LogPeer requester, string name)
     {
         if (name.Length == 0)
             return false;

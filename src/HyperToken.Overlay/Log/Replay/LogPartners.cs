@@ -59,7 +59,7 @@ internal sealed class LogPartners(LogContext context)
     public IEnumerable<string> UnlinkedMembers =>
         MembersWithPeers.Except(KnownPeers.Where(peer => peer.IsLinked).Select(peer => peer.ClusterAddress ?? ""));
 
-    /// <summary>Returns a member's rank. The members with the lowest ranks form the directory.</summary>
+    /// <summary>Returns a member's directory rank. The members with the lowest ranks form the directory.</summary>
     public static PeerId DirectoryRankOf(string node) => HashOf(node);
 
     public LogPeer? Find(PeerId id) => _peers.GetValueOrDefault(id);
@@ -88,7 +88,7 @@ internal sealed class LogPartners(LogContext context)
         if (!KnownPeers.Any(each => each.IsLinked))
             (_directory, _lookUpAt) = (null, Instant.Zero);
 
-        var peer = Get(contact);
+        var peer = GetOrAdd(contact);
         (peer.Contact, peer.ClusterAddress, peer.Abilities, peer.IsLinked, peer.SilentSince) =
             (contact, clusterAddress, abilities, true, Instant.Never);
         (peer.HasListedStreams, peer.NextListingAt, IsStale) = (false, Instant.Zero, true);
@@ -107,7 +107,7 @@ internal sealed class LogPartners(LogContext context)
         var known = (_members ?? []).ToDictionary(member => member.Node);
         var members = nodes.Distinct().Select(node =>
             known.GetValueOrDefault(node) ?? new Member(node, HashOf($"{context.Settings.NodeName}\n{node}"), DirectoryRankOf(node)));
-        (_members, IsStale) = ([.. members.OrderBy(member => member.Rank)], true);
+        (_members, IsStale) = ([.. members.OrderBy(member => member.KeeperRank)], true);
     }
 
     /// <summary>Records that a member runs no peer.</summary>
@@ -121,7 +121,7 @@ internal sealed class LogPartners(LogContext context)
         (_directory, IsStale) = (
             [.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false)
                 .Take(DirectorySize)
-                .Select(Get)],
+                .Select(GetOrAdd)],
             true);
 
     /// <summary>Records a peer that has a file, according to a partner.</summary>
@@ -132,7 +132,7 @@ internal sealed class LogPartners(LogContext context)
             || KnownPeers.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxPeersWithFile)
             return;
         if (Find(contact.Id) is not null || (contact.IsDialable && (!context.Self.IsSigned || contact.Verify())))
-            (Get(contact).HasFile, IsStale) = (true, true);
+            (GetOrAdd(contact).HasFile, IsStale) = (true, true);
     }
 
     /// <summary>
@@ -150,6 +150,7 @@ internal sealed class LogPartners(LogContext context)
         _directory = _directory is null ? null : [.. _directory.Where(peer => Find(peer.Contact.Id) == peer)];
     }
 
+    /// <summary>Updates <see cref="All"/>, and dials the chosen peers and members that have no link.</summary>
     public void Choose()
     {
         var files = KnownPeers.Where(peer => peer.HasFile && Trusts(peer)).OrderBy(peer => peer.IsSilent).Take(LogFrame.MaxPeersWithFile);
@@ -200,9 +201,10 @@ internal sealed class LogPartners(LogContext context)
         return wanted.SelectMany(member => linked[member.Node].TakeLast(1));
     }
 
-    private LogPeer Get(Contact contact) => Find(contact.Id) ?? (_peers[contact.Id] = new LogPeer(contact) { SilentSince = context.Now });
+    private LogPeer GetOrAdd(Contact contact) =>
+        Find(contact.Id) ?? (_peers[contact.Id] = new LogPeer(contact) { SilentSince = context.Now });
 
-    private sealed record Member(string Node, PeerId Rank, PeerId DirectoryRank)
+    private sealed record Member(string Node, PeerId KeeperRank, PeerId DirectoryRank)
     {
         public Instant HasNoPeerUntil { get; set; }
 

@@ -48,6 +48,8 @@ internal sealed class LogReader(
     public void OnBroadcast(LogStream stream, LogEntry entry)
     {
         var track = Follow(stream);
+
+        // A reader without a start time goes back before its starting position only for messages from after this log started.
         var since = Start == default && entry.First <= track.StartsAfter ? context.StartedAt : Start.Since;
         if (entry.Last <= track.Position.LastRead || entry.First > track.Position.LastSkipped || entry.At < since)
             return;
@@ -66,10 +68,12 @@ internal sealed class LogReader(
     /// </summary>
     public bool TryResolveStart()
     {
-        var open = Start == default
+        // Count, unlike Any, advances every unread track.
+        var unresolved = Start == default
             ? 0
-            : _behind.Count(track => track.Position.LastRead == 0 && NextOf(track) is null && track.IsBehind && !track.HasAskedAllPartners);
-        return open == 0 || Start.Since == Instant.Zero;
+            : _behind.Count(track =>
+                track.Position.LastRead == 0 && AdvanceToNextEntry(track) is null && track.IsBehind && !track.HasAskedAllPartners);
+        return unresolved == 0 || Start.Since == Instant.Zero;
     }
 
     /// <summary>
@@ -90,18 +94,21 @@ internal sealed class LogReader(
             Skip(track, stream.Last);
     }
 
-    /// <summary>Returns the entry with the next message, or null if none is available yet. The caller advances the track.</summary>
+    /// <summary>
+    /// Returns the entry with the next message, or null if none is available yet. It may start fetches and report gaps on the way. The
+    /// caller marks the message as read.
+    /// </summary>
     public (Track Track, LogEntry Entry)? Peek()
     {
         (Track Track, LogEntry Entry)? oldest = null;
         do
         {
-            var firstEnd = FirstEnd();
+            var firstEnd = UpdateFirstEnd();
             foreach (var track in _behind)
             {
                 // The negated comparison also holds while oldest is null.
                 if ((track.Position.LastRead > 0 || MayBegin(track.Stream, firstEnd))
-                    && NextOf(track) is { } entry
+                    && AdvanceToNextEntry(track) is { } entry
                     && !(oldest?.Entry.At <= entry.At))
                     oldest = (track, entry);
             }
@@ -131,7 +138,7 @@ internal sealed class LogReader(
     /// the same publisher, under another peer id. Holes block them only for a limited time, because a malicious peer can keep inventing
     /// holes.
     /// </summary>
-    private Instant FirstEnd()
+    private Instant UpdateFirstEnd()
     {
         Track? first = null;
         foreach (var track in _behind)
@@ -140,7 +147,7 @@ internal sealed class LogReader(
                 first = track;
         }
 
-        _stuckSince = first is null || NextOf(first) is not null ? Instant.Never : Instant.Min(_stuckSince, context.Now);
+        _stuckSince = first is null || AdvanceToNextEntry(first) is not null ? Instant.Never : Instant.Min(_stuckSince, context.Now);
         return first is null || _stuckSince + (2 * context.Settings.GapTimeout) < context.Now ? Instant.Never : first.Stream.LastAt;
     }
 
@@ -151,7 +158,8 @@ internal sealed class LogReader(
     private bool MayBegin(LogStream stream, Instant firstEnd) =>
         stream.FirstAt <= firstEnd && !(stream.Publisher is { } publisher && partners.AwaitsHeadsOf(publisher));
 
-    private LogEntry? NextOf(Track track)
+    /// <summary>Moves past confirmed messages and gaps. Returns null at the end of the stream, or at an unresolved hole.</summary>
+    private LogEntry? AdvanceToNextEntry(Track track)
     {
         for (track.SkipConfirmed(); track.IsBehind; track.SkipConfirmed())
         {

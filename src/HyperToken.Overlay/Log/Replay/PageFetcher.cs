@@ -24,9 +24,9 @@ internal sealed class PageFetcher(
         if (_reading.ContainsValue(hole.Stream))
             return true;
 
-        var left = SourcesOf(hole.Stream).Except(hole.LackingPeers).ToArray();
-        if (left.Where(peer => !peer.IsSilent).MinBy(peer => !peer.HasFile) is not { } next)
-            return !partners.HaveListedStreams || left.Any(peer => context.Now - peer.SilentSince < context.Settings.GapTimeout);
+        var remaining = SourcesOf(hole.Stream).Except(hole.LackingPeers).ToArray();
+        if (remaining.Where(peer => !peer.IsSilent).MinBy(peer => !peer.HasFile) is not { } next)
+            return !partners.HaveListedStreams || remaining.Any(peer => context.Now - peer.SilentSince < context.Settings.GapTimeout);
 
         if (!_reading.ContainsKey(next))
             Ask(next, hole, partialEntry: null);
@@ -80,12 +80,15 @@ internal sealed class PageFetcher(
     private void OnPage(LogPeer from, Hole hole, Page page, ArrayBufferWriter<byte>? partialEntry)
     {
         (hole.LastEvicted, hole.AwaitsOfflinePeer) = (Math.Max(hole.LastEvicted, page.Expired), hole.AwaitsOfflinePeer || page.AwaitsFile);
+
+        // LeftOut is the last message that the sender omitted for being older than the requested MaxAge.
         if (page.LeftOut >= hole.First && context.TimeOf(page.LeftOutAge) < hole.Since)
         {
             hole.LastTooOld = page.LeftOut;
             return;
         }
 
+        // An entry that is longer than a page arrives in parts. Rest is the number of its bytes still to come.
         if (page.Entries is [var part] && (page.Rest > 0 || partialEntry is not null))
         {
             (partialEntry ??= new ArrayBufferWriter<byte>()).Write(part.Content.Span);

@@ -57,13 +57,14 @@ internal sealed class PageSender(
 
     private Page PageOf(LogStream stream, ReadPage read, LogPeer reader)
     {
-        var old = read.HasMaxAge ? local.LastBefore(stream, context.TimeOf(read.MaxAge)) : default;
-        if (old.Number >= read.First)
-            return new Page { LeftOut = old.Number, LeftOutAge = context.AgeOf(old.At) };
+        var lastTooOld = read.HasMaxAge ? local.LastBefore(stream, context.TimeOf(read.MaxAge)) : default;
+        if (lastTooOld.Number >= read.First)
+            return new Page { LeftOut = lastTooOld.Number, LeftOutAge = context.AgeOf(lastTooOld.At) };
 
         var page = new Page { Expired = stream.LastEvicted.Number };
         var remainingBytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.MaxPageBytes);
-        foreach (var entry in Read(stream, read.First, remainingBytes).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
+        var entries = ReadAndCharge(stream, read.First, remainingBytes);
+        foreach (var entry in entries.TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
         {
             // A peer outside this node's members-only cluster would reject the unsigned entry as forged. That peer asks the publisher next,
             // which signs the entry.
@@ -95,7 +96,8 @@ internal sealed class PageSender(
         return page;
     }
 
-    private List<LogEntry> Read(LogStream stream, ulong first, int bytes)
+    /// <summary>Reads entries, and charges the rate limit for the bytes that exceed the requested size.</summary>
+    private List<LogEntry> ReadAndCharge(LogStream stream, ulong first, int bytes)
     {
         if (_partialEntry?.Stream == stream.Id && _partialEntry.First == first)
             return [_partialEntry];

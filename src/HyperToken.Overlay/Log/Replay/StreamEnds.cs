@@ -89,12 +89,12 @@ internal sealed class StreamEnds
     private StreamEnd ClassifyEnd(LogStream stream, LogPeer? publisher, Instant lastSeenAt)
     {
         // A link also closes in a partition, so a member has to be gone from the cluster too.
-        var hasCrashed = publisher is not null && (_context.IsClusterMember
+        var hasCrashedWhileInContact = publisher is not null && (_context.IsClusterMember
             ? !_partners.IsMember(publisher) && _context.Now - lastSeenAt < CrashThreshold
             : !publisher.IsLinked && _context.Now - lastSeenAt < 2 * LogRequests.Timeout);
 
         // This log was in contact until the crash, so only messages in flight are lost, and no gap is reported.
-        if (hasCrashed)
+        if (hasCrashedWhileInContact)
             return StreamEnd.Complete;
 
         // The publisher is alive, but is not a partner of this log any more. Its new partners watch it.
@@ -112,6 +112,7 @@ internal sealed class StreamEnds
 
     private void OnChanged(LogStream stream)
     {
+        // A publisher that has not responded yet gets a backdated time, so that ClassifyEnd does not wait out CrashThreshold for it.
         if (stream.End == StreamEnd.Watched)
             _watched.TryAdd(stream, (null, _context.Now + -CrashThreshold));
         else

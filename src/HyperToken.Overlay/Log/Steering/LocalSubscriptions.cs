@@ -42,7 +42,10 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         var (failure, message) = (delivery.Failure!, TopicMessage.TryRead(delivery.Message));
         var content = message?.Content ?? delivery.Message.Payload;
         var shown = content[..Math.Min(content.Length, MaxShownBytes)];
-        var payload = (message ?? new TopicMessage("", SerializerId: 0, Manifest: "", content, Sender: "")) with { Content = shown };
+
+        // A broadcast without a topic is wrapped in a blank topic message, so that the response has one format.
+        var payload = (message ?? new TopicMessage(Topic: "", SerializerId: 0, Manifest: "", content, Sender: ""))
+            with { Content = shown };
         return new FailedMessage
         {
             Id = failure.Id,
@@ -109,8 +112,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         var (behind, oldest) = BacklogOf(cursor);
         var failures = cursor.Streams.SelectMany(saved => saved.Failures).ToArray();
 
-        // A subscription that runs and is behind saves its cursor twice within this time. Cursors of an earlier release, which lack
-        // HasStarts, do not say whether it runs.
+        // A subscription that runs and is behind saves its cursor twice within half the repair window, so another node's recent save
+        // suggests that it runs there. Cursors of an earlier release, which lack HasStarts, do not set IsRunning.
         var isFresh = copy.From is not null && context.Now - copy.At < context.PeerSettings.Broadcast.Repair.Window / 2;
         return new SubscriptionInfo
         {

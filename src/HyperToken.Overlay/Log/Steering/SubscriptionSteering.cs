@@ -126,14 +126,14 @@ internal sealed class SubscriptionSteering(
             Generation = info.Cursor.Generation + 1,
             Since = since.Micros,
             Saved = context.Now.Micros,
-            HasStarts = true,
+            HasStarts = true, // Identifies the current cursor format.
             IsDeleted = request is DeleteSubscription,
             IsRewound = request is RewindSubscription,
 
             // An earlier release treats a deleted cursor as one that has read nothing, so all messages are marked as possible duplicates.
             MarkUntil = long.MaxValue,
         };
-        keepers.Replace(cursor, [.. survey.Peers], hasAll => context.Answer(request.Caller, hasAll ? null : new SteeringRefused(
+        keepers.Replace(cursor, [.. survey.Peers], allAccepted => context.Answer(request.Caller, allAccepted ? null : new SteeringRefused(
             "Not every node has accepted the new cursor. List the subscriptions to check the result, or try again.")));
     }
 

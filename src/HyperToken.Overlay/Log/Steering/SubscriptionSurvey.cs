@@ -27,8 +27,11 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
 
     public void Advance()
     {
-        foreach (var survey in _waiting.Count == 0
-            ? [] : _waiting.FindAll(each => !partners.UnlinkedMembers.Any() || context.IsDueElseSchedule(each.Deadline)))
+        if (_waiting.Count == 0)
+            return;
+
+        // A survey starts once all members are linked, or at its deadline.
+        foreach (var survey in _waiting.FindAll(each => !partners.UnlinkedMembers.Any() || context.IsDueElseSchedule(each.Deadline)))
         {
             _waiting.Remove(survey);
             AskAll(survey.OnDone);
@@ -76,7 +79,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     private void AskAll(Action<SurveyResult> onDone)
     {
         LogPeer?[] asked = [null, .. Peers];
-        var (found, open) = (new List<SurveyedSubscription>(), asked.Length);
+        var (found, pendingCount) = (new List<SurveyedSubscription>(), asked.Length);
         var unresponsive = partners.MembersWithPeers.ToHashSet();
         foreach (var peer in asked)
         {
@@ -85,14 +88,15 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
                 var name = peer?.ClusterAddress ?? (peer is null && context.IsClusterMember
                     ? context.Settings.NodeName : (peer?.Contact ?? context.Self).Id.ShortId);
                 found.AddRange(list?.Subscriptions.Select(info => new SurveyedSubscription(info, peer?.Contact.Id, name)) ?? []);
-                unresponsive.Remove(list is null ? "" : name);
-                if (--open > 0)
+                if (list is not null)
+                    unresponsive.Remove(name);
+                if (--pendingCount > 0)
                     return;
 
                 // Outside a cluster, any node without a link to this one may run a group.
                 var merged = found.GroupBy(
                     each => each.Info.Name,
-                    (name, copies) => Merge(copies, context.IsClusterMember ? unresponsive.Count == 0 : !name.IsGroup));
+                    (name, copies) => Merge(copies, allResponded: context.IsClusterMember ? unresponsive.Count == 0 : !name.IsGroup));
                 onDone(new SurveyResult([.. merged.Where(each => !each.Info.IsDeleted)], [.. unresponsive]));
             });
         }

@@ -19,22 +19,26 @@ internal sealed class ChunkCollector(LogContext context)
     public LogEntry? Add(LogEntry part)
     {
         var body = Envelope.FromWire(part.Bytes).OpenAll()[0];
-        var (place, stream) = (body.Chunk!, StreamId.Of(body.Origin, Chunk.PairedIncarnation(body.Incarnation)));
-        if (place.MessageSequence is 0 or >= EnvelopeBody.FirstDirectSequence)
+
+        // Chunks travel in a stream of their own. The entry belongs to the paired stream, which numbers the whole messages.
+        var (header, stream) = (body.Chunk!, StreamId.Of(body.Origin, Chunk.PairedIncarnation(body.Incarnation)));
+        if (header.MessageSequence is 0 or >= EnvelopeBody.FirstDirectSequence)
             return null;
 
-        if (!_messages.TryGetValue((stream, place.MessageSequence), out var chunks))
+        if (!_messages.TryGetValue((stream, header.MessageSequence), out var chunks))
         {
             Expire();
-            _messages.Add((stream, place.MessageSequence), chunks = new Chunks(place, IsOwn: body.Origin == context.Self.Id));
+            _messages.Add((stream, header.MessageSequence), chunks = new Chunks(header, IsOwn: body.Origin == context.Self.Id));
         }
 
-        if (place.IsOfSameMessage(chunks.Place))
-            (chunks.Envelopes[place.Index], chunks.LastArrivalAt) = (part.Bytes, context.Now);
+        if (header.IsOfSameMessage(chunks.Header))
+            (chunks.Envelopes[header.Index], chunks.LastArrivalAt) = (part.Bytes, context.Now);
 
-        return chunks.Envelopes.Count == chunks.Place.Count && _messages.Remove((stream, place.MessageSequence))
-            ? LogEntry.OfChunks(stream, place.MessageSequence, part.At, chunks.Envelopes.Values)
-            : null;
+        if (chunks.Envelopes.Count != chunks.Header.Count)
+            return null;
+
+        _messages.Remove((stream, header.MessageSequence));
+        return LogEntry.OfChunks(stream, header.MessageSequence, part.At, chunks.Envelopes.Values);
     }
 
     /// <summary>
@@ -44,7 +48,7 @@ internal sealed class ChunkCollector(LogContext context)
     public void Expire()
     {
         var limits = context.PeerSettings.Broadcast.Repair;
-        var bytes = _messages.Values.Sum(chunks => (long)chunks.Place.MessageLength);
+        var bytes = _messages.Values.Sum(chunks => (long)chunks.Header.MessageLength);
         foreach (var (key, chunks) in _messages.OrderBy(each => each.Value.LastArrivalAt).ToArray())
         {
             if (context.Now - chunks.LastArrivalAt < limits.Window
@@ -52,12 +56,12 @@ internal sealed class ChunkCollector(LogContext context)
                 continue;
 
             _messages.Remove(key);
-            bytes -= chunks.Place.MessageLength;
+            bytes -= chunks.Header.MessageLength;
             context.Counters.Dropped++;
         }
     }
 
-    private sealed record Chunks(Chunk Place, bool IsOwn)
+    private sealed record Chunks(Chunk Header, bool IsOwn)
     {
         public SortedDictionary<int, ReadOnlyMemory<byte>> Envelopes { get; } = [];
 

@@ -84,6 +84,7 @@ internal sealed class DiskWaitTracker(LogContext context, StreamCatalog catalog,
         LogEntry? entry = null;
         foreach (var number in numbers.Order())
         {
+            // A read returns whole entries, so a budget of one byte yields only the next entry.
             if (entry is null || entry.Last < number)
                 entry = file!.Read(stream, number, bytes: 1) is [var next, ..] ? next : null;
             if (entry is null)
@@ -138,7 +139,7 @@ internal sealed class DiskWaitTracker(LogContext context, StreamCatalog catalog,
         foreach (var (key, wait) in _awaitingEntry.Where(each => fails(each.Value)))
         {
             _awaitingEntry.Remove(key);
-            End(wait, cause(wait, 0));
+            End(wait, cause(wait, 0)); // No copy is known to be on disk yet.
         }
 
         foreach (var (wait, holders) in _awaitingCopies.Where(each => fails(each.Wait)))

@@ -24,11 +24,11 @@ internal interface ILogStore : IDisposable
     IReadOnlyList<StreamHead> ReadHeads();
 
     /// <summary>
-    /// Reads a cursor of this node or of a group. Returns null if there is no such cursor, and no bytes if it is damaged.
+    /// Reads a cursor of this node or of a group. Returns null if there is no such cursor, and an empty array if it is damaged.
     /// </summary>
     byte[]? ReadCursor(SubscriptionKey key);
 
-    /// <summary>Reads a cursor that is kept for another member. Returns null if there is none, and no bytes if it is damaged.</summary>
+    /// <summary>Reads a cursor kept for another member. Returns null if there is none, and an empty array if it is damaged.</summary>
     byte[]? ReadMemberCursor(MemberCursorKey key);
 
     /// <summary>Returns all cursors that are not damaged. The key's node is empty for cursors of this node and of groups.</summary>
@@ -46,7 +46,8 @@ internal interface ILogStore : IDisposable
     /// <summary>
     /// Writes all of a batch or nothing, and removes the oldest entries beyond the limits. An entry replaces those that end within it,
     /// and is left out if another one contains it. A batch may be empty. An entry's age is the time for which the store has been open
-    /// since it was written, so <paramref name="now"/> may jump: a step counts for at most two minutes, and a step back not at all.
+    /// since it was written, so <paramref name="now"/> may jump between calls: a jump forward adds at most two minutes to the age, and a
+    /// jump back adds nothing.
     /// </summary>
     /// <remarks>
     /// On a full disk, the store removes more entries, and may commit a batch in parts: forgotten streams, entries, stream metadata,

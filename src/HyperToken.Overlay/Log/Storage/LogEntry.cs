@@ -23,8 +23,8 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
         || (EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null);
 
     /// <summary>
-    /// Whether the entry comes from a member of this peer's <see cref="Broadcast.Signatures.ClosedCluster"/>, on behalf of a publisher that
-    /// signs for outside peers.
+    /// Whether the entry counts as signed because it comes from a member of this peer's <see cref="Broadcast.Signatures.ClosedCluster"/>.
+    /// Publishers in such a cluster sign only when an outside peer or a log may need their messages.
     /// </summary>
     public bool IsVouchedFor { get; set; }
 

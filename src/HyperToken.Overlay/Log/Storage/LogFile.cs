@@ -19,12 +19,12 @@ internal sealed class LogFile
     private readonly ILogStore _store;
     private readonly List<LogEntry> _entries = [];
     private readonly HashSet<LogStream> _heads = [];
-    private readonly HashSet<StreamId> _stored = [];
+    private readonly HashSet<StreamId> _storedStreams = [];
     private readonly List<StreamId> _forgotten = [];
     private readonly Dictionary<SubscriptionKey, byte[]> _cursors = [];
     private readonly Dictionary<MemberCursorKey, byte[]> _memberCursors = [];
     private List<Action<IOException?>> _waiting = [];
-    private long _bytes;
+    private long _pendingBytes;
     private Instant _writeAt;
 
     /// <exception cref="IOException">The store cannot be read.</exception>
@@ -33,7 +33,7 @@ internal sealed class LogFile
         (_context, _store) = (context, store);
         foreach (var head in store.ReadHeads())
         {
-            _stored.Add(head.Stream);
+            _storedStreams.Add(head.Stream);
             catalog.Restore(CorrectTimes(head));
         }
 
@@ -79,7 +79,7 @@ internal sealed class LogFile
 
     public void Append(LogStream stream, LogEntry entry)
     {
-        if (Failure is not null && _bytes > _context.PeerSettings.Broadcast.Repair.MaxBytes)
+        if (Failure is not null && _pendingBytes > _context.PeerSettings.Broadcast.Repair.MaxBytes)
         {
             stream.LastDropped = Math.Max(stream.LastDropped, entry.Last);
             _context.Counters.Dropped++;
@@ -87,7 +87,7 @@ internal sealed class LogFile
         }
 
         _entries.Add(entry);
-        _bytes += entry.Bytes.Length;
+        _pendingBytes += entry.Bytes.Length;
         WriteSoon();
     }
 
@@ -139,12 +139,12 @@ internal sealed class LogFile
         catch (IOException failure)
         {
             (Failure, _writeAt) = (failure, _context.Now + RetryAfter);
-            Report(failure);
+            CountAndWarn(failure);
             return;
         }
 
-        (Failure, _writeAt, _bytes) = (null, _context.Now + MaxWriteInterval, 0);
-        _stored.UnionWith(_heads.Select(stream => stream.Id));
+        (Failure, _writeAt, _pendingBytes) = (null, _context.Now + MaxWriteInterval, 0);
+        _storedStreams.UnionWith(_heads.Select(stream => stream.Id));
         _entries.Clear();
         _heads.Clear();
         _forgotten.Clear();
@@ -171,7 +171,7 @@ internal sealed class LogFile
     {
         _heads.Remove(stream);
         _entries.RemoveAll(entry => entry.Stream == stream.Id);
-        if (_stored.Remove(stream.Id))
+        if (_storedStreams.Remove(stream.Id))
             _forgotten.Add(stream.Id);
     }
 
@@ -179,7 +179,7 @@ internal sealed class LogFile
     {
         // An entry must reach the file before it is evicted from memory.
         var limits = _context.PeerSettings.Broadcast.Repair;
-        var isLarge = _bytes > limits.MaxBytes / 16 || _entries.Count > limits.MaxMessages / 16;
+        var isLarge = _pendingBytes > limits.MaxBytes / 16 || _entries.Count > limits.MaxMessages / 16;
         if (Failure is null)
             _writeAt = Instant.Min(_writeAt, isLarge ? _context.Now : _context.Now + Linger);
     }
@@ -192,12 +192,12 @@ internal sealed class LogFile
         }
         catch (IOException failure)
         {
-            Report(failure);
+            CountAndWarn(failure);
             return default;
         }
     }
 
-    private void Report(IOException failure)
+    private void CountAndWarn(IOException failure)
     {
         _context.Counters.FileFailures++;
         _context.Warn(nameof(LogFile), failure.Message);

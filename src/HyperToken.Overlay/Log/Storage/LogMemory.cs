@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Decides how long entries stay in memory. It uses the limits of repair, with which it shares the bytes of broadcasts. Without a log file,
-/// the backlog of a running or recently stopped subscription outlasts the retention time, as far as capacity allows.
+/// Decides how long entries stay in memory. It uses the limits of broadcast repair, because both hold the same message buffers. Without a
+/// working log file, the backlog of a running or recently stopped subscription outlasts the retention time, as far as capacity allows.
 /// </summary>
 internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPartners partners, LogFile? file)
 {

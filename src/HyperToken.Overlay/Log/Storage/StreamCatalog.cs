@@ -17,6 +17,10 @@ internal sealed class StreamCatalog(LogContext context)
 
     // Starts at the current time, so that the version also grows across a restart.
     private ulong _version = (ulong)context.Now.Micros;
+
+    /// <summary>
+    /// The latest expiry of a forgotten stream, plus a margin. A reported stream that expires by then may have been forgotten here.
+    /// </summary>
     private Instant _forgottenUntil;
 
     public Action<LogStream>? Changed { get; set; }
@@ -87,6 +91,8 @@ internal sealed class StreamCatalog(LogContext context)
         if (message.Number > stream.Last)
         {
             (stream.Last, stream.LastAt, stream.GrewAt) = (message.Number, message.At, context.Now);
+
+            // A new message disproves the recorded end. A publisher that was presumed gone is watched again.
             stream.End = stream.End is StreamEnd.Watched or StreamEnd.Lost ? StreamEnd.Watched : StreamEnd.Unknown;
         }
         else if (forgetAt - stream.ForgetAt < TimeSpan.FromHours(1))

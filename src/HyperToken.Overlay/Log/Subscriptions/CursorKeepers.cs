@@ -34,20 +34,29 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// <summary>Asks the keepers that have not been asked yet.</summary>
     public void Ask(CursorSearch search)
     {
-        foreach (var peer in KeepersOf(search.Name).Where(search.Asked.Add))
+        foreach (var peer in KeepersOf(search.Name))
         {
+            if (!search.Asked.Add(peer))
+                continue;
+
             requests.Ask(peer, new LogMessage { FindCursor = search.Name }, answer =>
             {
                 search.AddCopy(answer?.Kept?.Cursor);
 
                 // Only a peer with a file receives every cursor. Another member may never have been a keeper of this cursor.
                 search.IsConclusive |= peer.HasFile && answer?.Kept?.RemembersAll == true;
-                _ = answer is null ? search.Asked.Remove(peer) : search.Answered.Add(peer);
+                if (answer is null)
+                    search.Asked.Remove(peer);
+                else
+                    search.Answered.Add(peer);
             });
         }
     }
 
-    /// <summary>Whether a subscription has enough responses to begin, with or without a cursor.</summary>
+    /// <summary>
+    /// Adds this node's copies to a search and starts its time-outs, once the keepers are known. Returns true if the subscription has
+    /// enough responses to begin, with or without a cursor.
+    /// </summary>
     public bool MayBegin(CursorSearch search)
     {
         if (!partners.HaveListedStreams || (search.KeepersKnownSince == Instant.Never && !kept.TryAddCopiesTo(search)))
@@ -64,6 +73,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// <summary>Saves a cursor. Reports true if a restart would find this version rather than an older one.</summary>
     public void Save(Cursor cursor, Action<bool> report)
     {
+        // KeepOwn returns the copy that it keeps instead of this cursor, if any.
         OnOtherCopy(kept.KeepOwn(cursor));
         var keepers = CurrentKeepersOf(cursor.Name).ToArray();
         var (open, isSaved) = (keepers.Length + 1, false);
@@ -74,17 +84,17 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
                 OnOtherCopy(answer?.Kept?.Cursor);
 
                 // A keeper returns a cursor only if it keeps that one instead of this one.
-                Count(answer?.Kept is { Cursor: null });
+                OnOutcome(answer?.Kept is { Cursor: null });
             });
         }
 
         // Without a file, the copy in memory is enough only if no keeper exists: a restart then cannot find an older version.
         if (file is null)
-            Count(!partners.LacksMembers && !KeepersOf(cursor.Name).Any());
+            OnOutcome(!partners.LacksMembers && !KeepersOf(cursor.Name).Any());
         else
-            file.AfterCommit(failure => Count(failure is null));
+            file.AfterCommit(failure => OnOutcome(failure is null));
 
-        void Count(bool isStored)
+        void OnOutcome(bool isStored)
         {
             isSaved |= isStored;
             if (--open == 0)
@@ -100,22 +110,22 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     {
         OnOtherCopy(cursor);
         var isOwn = !cursor.Name.IsGroup && cursor.Name.Node == context.Settings.NodeName;
-        var hasAll = (isOwn ? kept.KeepOwn(cursor) : kept.Keep(cursor, context.Self.Id)) is null;
+        var allAccepted = (isOwn ? kept.KeepOwn(cursor) : kept.Keep(cursor, context.Self.Id)) is null;
         var keepers = Array.FindAll(peers, peer => MayAccess(cursor.Name, peer));
         var open = keepers.Length + 1;
         foreach (var keeper in keepers)
-            requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer => Count(answer?.Kept is { Cursor: null }));
+            requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer => OnOutcome(answer?.Kept is { Cursor: null }));
 
         if (file is null)
-            Count(isStored: true);
+            OnOutcome(isStored: true);
         else
-            file.AfterCommit(failure => Count(failure is null));
+            file.AfterCommit(failure => OnOutcome(failure is null));
 
-        void Count(bool isStored)
+        void OnOutcome(bool isStored)
         {
-            hasAll &= isStored;
+            allAccepted &= isStored;
             if (--open == 0)
-                report(hasAll);
+                report(allAccepted);
         }
     }
 
@@ -176,6 +186,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// </summary>
     public bool HandOver(IEnumerable<CursorCopy> copies, LogPeer to)
     {
+        // The query is lazy, so HandedTo records the peer only for the copies that the loop takes and sends.
         var due = copies.Where(each =>
             MayAccess(each.Cursor.Name, to) && each.Bytes <= context.PeerSettings.Broadcast.MaxFramePayloadBytes && each.HandedTo.Add(to));
         foreach (var copy in due.Take(MaxHandOvers - to.CursorsInFlight))

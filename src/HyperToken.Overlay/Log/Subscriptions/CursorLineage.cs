@@ -21,6 +21,8 @@ internal sealed class CursorLineage
     private readonly Cursor _head;
     private readonly bool _isCreatedHere;
     private readonly ulong _firstVersion;
+
+    /// <summary>The latest known version that an earlier run saved in this lineage.</summary>
     private ulong _earlierVersion;
 
     /// <param name="context">The log's context.</param>
@@ -39,7 +41,7 @@ internal sealed class CursorLineage
             Created = found?.Created ?? reader.Start.CreatedAt.Micros,
             Absorbed = { found?.Absorbed ?? [] },
             MayHaveLostEarlier = found?.MayHaveLostEarlier ?? !search.IsConclusive,
-            HasStarts = true,
+            HasStarts = true, // Identifies the current cursor format.
         };
 
         // The version starts at the current time, so that this run also supersedes a run whose last save was not found.
@@ -49,7 +51,7 @@ internal sealed class CursorLineage
             return;
 
         foreach (var saved in found.Streams)
-            SavedTrack.Restore(TrackOf(saved, found), saved, found.HasStarts);
+            SavedTrack.Restore(FollowSavedStream(saved, found), saved, found.HasStarts);
 
         MergeDuplicateMarks(found);
     }
@@ -93,7 +95,7 @@ internal sealed class CursorLineage
     /// </summary>
     public bool Merge(Cursor other)
     {
-        var saved = other.Streams.ToDictionary(each => TrackOf(each, other));
+        var saved = other.Streams.ToDictionary(each => FollowSavedStream(each, other));
         _head.Version = Math.Min(Math.Max(_head.Version, other.Version), long.MaxValue - VersionsPerRun);
         foreach (var (track, theirs) in saved)
             track.Lease.Use(Math.Max(theirs.Lease, theirs.Read));
@@ -111,7 +113,8 @@ internal sealed class CursorLineage
         _head.Absorbed.Clear();
         _head.Absorbed.Add(merged);
 
-        // Mistaking an earlier lineage for a later one would skip messages, so both the clocks and the positions have to agree.
+        // Mistaking an earlier lineage for a later one would skip messages, so the other lineage counts as later only if both its
+        // creation time and one of its starting positions are later.
         if (isOverruled || (!_isCreatedHere && other.Created > _head.Created && saved.Any(each => each.Value.Start > each.Key.StartsAfter)))
             return false;
 
@@ -146,15 +149,18 @@ internal sealed class CursorLineage
     private void MergeDuplicateMarks(Cursor cursor)
     {
         MarkDuplicatesUntil = Instant.Max(MarkDuplicatesUntil, new Instant(Math.Min(cursor.MarkUntil, _context.Now.Micros)));
+
+        // The maximum means that the cursor's leases are no limit, so any known message may have been delivered.
         foreach (var track in cursor.MarkUntil == long.MaxValue ? _reader.Tracks : [])
             track.Lease.Use(track.Stream.Last);
     }
 
-    private Track TrackOf(CursorStream saved, Cursor cursor)
+    private Track FollowSavedStream(CursorStream saved, Cursor cursor)
     {
         var (id, savedAt) = (saved.Stream.ToStreamId(), new Instant(Math.Min(cursor.Saved, _context.Now.Micros)));
         var stream = saved.IsSigned ? _catalog.GetSigned(id) : _catalog.Get(id);
-        if (stream.Last < saved.Read || stream.Version == 0)
+        var isNewToCatalog = stream.Version == 0;
+        if (stream.Last < saved.Read || isNewToCatalog)
             _catalog.Extend(stream, new TimestampedSequence(saved.Read, savedAt), _context.Now + _context.Settings.RememberStreamsFor);
 
         var track = _reader.Follow(stream);

@@ -77,19 +77,22 @@ internal sealed class CursorWriter(
 
         Shorten(cursor);
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
-        LogPeer[] current = [.. keepers.CurrentKeepersOf(cursor.Name)];
-        if (_saved is { } saved && HasSameContent(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current)
+        LogPeer[] currentKeepers = [.. keepers.CurrentKeepersOf(cursor.Name)];
+        if (_saved is { } saved && HasSameContent(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(currentKeepers)
             && !IsRefreshDue(saved.At, isDelivering))
             return;
 
         _saving = cursor;
         if (IsTransient)
-            OnSaved(cursor, current, isSaved: true);
+            OnSaved(cursor, currentKeepers, isSaved: true);
         else
-            keepers.Save(cursor, isSaved => OnSaved(cursor, current, isSaved));
+            keepers.Save(cursor, isSaved => OnSaved(cursor, currentKeepers, isSaved));
     }
 
-    /// <summary>Drops causes and attempt counts if necessary, because keepers accept no cursor that is longer than a frame.</summary>
+    /// <summary>
+    /// Drops the causes beyond <see cref="MaxCauses"/>. If the cursor still exceeds half a frame, keeps only the failures of parked
+    /// messages, without causes: keepers accept no cursor that is longer than a frame.
+    /// </summary>
     private void Shorten(Cursor cursor)
     {
         var failures = cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => !each.IsParked).ToArray();

@@ -84,17 +84,17 @@ internal sealed class DeliveryWindow(LogContext context)
         (node.Value.IsParked ? _parked : _open).AddLast(node);
         node.Value.Index = node.Value.IsParked ? 0 : TotalOpened++;
         OldestSince = node == _open.First ? context.Now : OldestSince;
-        Count(node.Value, 1);
+        UpdateTotals(node.Value, step: 1);
     }
 
     private void Unlink(LinkedListNode<Delivery> node)
     {
         OldestSince = node == _open.First ? context.Now : OldestSince;
         node.List!.Remove(node);
-        Count(node.Value, -1);
+        UpdateTotals(node.Value, step: -1);
     }
 
-    private void Count(Delivery delivery, int step)
+    private void UpdateTotals(Delivery delivery, int step)
     {
         (delivery.IsParked ? ref _bytes.Parked : ref _bytes.Open) += step * delivery.Message.Payload.Length;
         FailingCount += delivery.Failure is { IsParked: false } ? step : 0;
@@ -120,6 +120,7 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant arrive
 
     public ObjectStamp Stamp => ObjectStamp.Of(message, arrivedAt);
 
+    /// <summary>The value of <see cref="DeliveryWindow.TotalOpened"/> just before the message was opened, or 0 while parked.</summary>
     public long Index { get; set; }
 
     /// <summary>Whether the message is marked as a possible duplicate, because a subscriber may have handled it.</summary>
@@ -128,6 +129,7 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant arrive
     /// <summary>Whether a subscriber or a dispatcher currently holds the message.</summary>
     public bool IsInFlight { get; set; }
 
+    /// <summary>How often this run has sent the message to a subscriber.</summary>
     public int OfferCount { get; set; }
 
     /// <summary>The time from which its subscriber could begin the latest attempt.</summary>

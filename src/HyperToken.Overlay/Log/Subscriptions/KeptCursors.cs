@@ -65,6 +65,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     /// </summary>
     public Cursor? Keep(Cursor cursor, PeerId from)
     {
+        // Loads the file's copy into memory, so that the new cursor is compared with it.
         TryFind(cursor.Name, out _);
         var other = KeepInMemory(cursor, from);
         if (other is null && cursor.Name.IsGroup)

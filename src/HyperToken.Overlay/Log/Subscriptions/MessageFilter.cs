@@ -16,6 +16,7 @@ internal sealed class MessageFilter(string topic)
     private readonly string? _pattern = TopicOrPattern.PatternOf(topic);
 
     /// <summary>Whether a message is for the application, and not an internal message of relays, topics, status or claims.</summary>
+    /// <remarks>A message with a client id comes from a relay's client, so the relays' own type does not make it internal.</remarks>
     public static bool IsForApplication(string type, string? clientId) =>
         type is not (TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
         && (type != RelayComponent.MessageType || clientId is not null);

@@ -32,7 +32,7 @@ internal sealed class NamedSubscription
     private Instant _stoppedAt = Instant.Never;
     private bool _isAnnounced;
     private bool _isDrained;
-    private bool _hasMore;
+    private bool _needsAnotherTurn;
     private bool _hadCursor;
 
     public NamedSubscription(
@@ -63,7 +63,7 @@ internal sealed class NamedSubscription
     public bool HasEnded { get; private set; }
 
     public Instant NextDeadline =>
-        _hasMore ? Instant.Zero
+        _needsAnotherTurn ? Instant.Zero
         : _resolveStartDeadline > _context.Now ? _resolveStartDeadline
         : _running?.Writer.NextDeadline ?? Instant.Never;
 
@@ -103,7 +103,7 @@ internal sealed class NamedSubscription
 
     public void Advance()
     {
-        _hasMore = false;
+        _needsAnotherTurn = false;
         if (_running is null || _running.Writer.NextDeadline <= _context.Now)
             _keepers.Ask(_search);
         if (_running is null && _keepers.MayBegin(_search))
@@ -166,7 +166,7 @@ internal sealed class NamedSubscription
                 (SubscriptionOrigin.Rewound, new ReaderStart(Instant.Min(new Instant(found.Since), _context.Now), _context.Now)),
             _ => (SubscriptionOrigin.Cursor, default(ReaderStart)),
         };
-        var isIncomplete = found is null ? _search.HasDamagedCopy : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
+        var hasUnknownGap = found is null ? _search.HasDamagedCopy : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
         var reader = _readers.Open(start, _subscriber.OnGap);
         var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
         _resolveStartDeadline = origin != SubscriptionOrigin.Cursor && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
@@ -174,7 +174,7 @@ internal sealed class NamedSubscription
         if (!Key.IsTransient)
             _context.Signal(new CursorResolved(Key, origin));
 
-        ReportGapsOf(found, isIncomplete);
+        ReportGapsOf(found, hasUnknownGap);
         var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _subscriber.Gaps) { IsTransient = Key.IsTransient };
         return new Running(reader, lineage, writer);
     }
@@ -197,7 +197,7 @@ internal sealed class NamedSubscription
         foreach (var delivery in _window.All.Reverse())
             _subscriber.Skip(delivery);
 
-        // The copy knows nothing of the messages that this run has delivered.
+        // The copy knows nothing of the messages that this run has delivered, so mark all as possible duplicates.
         var marked = other.Clone();
         marked.MarkUntil = long.MaxValue;
         (_running, HasEnded) = other.IsDeleted ? (null, true) : (Begin(marked), false);
@@ -208,23 +208,23 @@ internal sealed class NamedSubscription
         if (!running.Lineage.HasNewInformation(other))
             return;
 
-        var isIncomplete = MayHaveForgotten(other);
+        var hasUnknownGap = MayHaveForgotten(other);
         running.Writer.ForceNextSave();
         if (!running.Lineage.Merge(other))
             return;
 
         _context.Signal(new CursorResolved(Key, SubscriptionOrigin.LateCursor));
-        ReportGapsOf(other, isIncomplete);
+        ReportGapsOf(other, hasUnknownGap);
     }
 
     private bool MayHaveForgotten(Cursor cursor) =>
         _catalog.MayHaveForgotten(new Instant(cursor.Saved), cursor.Streams.Select(saved => saved.Stream.ToStreamId()));
 
-    private void ReportGapsOf(Cursor? cursor, bool isIncomplete)
+    private void ReportGapsOf(Cursor? cursor, bool hasUnknownGap)
     {
         foreach (var gap in cursor?.Gaps ?? [])
             _subscriber.OnGap(LogGap.Of(gap));
-        if (isIncomplete)
+        if (hasUnknownGap)
             _subscriber.OnGap(LogGap.Unknown);
     }
 
@@ -246,7 +246,7 @@ internal sealed class NamedSubscription
         writer.Advance(isDelivering: IsDelivering);
 
         // A node with no file and no other members has saved its cursor already, and may be allowed to deliver more now.
-        _hasMore |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries);
+        _needsAnotherTurn |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries);
     }
 
     private void Deliver(Running running)
@@ -265,7 +265,7 @@ internal sealed class NamedSubscription
 
         for (var budget = LogComponent.EntriesPerTurn; _window.HasCapacity && running.Reader.Peek() is var (track, entry); budget--)
         {
-            _hasMore |= budget == 0;
+            _needsAnotherTurn |= budget == 0;
             if (budget == 0)
                 return;
 
@@ -321,7 +321,8 @@ internal sealed class NamedSubscription
             return true;
 
         var isTooOld = at + -delay < (dropped > 0 ? start.CreatedAt : start.Since);
-        if (isTooOld && !track.AwaitsEnd)
+        var hasDeliveredFromStream = track.AwaitsEnd;
+        if (isTooOld && !hasDeliveredFromStream)
             track.StartsAfter = message.Sequence;
         if (!isTooOld && dropped > 0)
             _subscriber.OnGap(new LogGap(message.Origin, First: 0, Last: dropped));

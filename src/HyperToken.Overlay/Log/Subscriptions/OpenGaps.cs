@@ -74,6 +74,7 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
 
         public bool IsDelivered { get; set; }
 
+        /// <summary>The time since which the gap is delivered and no earlier message is open.</summary>
         public Instant ReachedAt { get; set; } = Instant.Never;
     }
 }

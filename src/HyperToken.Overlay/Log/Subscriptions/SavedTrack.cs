@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Log;
 /// <summary>Writes a <see cref="Track"/>, a reader's progress in one stream, into a cursor, and reads it back.</summary>
 /// <remarks>
 /// The position lies before the oldest message that is unconfirmed or parked, and ranges say which later ones are confirmed or unreadable.
-/// An earlier release knows no ranges, so it redelivers those messages, and skips none.
+/// An earlier release ignores these ranges, so it redelivers those messages, and skips none.
 /// </remarks>
 internal static class SavedTrack
 {
@@ -72,6 +72,8 @@ internal static class SavedTrack
     public static RangeSet ConfirmedAheadOf(CursorStream saved)
     {
         var confirmed = RangeSet.Of(saved.Done);
+
+        // An earlier release saves a single range in these two fields. They are 0 otherwise, which adds nothing.
         confirmed.Add(saved.ResumeAfter + 1, saved.ResumeTo);
         return confirmed;
     }

@@ -129,10 +129,10 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         {
             case OutcomeKind.Confirmed:
                 // A late confirmation may come from an earlier subscriber, while the current one has the message too.
-                Remove(delivery, isWithdrawn: delivery.OfferCount > 1);
+                Remove(delivery, notifiesSubscriber: delivery.OfferCount > 1);
                 break;
             case OutcomeKind.Parked when key.IsTransient:
-                Remove(delivery, isWithdrawn: false);
+                Remove(delivery, notifiesSubscriber: false);
                 context.Counters.Dropped++;
                 context.Warn("parks without a name", $"A reader of '{key.DisplayTopic}' drops message {delivery.Stamp}, " +
                     $"because only a named subscription or a group can park messages. {outcome.Cause}");
@@ -150,7 +150,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public void Skip(Delivery delivery)
     {
         delivery.Track.Lease.Use(delivery.Message.Sequence);
-        Remove(delivery, isWithdrawn: true);
+        Remove(delivery, notifiesSubscriber: true);
     }
 
     /// <summary>Redelivers a parked message with a new attempt count, or ends the retry delay of a failed message.</summary>
@@ -204,11 +204,11 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         });
     }
 
-    private void Remove(Delivery delivery, bool isWithdrawn)
+    private void Remove(Delivery delivery, bool notifiesSubscriber)
     {
         window.Remove(delivery);
         _lastProgressAt = context.Now;
-        if (isWithdrawn)
+        if (notifiesSubscriber)
             Notify(new DeliveryWithdrawn(delivery.Number));
     }
 
@@ -233,7 +233,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     private void OnUnreadable(Delivery delivery)
     {
         var (message, unreadable) = (delivery.Message, delivery.Track.Unreadable);
-        Remove(delivery, isWithdrawn: false);
+        Remove(delivery, notifiesSubscriber: false);
         unreadable.Add(message.Sequence, message.Sequence);
         if (unreadable.Ranges.Count > Track.MaxUnreadableRanges)
         {

@@ -45,6 +45,7 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
                 subscription.Close();
         }
 
+        // A stop request is also complete for a subscription that a new subscriber has resumed meanwhile.
         foreach (var stopped in _stopping.FindAll(static each => each.Subscriptions.All(one => one.HasEnded || !one.IsStopping)))
         {
             context.Answer(stopped.Caller);
