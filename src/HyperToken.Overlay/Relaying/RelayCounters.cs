@@ -63,7 +63,7 @@ public sealed class RelayCounters
     /// <summary>Requests to enter, publish or write that the application does not allow.</summary>
     internal long Forbidden { get; set; }
 
-    /// <summary>Requests for rooms, profile changes, state writes, and signals of forwarding pages that exceeded a limit.</summary>
+    /// <summary>Rejections because of a limit: room requests, profiles, state entries, and WebRTC signals for forwarding.</summary>
     internal long OverLimit { get; set; }
 
     /// <summary>Duplicate room broadcasts, resent because their authors had changed relays. They were dropped.</summary>

@@ -50,7 +50,7 @@ public sealed class MissingPeers
     /// <inheritdoc cref="Find(IReadOnlyDictionary{PeerId, NodeStatus}, IEnumerable{Contact}, Instant)"/>
     public IReadOnlyList<MissingPeer> Find(IReadOnlyDictionary<PeerId, NodeStatus> answers, Instant now) => Find(answers, [], now);
 
-    /// <summary>Compares the responses to a status request with the peers known from before.</summary>
+    /// <summary>Records the responses to a status request, and compares them with the peers known from before.</summary>
     /// <param name="answers">The peers that have answered.</param>
     /// <param name="linked">The neighbours with a link. A restarted one may have connected before its old link broke.</param>
     /// <param name="now">The current time.</param>
@@ -71,7 +71,7 @@ public sealed class MissingPeers
             if (known.Name is null)
                 ReplaceByName(silent, node, now);
 
-            // An answer may be overtaken by the goodbye that followed it.
+            // An answer may be overtaken by the goodbye that followed it. The uptime shows whether the peer has restarted since.
             var isLeaving = known.HasLeft && node.Uptime > now - known.SeenAt && now < known.LeavingUntil;
             _known[id] = new KnownPeer(id, now)
             {
@@ -116,8 +116,8 @@ public sealed class MissingPeers
     }
 
     /// <summary>
-    /// A newcomer replaces one peer of its name that last answered before the newcomer started; if possible, one whose address is in use
-    /// again.
+    /// A newcomer replaces one peer of its name that last answered before the newcomer started; it prefers one without a
+    /// <c>LostAddress</c>, which is cleared when the address is in use again.
     /// </summary>
     private static void ReplaceByName(IEnumerable<KnownPeer> silent, NodeStatus newcomer, Instant now)
     {
@@ -126,6 +126,7 @@ public sealed class MissingPeers
             replaced.IsReplaced = true;
     }
 
+    /// <summary>Stops counting other peers as lost neighbours if this neighbour has taken over their address.</summary>
     private void ReplaceByAddress(Contact neighbour)
     {
         if (neighbour.Address == Contact.InProcessAddress)

@@ -159,7 +159,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
         return new NodeStatus(wire.Name, wire.Version, wire.Role)
         {
             IsRelay = wire.IsRelay,
-            Uptime = Span(wire.UptimeMillis),
+            Uptime = ClampToTimeSpan(wire.UptimeMillis),
             Clients = Int(wire.Clients),
             Links = Int(wire.Links),
             Contacts = Int(wire.Contacts),
@@ -219,8 +219,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     };
 
     private static SubscriptionReport Read(StatusSubscription wire) =>
-        new(Truncate(wire.Topic), Truncate(wire.Name), (SubscriptionState)Int(wire.State), Long(wire.Behind), Span(wire.DelayMillis),
-            Int(wire.Unconfirmed), Long(wire.Gaps))
+        new(Truncate(wire.Topic), Truncate(wire.Name), (SubscriptionState)Int(wire.State), Long(wire.Behind),
+            ClampToTimeSpan(wire.DelayMillis), Int(wire.Unconfirmed), Long(wire.Gaps))
         {
             MayHaveLostCursor = wire.MayHaveLostCursor,
             Failing = Int(wire.Failing),
@@ -230,6 +230,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             OldestFailure = wire.OldestFailure is { } failure ? Read(failure) : null,
         };
 
+    /// <summary>Converts a failure. Its time and retry delay are not sent, so both are zero.</summary>
     private static Failure Read(StatusFailure wire) => new(
         wire.Id, Int(wire.Attempts), wire.Cause[..Math.Min(wire.Cause.Length, Outcome.MaxCauseLength)], Instant.Zero, TimeSpan.Zero,
         wire.IsParked);
@@ -239,7 +240,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     private static IEnumerable<string> TruncateTroubles(IEnumerable<string> troubles) =>
         troubles.Take(MaxTroubles).Select(text => text[..Math.Min(text.Length, MaxTroubleLength)]);
 
-    private static TimeSpan Span(ulong millis) =>
+    private static TimeSpan ClampToTimeSpan(ulong millis) =>
         TimeSpan.FromMilliseconds(Math.Min(millis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2));
 
     private static int Int(uint value) => (int)Math.Min(value, int.MaxValue);

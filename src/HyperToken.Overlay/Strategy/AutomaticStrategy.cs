@@ -19,7 +19,7 @@ internal sealed class AutomaticStrategy
     /// <summary>The time of the next sample, or <see cref="Instant.Never"/> before <see cref="Begin"/>.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Starts sampling. The routing table is filled, so its density is meaningful from now on.</summary>
+    /// <summary>Starts sampling. Call it once the routing table is filled, because the size is estimated from its contacts.</summary>
     public void Begin(Instant now) => NextDeadline = Instant.Min(NextDeadline, now);
 
     /// <summary>Takes a sample.</summary>
@@ -30,7 +30,11 @@ internal sealed class AutomaticStrategy
     public (RoutingStrategy Strategy, int NetworkSize)? Sample(SizeSample size, bool hasStableNodes, Instant now)
     {
         NextDeadline = now + _settings.SampleInterval;
-        if (size.Peers == 0 || (!_selector.Sample(size.Peers, size.IsExact, hasStableNodes, now) && _hasChosen))
+        if (size.Peers == 0)
+            return null;
+
+        var hasChanged = _selector.Sample(size.Peers, size.IsExact, hasStableNodes, now);
+        if (!hasChanged && _hasChosen)
             return null;
 
         _hasChosen = true;

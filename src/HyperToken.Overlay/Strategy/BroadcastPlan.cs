@@ -23,8 +23,8 @@ public enum BroadcastPlan : byte
 }
 
 /// <summary>
-/// The broadcast plans that a peer can forward, where bit n (from 0) stands for the plan with value n + 1, and its further capabilities
-/// from bit 4 on. The values are on the wire.
+/// The broadcast plans that a peer can forward (bits 0 to 3, for the plans with values 1 to 4), and its further capabilities
+/// (from bit 4 on). The values are on the wire.
 /// </summary>
 [Flags]
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -106,7 +106,7 @@ internal sealed class StrategySelector
 }
 
 /// <summary>
-/// Smooths estimates of the network's size. It starts with their plain mean and then
+/// Smooths estimates of the network's size. It starts with their unweighted mean and then
 /// weights each new one by a tenth. Both means are geometric, because estimates are off by a factor. Independent errors of 23 %
 /// shrink to 5 %. If a network suddenly doubles, the smoothed size has grown by half after nine samples.
 /// </summary>
@@ -130,9 +130,9 @@ internal sealed class NetworkSizeSmoother
     {
         double size = Math.Max(1, sample);
         if (isExact)
-            Count(size);
+            ApplyExactCount(size);
         else
-            Estimate(size);
+            ApplyEstimate(size);
 
         _wasExact = isExact;
     }
@@ -141,7 +141,7 @@ internal sealed class NetworkSizeSmoother
     /// Applies an exact count. A higher count is accepted at once, because contacts enter a routing table only after they
     /// answered. A lower count is accepted slowly, because silent contacts may come back.
     /// </summary>
-    private void Count(double size)
+    private void ApplyExactCount(double size)
     {
         if (size >= Size)
             Size = size;
@@ -151,7 +151,7 @@ internal sealed class NetworkSizeSmoother
         _weight = SettledWeight;
     }
 
-    private void Estimate(double size)
+    private void ApplyEstimate(double size)
     {
         // The table was complete with few contacts and now suggests a very different size: the peer has just joined a network, so
         // start over.
@@ -159,6 +159,8 @@ internal sealed class NetworkSizeSmoother
             _weight = 1;
 
         Move(size, _weight);
+
+        // The weights 1, 1/2, 1/3 and so on give all samples so far an equal share.
         _weight = Math.Max(SettledWeight, _weight / (1 + _weight));
     }
 

@@ -8,7 +8,7 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 {
     private const int MaxResponsesWhileNew = 4;
 
-    /// <summary>An offset for round trips, so that the small differences within a local network hardly count.</summary>
+    /// <summary>Added to two round trips before taking their ratio, so that differences within a local network hardly count.</summary>
     private static readonly TimeSpan RoundTripOffset = TimeSpan.FromMilliseconds(20);
 
     private TimeSpan? _roundTrip;
@@ -29,6 +29,7 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 
     public int UnansweredRequests { get; private set; }
 
+    /// <summary>The time of the next heartbeat, or at which the open request times out.</summary>
     public Instant DueAt { get; private set; } = Instant.Never;
 
     /// <summary>The time of the first unanswered request, or null if all were answered.</summary>

@@ -122,7 +122,7 @@ internal sealed class ChosenSupernodes
         var isNew = !attachment.IsAttached;
         attachment.SampleRoundTrip(turn.Now);
         attachment.OnResponse(
-            new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), response.NetworkSize, turn.Now + NextHeartbeat());
+            new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), response.NetworkSize, turn.Now + HeartbeatDelay());
         var before = _primary;
         if (response.Outcome == RegisterOutcome.Primary)
             MakePrimary(attachment, turn);
@@ -192,13 +192,15 @@ internal sealed class ChosenSupernodes
         if (!turn.Neighbours.Region.IsSet)
             return false;
 
-        var lacksLocal = IsForeign(primary.Contact, turn);
+        // At most one of these is true, because a foreign primary is itself a supernode in another region.
+        var lacksLocalPrimary = IsForeign(primary.Contact, turn);
         var lacksForeign = _settings.SupernodesPerLeaf > 1 && !_all.Exists(attachment => IsForeign(attachment.Contact, turn));
-        if (lacksLocal && StandbysWithCapacity.FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
+        if (lacksLocalPrimary
+            && StandbysWithCapacity.FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
             SendRegister(standby, isPrimary: true, turn);
-        else if ((lacksLocal || lacksForeign)
+        else if ((lacksLocalPrimary || lacksForeign)
             && PickAnother(directory, turn, contact => IsForeign(contact, turn) == lacksForeign) is { } other)
-            AddAndRegister(other, isPrimary: lacksLocal, directory, turn);
+            AddAndRegister(other, isPrimary: lacksLocalPrimary, directory, turn);
         else
             return false;
 
@@ -207,7 +209,7 @@ internal sealed class ChosenSupernodes
 
     private static bool IsForeign(Contact supernode, Turn turn) => turn.Neighbours.Region.IsForeign(supernode);
 
-    private bool IsOnlyForeign(Attachment attachment, Turn turn) =>
+    private bool IsSoleForeignSupernode(Attachment attachment, Turn turn) =>
         _all.TrueForAll(other => IsForeign(other.Contact, turn) == (other == attachment));
 
     /// <summary>Picks another supernode that may have capacity, at random.</summary>
@@ -226,7 +228,7 @@ internal sealed class ChosenSupernodes
     }
 
     /// <summary>Repeats requests that are due.</summary>
-    /// <returns>The supernodes that are given up because they did not answer.</returns>
+    /// <returns>The supernodes that did not answer. Pass each to <see cref="OnLost"/>, which removes it.</returns>
     public IReadOnlyList<Contact> Advance(Turn turn)
     {
         List<Contact>? lost = null;
@@ -269,7 +271,7 @@ internal sealed class ChosenSupernodes
     private RegisterFrame CreateRegisterFrame(bool isPrimary) => new(isPrimary, OwnRating.Score, OwnRating.IsEligible);
 
     /// <summary>Adds jitter to the heartbeat interval, so that the leaves of a supernode do not stay synchronised.</summary>
-    private TimeSpan NextHeartbeat() => _settings.HeartbeatInterval + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
+    private TimeSpan HeartbeatDelay() => _settings.HeartbeatInterval + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
 
     private void AddAndRegister(SupernodeDirectory.Entry known, bool isPrimary, SupernodeDirectory directory, Turn turn)
     {
@@ -330,6 +332,8 @@ internal sealed class ChosenSupernodes
             AddAndRegister(known, isPrimary: true, directory, turn);
     }
 
+    /// <summary>Detaches from surplus standbys, the fullest first, sparing the only one in another region if possible.</summary>
+    /// <returns>Whether any was dropped.</returns>
     private bool DropSurplus(Turn turn)
     {
         var any = false;
@@ -337,7 +341,7 @@ internal sealed class ChosenSupernodes
         {
             var surplus = _all
                 .Where(attachment => attachment.IsAttached && attachment != _primary)
-                .MaxBy(attachment => (!IsOnlyForeign(attachment, turn), attachment.LeafCount))!;
+                .MaxBy(attachment => (!IsSoleForeignSupernode(attachment, turn), attachment.LeafCount))!;
             Remove(surplus);
             turn.Send(surplus.Contact, DetachFrame.Instance);
             any = true;

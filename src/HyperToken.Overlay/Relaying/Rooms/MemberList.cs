@@ -33,6 +33,7 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     /// <summary>Converts the member for a snapshot that another relay fetches.</summary>
     public ClientState ToSnapshot(string room) => new() { Id = address, Room = room, Module = moduleVersion, Member = state };
 
+    /// <summary>Estimates a profile's memory per character: two bytes in the string, and one in <see cref="Json"/>.</summary>
     public static long ProfileBytesOf(string profileJson) => 3L * profileJson.Length;
 
     /// <summary>Whether a member record from another relay is safe to pass on to pages.</summary>
@@ -55,11 +56,11 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 
     private readonly Dictionary<string, RoomMember> _members = [];
     private readonly SortedSet<MemberState> _pages = new(ByRank);
-    private readonly PriorityQueue<RoomMember, Instant> _lost = new();
+    private readonly PriorityQueue<RoomMember, Instant> _inGracePeriod = new();
 
     /// <summary>The number of each departed member's last request to enter.</summary>
     private readonly Dictionary<string, ulong> _departed = [];
-    private readonly Queue<string> _departures = [];
+    private readonly Queue<string> _departureOrder = [];
 
     public int Count => _members.Count;
 
@@ -68,13 +69,14 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     /// <summary>The page that has been in the room the longest.</summary>
     public MemberState? HostPage => _pages.Min;
 
+    /// <summary>The highest rank, or 0 without pages. Ranks order the pages by seniority, and the lowest is the oldest.</summary>
     public double LastRank => _pages.Max?.Rank ?? 0;
 
     /// <summary>The total length of all profiles.</summary>
     public long ProfileLength { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _lost.TryPeek(out _, out var at) ? at : Instant.Never;
+    public Instant NextDeadline => _inGracePeriod.TryPeek(out _, out var at) ? at : Instant.Never;
 
     public RoomMember? Find(string id) => _members.GetValueOrDefault(id);
 
@@ -114,7 +116,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
         if (departure.Grace == TimeSpan.Zero)
             Remove(member, departure.IsLost);
         else if (member.LeavesAt == Instant.Never)
-            _lost.Enqueue(member, member.LeavesAt = now + departure.Grace);
+            _inGracePeriod.Enqueue(member, member.LeavesAt = now + departure.Grace);
     }
 
     /// <summary>Removes the members whose grace period has expired.</summary>
@@ -123,7 +125,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
         while (NextDeadline <= now)
         {
             // A member that has returned has a new record, which this entry does not match.
-            var member = _lost.Dequeue();
+            var member = _inGracePeriod.Dequeue();
             if (Find(member.Id) == member)
                 Remove(member, isLost: true);
         }
@@ -134,11 +136,11 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
         Unlist(member);
         news.AddMemberChange(RoomNotices.LeftItem(member.Id, isLost));
         if (!_departed.ContainsKey(member.Id))
-            _departures.Enqueue(member.Id);
+            _departureOrder.Enqueue(member.Id);
 
         _departed[member.Id] = member.State.Entry;
-        while (_departures.Count > MinDeparted + (2 * Count))
-            _departed.Remove(_departures.Dequeue());
+        while (_departureOrder.Count > MinDeparted + (2 * Count))
+            _departed.Remove(_departureOrder.Dequeue());
     }
 
     private void Unlist(RoomMember member)

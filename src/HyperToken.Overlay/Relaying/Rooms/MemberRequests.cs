@@ -21,39 +21,39 @@ internal sealed class MemberRequests(
     /// <returns>The reason for a rejection, or null.</returns>
     public string? TryEnter(RelayClient client, RoomRequest request, Instant now)
     {
-        var (enter, permit, known) = (request.Entry!, request.Permit, rooms.Find(request.Code));
+        var (enter, permit, existingRoom) = (request.Entry!, request.Permit, rooms.Find(request.Code));
         var retention = permit?.StateRetention ?? (permit?.MayWrite == false ? TimeSpan.Zero : enter.StateRetention);
-        if (CheckIdentity(client, enter, known) is { } identityError)
+        if (CheckIdentity(client, enter, existingRoom) is { } identityError)
         {
             counters.Forged++;
             return identityError;
         }
 
-        if (CheckLimits(client, request, known, retention) is { } limitError)
+        if (CheckLimitsAndExtendRetention(client, request, existingRoom, retention) is { } limitError)
         {
             counters.OverLimit++;
             return limitError;
         }
 
-        var isKnown = known?.Members.Find(enter.Id) is not null;
-        var hasLeft = known?.Members.HasLeft(enter.Id) == true;
-        var lastReceived = known?.History.LastNumberOf(enter.Id, enter.Stay) ?? (isKnown ? 0 : null);
+        var isStillMember = existingRoom?.Members.Find(enter.Id) is not null;
+        var hasLeft = existingRoom?.Members.HasLeft(enter.Id) == true;
+        var lastPostNumber = existingRoom?.History.LastNumberOf(enter.Id, enter.Stay) ?? (isStillMember ? 0 : null);
         var member = new MemberState
         {
             Id = enter.Id,
             Entry = enter.Number,
             Me = enter.Profile.Json,
             User = client.Traits.User,
-            Rank = client.Traits.IsInProcess ? 0 : RankOf(enter, known, hasLeft, now),
+            Rank = client.Traits.IsInProcess ? 0 : RankOf(enter, existingRoom, hasLeft, now),
             MayPublish = permit?.MayPublish != false,
             KeepMs = (ulong)Math.Max(0, retention.TotalMilliseconds),
-            FoundState = known?.State.IsEmpty == false,
+            FoundState = existingRoom?.State.IsEmpty == false,
         };
         var room = moves.Move(client, request.Code, member, enter.WantsMemberList, now);
         room.TryExtendRetention(member.KeepMs, isOwn: true);
         (client.Permit, client.ReceivesNews) = (permit, true);
         room.News.NoteNewcomer(client.Audience!);
-        Welcome(client, room, request, hasLeft, lastReceived);
+        Welcome(client, room, request, hasLeft, lastPostNumber);
         if (client.Forwarding != ForwardingRole.None)
             (client.Audience!.Tree ??= new ForwardingTree(rooms.Forwarding)).Add(client, now);
 
@@ -67,6 +67,8 @@ internal sealed class MemberRequests(
     {
         if (message.Type == ForwardingReport.Type && client.Forwarding != ForwardingRole.None)
             return TryHandleReport(client, message, turn.Now);
+
+        // Only clients that can become members have a key, with which they prove their id.
         if (client.Key is null || message.Type is not ("room:me" or "room:write"))
             return false;
 
@@ -116,7 +118,7 @@ internal sealed class MemberRequests(
         : room?.Members.HasReenteredSince(enter.Id, enter.Number) == true ? "This client has entered again since"
         : null;
 
-    private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastReceived)
+    private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastPostNumber)
     {
         var enter = request.Entry!;
         foreach (var joined in room.LocalPlainClients.Members.Select(other => other.JoinedNotice)
@@ -127,13 +129,15 @@ internal sealed class MemberRequests(
 
         var others = enter.WantsMemberList ? room.Members.All.Where(other => other.Id != enter.Id).ToArray() : [];
         var response = new JsonWriter(others.Sum(other => other.Json.Length + 1) + (2 * RoomNotices.OverheadBytes));
+
+        // Copy the prepared response without its closing brace, so that more fields can follow.
         response.Raw(request.Response.In(MessageFormat.Json).Span[..^1]);
         response.WriteField(",\"member\":{\"rank\":"u8, client.Member!.Rank);
         response.WriteField(",\"user\":"u8, client.Member.User);
         response.WriteField(",\"mayPublish\":"u8, client.Member.MayPublish);
         response.WriteField(",\"mayWrite\":"u8, request.Permit?.MayWrite != false);
         response.WriteField(",\"hasLeft\":"u8, hasLeft);
-        if (lastReceived is { } last)
+        if (lastPostNumber is { } last)
             response.WriteField(",\"heard\":"u8, last);
 
         response.Raw("}"u8);
@@ -162,13 +166,13 @@ internal sealed class MemberRequests(
     }
 
     /// <summary>Returns the reason for a rejection, or null. Its last check also extends the room's retention.</summary>
-    private string? CheckLimits(RelayClient client, RoomRequest request, Room? room, TimeSpan retention)
+    private string? CheckLimitsAndExtendRetention(RelayClient client, RoomRequest request, Room? room, TimeSpan retention)
     {
         var enter = request.Entry!;
-        var isRequestedByPage = !client.Traits.IsInProcess && request.Permit?.StateRetention is null;
+        var pageChoseRetention = !client.Traits.IsInProcess && request.Permit?.StateRetention is null;
         if (enter.Profile.Json.Length > MemberMessage.MaxProfileLength)
             return $"'me' can have {MemberMessage.MaxProfileLength} characters of JSON";
-        if (isRequestedByPage && retention > settings.Rooms.MaxKeepState)
+        if (pageChoseRetention && retention > settings.Rooms.MaxKeepState)
             return $"The relay keeps a room's state for at most {(long)settings.Rooms.MaxKeepState.TotalMilliseconds} ms";
         if (room?.Size >= settings.Rooms.MaxMembers && room.Members.Find(enter.Id) is null)
             return "The room is full";
@@ -219,7 +223,7 @@ internal sealed class MemberRequests(
             return;
         }
 
-        // A page may move behind older pages that exchange their ranks without a relay. It can never move ahead.
+        // A page may raise its rank, to give way to older pages whose ranks it learned from them directly. It may never lower it.
         var movesBack = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
         client.Member = new MemberState(member) { Me = profile.Json, Rank = movesBack ? profile.Rank : member.Rank };
         moves.PublishMember(client, room, now);
@@ -263,7 +267,7 @@ internal sealed class MemberRequests(
 
     private static void Refuse(RelayClient client, Room room, IReadOnlyCollection<StateEntry> refused, string reason)
     {
-        var valid = refused.Select(entry => entry.Key).Distinct().Select(room.State.Find).OfType<StateEntry>();
-        client.Send(RoomNotices.WritesRefused(reason, refused, valid), Urgency.Certain);
+        var currentEntries = refused.Select(entry => entry.Key).Distinct().Select(room.State.Find).OfType<StateEntry>();
+        client.Send(RoomNotices.WritesRefused(reason, refused, currentEntries), Urgency.Certain);
     }
 }

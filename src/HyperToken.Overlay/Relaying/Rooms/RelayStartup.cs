@@ -27,7 +27,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
     /// <summary>
     /// Whether other relays may need this relay's room messages. A relay that started with a network assumes so even before it has found
-    /// one, because the start-up phase can time out first.
+    /// another relay, because the start-up phase can time out first.
     /// </summary>
     public bool MayHaveOtherRelays => _hasNetwork || relays.HasKnownAny;
 
@@ -62,7 +62,8 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
         MayFetchSnapshots |= now >= _discoveryEndsAt && relays.All.All(relay => relay.IsUpToDate);
         NextDeadline = now + PollInterval;
-        if (!(MayFetchSnapshots && sync.IsIdle) && now - _startedAt < (_discoveryEndsAt == Instant.Never ? AloneTimeout : SyncTimeout))
+        var areRoomsCopied = MayFetchSnapshots && sync.IsIdle;
+        if (!areRoomsCopied && now - _startedAt < (_discoveryEndsAt == Instant.Never ? AloneTimeout : SyncTimeout))
             return false;
 
         (IsSynchronizing, MayFetchSnapshots, NextDeadline) = (false, true, Instant.Never);

@@ -23,6 +23,7 @@ internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
     /// <summary>Buffers posts until <see cref="Release"/> is called.</summary>
     public void Defer() => _deferred = [];
 
+    /// <summary>Stops buffering, and adds the buffered posts, except those whose room has been removed in the meantime.</summary>
     public void Release(Instant now)
     {
         foreach (var (room, post) in (_deferred ?? []).Where(each => rooms.Find(each.Room.Code) == each.Room))

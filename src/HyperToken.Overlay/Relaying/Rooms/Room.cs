@@ -85,6 +85,7 @@ internal sealed class Room
         time == TimeSpan.FromMilliseconds(-1) ? RetentionFromMilliseconds(MaxRetentionMilliseconds) : time;
 
     /// <summary>Retains the state for at least this long after the last member has left.</summary>
+    /// <remarks><paramref name="isOwn"/> is true for a local request. Changes from other relays have higher limits.</remarks>
     /// <returns>False if the memory budget does not allow it.</returns>
     public bool TryExtendRetention(ulong milliseconds, bool isOwn)
     {
@@ -131,7 +132,7 @@ internal sealed class Room
         return (taken, refused);
     }
 
-    /// <summary>Gives the memory of the state back to the budget.</summary>
+    /// <summary>Stops counting the state against the memory budget. The state itself is unchanged.</summary>
     public void ReleaseState()
     {
         _budget.Add(-_stateBytes, StateRetention > TimeSpan.Zero);

@@ -27,6 +27,7 @@ internal sealed class RoomBudget(RoomSettings settings)
 
     public bool CanBufferOutOfOrder(long bytes) => OutOfOrderBytes + bytes <= settings.Memory.Scale(MaxHeldBytes);
 
+    /// <summary>Whether more bytes fit. State that outlives its room's last member may use only half of the limit.</summary>
     public bool HasCapacityFor(long bytes, bool isRetained, bool isOwn)
     {
         var limit = settings.MaxBytes * LimitFactor(isOwn);
@@ -36,11 +37,11 @@ internal sealed class RoomBudget(RoomSettings settings)
     /// <summary>Returns the reason to reject a member's profile, or null if it fits.</summary>
     public string? CheckProfile(Room? room, string id, string profileJson, bool isOwn)
     {
-        var known = room?.Members.Find(id)?.State.Me ?? "";
-        var total = (room?.Members.ProfileLength ?? 0) + profileJson.Length - known.Length;
-        return profileJson.Length > known.Length && total > settings.MaxProfileBytes * LimitFactor(isOwn)
+        var oldProfile = room?.Members.Find(id)?.State.Me ?? "";
+        var total = (room?.Members.ProfileLength ?? 0) + profileJson.Length - oldProfile.Length;
+        return profileJson.Length > oldProfile.Length && total > settings.MaxProfileBytes * LimitFactor(isOwn)
             ? "The room has no space left for this 'me'"
-            : HasCapacityFor(RoomMember.ProfileBytesOf(profileJson) - RoomMember.ProfileBytesOf(known), isRetained: false, isOwn)
+            : HasCapacityFor(RoomMember.ProfileBytesOf(profileJson) - RoomMember.ProfileBytesOf(oldProfile), isRetained: false, isOwn)
                 ? null
                 : "The relay has no memory left for rooms";
     }

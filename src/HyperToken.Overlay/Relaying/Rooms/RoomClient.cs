@@ -19,8 +19,8 @@ internal sealed class RoomClient
     private readonly RoomView _view;
     private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Message, Instant At)> _posts = [];
     private string _key = "";
-    private ulong _entries;
-    private ulong _lastPost;
+    private ulong _enterRequestCount;
+    private ulong _lastPostNumber;
     private long _keptBytes;
     private double _rank;
     private Instant _lastReceivedAt;
@@ -76,11 +76,13 @@ internal sealed class RoomClient
     public void Broadcast(string type, ReadOnlySpan<byte> payload, Instant now)
     {
         var writer = MessageOf(type, payload);
-        writer.WriteField(",\"room:post\":[1,"u8, _lastPost);
-        writer.WriteField(","u8, ++_lastPost);
+
+        // The array is [stay, previous post, this post]. A stay is one visit to the room, and this client makes only one.
+        writer.WriteField(",\"room:post\":[1,"u8, _lastPostNumber);
+        writer.WriteField(","u8, ++_lastPostNumber);
         writer.Raw("]"u8);
         var message = writer.EndObject();
-        _posts.Enqueue((_lastPost, message, now));
+        _posts.Enqueue((_lastPostNumber, message, now));
         for (_keptBytes += message.Length; _keptBytes > MaxKeptBytes && _posts.Count > 1;)
             _keptBytes -= _posts.Dequeue().Message.Length;
 
@@ -137,7 +139,7 @@ internal sealed class RoomClient
         writer.WriteField("{\"type\":\"room:join\",\"create\":true,\"roomCode\":"u8, _joinOptions.Code);
         writer.WriteField(",\"member\":{\"id\":"u8, Id);
         writer.WriteField(",\"key\":"u8, _key);
-        writer.WriteField(",\"stay\":1,\"entry\":"u8, ++_entries);
+        writer.WriteField(",\"stay\":1,\"entry\":"u8, ++_enterRequestCount);
         writer.WriteField(",\"rank\":"u8, _rank);
         writer.WriteField(",\"memberList\":"u8, _joinOptions.WantsMemberList);
         writer.WriteField(",\"keepState\":"u8, _joinOptions.StateRetention.TotalMilliseconds);
@@ -154,16 +156,16 @@ internal sealed class RoomClient
     {
         (IsInRoom, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), TextOf(member, "user"));
 
-        // A relay that does not know this member cannot report what is missing. Then resend only broadcasts from shortly before the
-        // disconnection on.
-        var lastReceived = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
+        // A relay that does not know this member cannot report what is missing. In that case, skip the broadcasts made more than a
+        // grace period before the last message arrived on the old connection.
+        var lastPostAtRelay = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
         foreach (var post in _posts.Where(post =>
-            lastReceived is null ? post.At + Departure.ConnectionLost.Grace >= _lastReceivedAt : post.Number > lastReceived))
+            lastPostAtRelay is null ? post.At + Departure.ConnectionLost.Grace >= _lastReceivedAt : post.Number > lastPostAtRelay))
             _output.Send(post.Message);
 
         _lastReceivedAt = now;
-        if (_view.CompleteJoin(response) is [_, ..] unknown)
-            SendWrites(unknown);
+        if (_view.CompleteJoin(response) is [_, ..] entriesRelayLacks)
+            SendWrites(entriesRelayLacks);
 
         _output.Entered();
     }

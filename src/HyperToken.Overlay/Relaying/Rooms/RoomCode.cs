@@ -46,7 +46,7 @@ internal static class RoomCode
     /// <summary>Returns the code for the browser client's option <c>exactRoom</c>, a case-sensitive name.</summary>
     public static string OfExact(string name) => HashOf(name.Normalize());
 
-    /// <summary>Whether a code has the form of <see cref="HashOf"/>, which leaves out leading zeros.</summary>
+    /// <summary>Whether a code looks like a result of <see cref="HashOf"/>: 32 hex digits, less any leading zeros.</summary>
     public static bool IsHash(string code) => code is ['X', '-', ..] && code.Length > 18 && code[2..].All(char.IsAsciiHexDigit);
 
     /// <summary>Returns the code for a name in NFC: its 128-bit FNV-1a hash.</summary>

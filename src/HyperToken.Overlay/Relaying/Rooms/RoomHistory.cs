@@ -57,7 +57,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     /// <param name="now">The current time.</param>
     public void Add(RoomPost post, bool mayWait, Instant now)
     {
-        if (mayWait && IsEarly(post) && _outOfOrder.Count < MaxHeld && budget.CanBufferOutOfOrder(post.MemoryBytes))
+        if (mayWait && LacksPredecessor(post) && _outOfOrder.Count < MaxHeld && budget.CanBufferOutOfOrder(post.MemoryBytes))
         {
             _outOfOrder.Add((post, now + settings.SilenceLimit));
             budget.OutOfOrderBytes += post.MemoryBytes;
@@ -74,7 +74,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         while (NextDeadline <= now)
         {
             counters.GapsGivenUp++;
-            DeliverUpTo(Release(0));
+            DeliverUpTo(TakeOutOfOrderAt(0));
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     public void Clear()
     {
         while (_outOfOrder.Count > 0)
-            Release(0);
+            TakeOutOfOrderAt(0);
         while (_posts.Count > 0)
             DropOldest();
 
@@ -94,7 +94,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
 
     private static (ulong, ulong) Order(RoomPost post) => (post.Numbers.Stay, post.Numbers.Last);
 
-    private bool IsEarly(RoomPost post) => _authors.TryGetValue(post.Author, out var author) && author.Stay >= post.Numbers.Stay
+    private bool LacksPredecessor(RoomPost post) => _authors.TryGetValue(post.Author, out var author) && author.Stay >= post.Numbers.Stay
         ? author.Stay == post.Numbers.Stay && post.Numbers.Previous > author.Last
         : post.Numbers.Previous > 0;
 
@@ -102,11 +102,11 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     private void DeliverUpTo(RoomPost post)
     {
         while (FirstOutOfOrderOf(post.Author) is >= 0 and var first && IsBefore(_outOfOrder[first].Post, post))
-            Deliver(Release(first));
+            Deliver(TakeOutOfOrderAt(first));
 
         Deliver(post);
-        while (FirstOutOfOrderOf(post.Author) is >= 0 and var next && !IsEarly(_outOfOrder[next].Post))
-            Deliver(Release(next));
+        while (FirstOutOfOrderOf(post.Author) is >= 0 and var next && !LacksPredecessor(_outOfOrder[next].Post))
+            Deliver(TakeOutOfOrderAt(next));
     }
 
     private int FirstOutOfOrderOf(string author)
@@ -121,7 +121,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         return first;
     }
 
-    private RoomPost Release(int index)
+    private RoomPost TakeOutOfOrderAt(int index)
     {
         var post = _outOfOrder[index].Post;
         _outOfOrder.RemoveAt(index);
@@ -131,7 +131,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
 
     private void Deliver(RoomPost post)
     {
-        var author = AuthorOf(post.Author);
+        var author = GetOrAddAuthor(post.Author);
         if (Order(post).CompareTo((author.Stay, author.Last)) > 0)
         {
             (author.Stay, author.Last) = Order(post);
@@ -143,13 +143,13 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
             counters.PostsRepeated++;
         }
 
-        // Advance the position last. A batch that was flushed above must not carry the position of a post that it lacks.
+        // Advance the position last. room.Deliver may first flush older news, which must not carry this post's position.
         _positions[post.Place.Stream] = Math.Max(_positions.GetValueOrDefault(post.Place.Stream), post.Place.Position);
         if (_positions.Count > MaxStreams)
             _positions.RemoveAt(0);
     }
 
-    private PostAuthor AuthorOf(string id)
+    private PostAuthor GetOrAddAuthor(string id)
     {
         if (_authors.TryGetValue(id, out var author))
             return author;

@@ -92,14 +92,14 @@ internal sealed class RoomMoves(
         var stays = client.Room == code && client.Member?.Id == member?.Id;
         if (!stays && client.Room is { } from)
         {
-            var left = rooms.Find(from)!;
-            left.RemoteClients.Remove(client);
-            left.RemotePlainClients.Remove(client);
-            left.Announce(new MessageBatch([ServerNotices.PeerLeft(client.Id)]), areMembers: client.Member is not null);
+            var oldRoom = rooms.Find(from)!;
+            oldRoom.RemoteClients.Remove(client);
+            oldRoom.RemotePlainClients.Remove(client);
+            oldRoom.Announce(new MessageBatch([ServerNotices.PeerLeft(client.Id)]), areMembers: client.Member is not null);
             if (client.Member is { } former)
-                left.Members.Leave(former.Id, client.Id, departure, now);
+                oldRoom.Members.Leave(former.Id, client.Id, departure, now);
 
-            rooms.AdvanceRoom(left, now);
+            rooms.AdvanceRoom(oldRoom, now);
         }
 
         (client.Room, client.Member) = (code, null);
@@ -123,12 +123,12 @@ internal sealed class RoomMoves(
         foreach (var client in gone)
             client.Audience?.Remove(client);
 
-        foreach (var left in gone.Where(client => client.Room is not null).GroupBy(client => client.Room!))
+        foreach (var leavers in gone.Where(client => client.Room is not null).GroupBy(client => client.Room!))
         {
-            var room = rooms.Find(left.Key)!;
-            foreach (var kind in left.GroupBy(client => client.Member is not null))
+            var room = rooms.Find(leavers.Key)!;
+            foreach (var kind in leavers.GroupBy(client => client.Member is not null))
                 room.Announce(new MessageBatch(kind.Select(client => ServerNotices.PeerLeft(client.Id))), areMembers: kind.Key);
-            foreach (var client in left.Where(client => client.Member is not null))
+            foreach (var client in leavers.Where(client => client.Member is not null))
                 room.Members.Leave(client.Member!.Id, client.Id, departureOf(client), now);
 
             rooms.AdvanceRoom(room, now);
@@ -158,13 +158,13 @@ internal sealed class RoomMoves(
         var previous = room.Members.Find(member.Id)?.Address;
         room.Members.Put(member);
         sequencer.IsInUse = true;
-        if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } left
-            && left.Room == room.Code)
+        if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } oldClient
+            && oldClient.Room == room.Code)
         {
-            Leave([left], _ => Departure.Graceful, now);
-            (left.Room, left.Member) = (null, null);
-            left.Permit = left.Traits.LobbyPermit;
-            presence.NoteReconnected(left, now);
+            Leave([oldClient], _ => Departure.Graceful, now);
+            (oldClient.Room, oldClient.Member) = (null, null);
+            oldClient.Permit = oldClient.Traits.LobbyPermit;
+            presence.NoteReconnected(oldClient, now);
         }
     }
 }

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class RoomNews(Room room, RelayCounters counters)
 {
-    /// <summary>Longer items are sent alone, because only a message with a single author can skip that author.</summary>
+    /// <summary>Longer items are sent alone, so that their author gets no copy. A batch with several authors goes to all.</summary>
     private const int LongBytes = 16 << 10;
 
     private const int MaxBatchBytes = 64 << 10;
@@ -28,12 +28,12 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     private readonly List<NewsItem> _items = [];
     private readonly HashSet<ulong> _streams = [];
     private int _bytes;
-    private bool _isFull;
+    private bool _isBatchClosed;
     private IReadOnlySet<string>? _directRecipients;
     private Instant _nextAt;
     private Instant _nextCountAt;
-    private RoomSummary _listSummary;
-    private RoomSummary _countSummary;
+    private RoomSummary _sentToListAudience;
+    private RoomSummary _sentToCountAudience;
 
     /// <summary>The members at this relay that get the member list.</summary>
     public Audience MemberListAudience { get; } = new();
@@ -51,15 +51,15 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     {
         get
         {
-            if (_isFull)
+            if (_isBatchClosed)
                 return Instant.Zero;
 
             var summary = RoomSummary.Of(room);
             return _items.Count > 0
-                || (MemberListAudience.Count > 0 && _listSummary != summary)
-                || (MemberCountAudience.Count > 0 && _countSummary.Host != summary.Host)
+                || (MemberListAudience.Count > 0 && _sentToListAudience != summary)
+                || (MemberCountAudience.Count > 0 && _sentToCountAudience.Host != summary.Host)
                 ? _nextAt
-                : MemberCountAudience.Count > 0 && _countSummary != summary ? _nextCountAt : Instant.Never;
+                : MemberCountAudience.Count > 0 && _sentToCountAudience != summary ? _nextCountAt : Instant.Never;
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
             Flush();
 
         Add(new NewsItem(item, author, urgency, IsMemberChange: false));
-        (_isFull, _directRecipients) = (_isFull || isUnbatched, directRecipients);
+        (_isBatchClosed, _directRecipients) = (_isBatchClosed || isUnbatched, directRecipients);
         if (stream is not null)
             _streams.Add(stream.Value);
     }
@@ -97,7 +97,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// </summary>
     public void NoteNewcomer(Audience audience)
     {
-        ref var lastSent = ref audience == MemberListAudience ? ref _listSummary : ref _countSummary;
+        ref var lastSent = ref audience == MemberListAudience ? ref _sentToListAudience : ref _sentToCountAudience;
         var summary = RoomSummary.Of(room);
         lastSent = audience.Count == 1
             ? summary
@@ -123,33 +123,33 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     {
         var summary = RoomSummary.Of(room);
         var messages = _items.FindAll(item => !item.IsMemberChange);
-        if (_items.Count > 0 || _listSummary != summary)
-            Send(MemberListAudience, _items, ref _listSummary, summary);
-        if (messages.Count > 0 || _countSummary.Host != summary.Host || (sendsCount && _countSummary != summary))
-            Send(MemberCountAudience, messages, ref _countSummary, summary);
+        if (_items.Count > 0 || _sentToListAudience != summary)
+            Send(MemberListAudience, _items, ref _sentToListAudience, summary);
+        if (messages.Count > 0 || _sentToCountAudience.Host != summary.Host || (sendsCount && _sentToCountAudience != summary))
+            Send(MemberCountAudience, messages, ref _sentToCountAudience, summary);
 
         _items.Clear();
         _streams.Clear();
-        (_bytes, _isFull, _directRecipients, HasPendingMemberChange) = (0, false, null, false);
+        (_bytes, _isBatchClosed, _directRecipients, HasPendingMemberChange) = (0, false, null, false);
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     private void Add(NewsItem item)
     {
-        if (_isFull)
+        if (_isBatchClosed)
             Flush();
 
         _items.Add(item);
         _bytes += item.Json.Length;
-        _isFull = _bytes > MaxBatchBytes;
+        _isBatchClosed = _bytes > MaxBatchBytes;
         HasPendingMemberChange |= item.IsMemberChange;
     }
 
     private void Send(Audience audience, List<NewsItem> items, ref RoomSummary lastSent, RoomSummary summary)
     {
         // A new size or host must reach every member, even those that have the items already.
-        var isForAll = lastSent != summary;
+        var summaryChanged = lastSent != summary;
         lastSent = summary;
         if (audience.Count == 0)
             return;
@@ -157,16 +157,16 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         var writer = RoomNotices.BeginNews(items.ConvertAll(item => item.Json));
         if (_streams.Count > 0)
             writer.WritePositions(_streams.Select(stream => KeyValuePair.Create(stream, room.History.PositionIn(stream))));
-        if (isForAll)
+        if (summaryChanged)
             writer.WriteSizeAndHost(summary.Size, room.Members.HostPage);
 
         var news = writer.ToMessage();
-        var urgency = isForAll || items.Exists(item => item.Urgency == Urgency.Certain) ? Urgency.Certain : Urgency.Broadcast;
-        var onlyAuthor = !isForAll && items.TrueForAll(item => item.Author == items[0].Author) ? items[0].Author : null;
+        var urgency = summaryChanged || items.Exists(item => item.Urgency == Urgency.Certain) ? Urgency.Certain : Urgency.Broadcast;
+        var onlyAuthor = !summaryChanged && items.TrueForAll(item => item.Author == items[0].Author) ? items[0].Author : null;
         List<TreePage>? inTree = audience.Tree?.Sender.Admit(news, items.Count, urgency) == true ? [] : null;
         foreach (var client in audience.Members)
         {
-            if (!isForAll && _directRecipients?.Contains(client.Id) == true)
+            if (!summaryChanged && _directRecipients?.Contains(client.Id) == true)
                 counters.Direct++;
             else if (!client.ReceivesNews || client.Member!.Id == onlyAuthor)
                 continue;

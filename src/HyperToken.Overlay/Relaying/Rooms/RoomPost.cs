@@ -45,7 +45,7 @@ internal sealed class RoomPost
     public ReadOnlyMemory<byte> NewsItem =>
         _newsItem.IsEmpty ? _newsItem = RoomNotices.BroadcastItem(Author, User, Numbers, message: default) : _newsItem;
 
-    /// <summary>The message, which is the last field of the item.</summary>
+    /// <summary>The message, as a slice of <see cref="NewsItem"/>, whose last field it is. Empty if it is no longer kept.</summary>
     public ReadOnlyMemory<byte> Message => _messageLength == 0 ? default : _newsItem[^(_messageLength + 1)..^1];
 
     public int MemoryBytes => _messageLength + Overhead;

@@ -76,6 +76,7 @@ internal sealed class RoomRequests(
 
     private void OnRequest(RelayClient client, ClientMessage message, string? code, Instant now)
     {
+        // Stays null for a client without a key to prove its id. Such a client can enter, but not as a member.
         EnterRequest? enter = null;
         if (code is null)
         {
@@ -101,12 +102,13 @@ internal sealed class RoomRequests(
 
     private void RespondOrWait(RelayClient client, RoomRequest request, Instant now)
     {
+        // Without other relays, only one that has yet to reconnect can have the room. Pages with hypertoken.js do not wait for that.
         var deadline = relays.Count > 0 ? now + settings.RoomPatience
             : client.UsesJsModule ? now
             : start.UnknownRoomDeadline(request.Code, now);
         var pending = new PendingRoomRequest(request, deadline);
 
-        // A freshly generated code needs nothing from other relays, so only that request is answered during start-up.
+        // A freshly generated code needs nothing from other relays, so during start-up only room:create is answered.
         if (start.IsSynchronizing ? request.IsNew : CanResolve(pending, now))
         {
             Respond(client, request, now);
@@ -148,6 +150,7 @@ internal sealed class RoomRequests(
     /// </summary>
     private void Refuse(RelayClient client, ServerMessage error, Instant now)
     {
+        // A member that has resumed its session receives no news until it has entered its room again.
         if (client.Room is null || client is { Member: not null, ReceivesNews: false })
             moves.MoveToLobby(client, now);
 

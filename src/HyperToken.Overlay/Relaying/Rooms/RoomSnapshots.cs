@@ -39,8 +39,8 @@ internal sealed class RoomSnapshots(RoomList rooms, RelaySequencer sequencer, Re
     }
 
     /// <summary>
-    /// Adds a member from a snapshot, unless the member is known. An unknown member is moving between relays, so it is at once marked as
-    /// lost, which starts its grace period.
+    /// Adds a member from a snapshot, unless it is known or its profile does not fit. No relay has announced such a member as its
+    /// client, so it must be moving between relays. It is at once marked as lost, which starts its grace period.
     /// </summary>
     public void AddReconnectingMember(ClientState client, Instant now)
     {

@@ -18,7 +18,7 @@ internal sealed class RoomState
     /// <summary>The approximate memory of an entry, apart from its strings.</summary>
     private const int EntryCost = 160;
 
-    /// <summary>The latest plausible time, in the year 2248. Without a limit, one huge stamp could block all later writes.</summary>
+    /// <summary>The year 2248 in Unix milliseconds. Without a limit, one huge stamp could block all later writes.</summary>
     private const double MaxPlausibleTime = 1L << 43;
 
     private static readonly Comparer<StateEntry> ByAge = Comparer<StateEntry>.Create((one, other) =>

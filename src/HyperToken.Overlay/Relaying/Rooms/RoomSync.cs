@@ -20,7 +20,7 @@ internal sealed class RoomSync(
 {
     private const int MaxPageBytes = 256 << 10;
 
-    /// <summary>The overhead of sending a page to another relay.</summary>
+    /// <summary>The overhead of sending a snapshot page to another relay.</summary>
     private const int EnvelopeBytes = 200;
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
@@ -28,7 +28,7 @@ internal sealed class RoomSync(
     /// <summary>Replicas of busy rooms always differ a little, so without a pause relays would synchronize continuously.</summary>
     private static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(100);
 
-    private ulong _number;
+    private ulong _syncNumber;
     private bool _hasCompletedSync;
     private Instant _nextAt;
 
@@ -56,7 +56,7 @@ internal sealed class RoomSync(
             return;
 
         // Base the number on the clock, so that a restarted relay does not reuse numbers.
-        (queue.Source, _number) = (relay, Math.Max(_number + 1, (ulong)turn.Now.Micros));
+        (queue.Source, _syncNumber) = (relay, Math.Max(_syncNumber + 1, (ulong)turn.Now.Micros));
         var known = rooms.All.Where(room => !room.State.IsEmpty).Select(room => room.Fingerprint).Take(PageBytes / sizeof(ulong));
         var request = new SyncStart { Known = { known }, WantsHistory = start.IsSynchronizing && !_hasCompletedSync, Offers = offers };
         SendRequest(new SyncMessage { Start = request }, turn);
@@ -64,7 +64,7 @@ internal sealed class RoomSync(
 
     private void SendRequest(SyncMessage message, RelayTurn turn)
     {
-        (message.Number, _nextAt) = (_number, turn.Now + ResponseTimeout);
+        (message.Number, _nextAt) = (_syncNumber, turn.Now + ResponseTimeout);
         Send(queue.Source!, message, turn);
     }
 
@@ -85,18 +85,20 @@ internal sealed class RoomSync(
         }
 
         if (message.Start is { } request)
-            Begin(from, message.Number, request, turn.Now);
+            BeginServing(from, message.Number, request, turn.Now);
 
-        if (message.Page is { } page && from == queue.Source && message.Number == _number)
+        if (message.Page is { } page && from == queue.Source && message.Number == _syncNumber)
             Apply(page, turn);
         else if (message.Page is null && from.OutgoingSync is var (number, pages) && number == message.Number)
             SendNext(from, number, pages, turn);
     }
 
-    private void Begin(RemoteRelay requester, ulong number, SyncStart request, Instant now)
+    private void BeginServing(RemoteRelay requester, ulong number, SyncStart request, Instant now)
     {
         var all = rooms.All.ToArray();
         var known = request.Known.ToHashSet();
+
+        // If the requester offers states that this relay lacks, fetch them in return. Offer nothing back, so that the exchange ends.
         if (request.Offers && !known.IsSubsetOf(all.Select(room => room.Fingerprint)))
             queue.Schedule(requester, offers: false);
 
@@ -104,20 +106,21 @@ internal sealed class RoomSync(
         var wanted = request.WantsHistory ? all : [];
         var posts = wanted.SelectMany(room => room.History.Posts.Select(post => StripIfTooLong(post.ToSnapshot(room.Code))).ToArray());
         var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToSnapshot(room.Code)).ToArray());
-        var pages = Pagination.Split(members.Where(Fits), PageBytes).Select(page => new SyncPage { Members = { page } })
-            .Concat(Pagination.Split(states.Where(Fits), PageBytes).Select(page => new SyncPage { States = { page } }))
+        var pages = Pagination.Split(members.Where(CheckSizeAndCountTooLong), PageBytes).Select(page => new SyncPage { Members = { page } })
+            .Concat(Pagination.Split(states.Where(CheckSizeAndCountTooLong), PageBytes).Select(page => new SyncPage { States = { page } }))
             .Concat(Pagination.Split(posts, PageBytes).Select(page => new SyncPage { Posts = { page } }));
         requester.OutgoingSync = (number, pages.GetEnumerator());
     }
 
-    private bool Fits(IMessage part)
+    private bool CheckSizeAndCountTooLong(IMessage part)
     {
         var fits = part.CalculateSize() <= settings.MaxPayloadBytes - EnvelopeBytes;
         counters.TooLong += fits ? 0 : 1;
         return fits;
     }
 
-    private RoomBroadcast StripIfTooLong(RoomBroadcast post) => Fits(post) ? post : new RoomBroadcast(post) { Message = ByteString.Empty };
+    private RoomBroadcast StripIfTooLong(RoomBroadcast post) =>
+        CheckSizeAndCountTooLong(post) ? post : new RoomBroadcast(post) { Message = ByteString.Empty };
 
     private void SendNext(RemoteRelay requester, ulong number, IEnumerator<SyncPage> pages, RelayTurn turn)
     {
@@ -128,7 +131,7 @@ internal sealed class RoomSync(
 
     private void Apply(SyncPage page, RelayTurn turn)
     {
-        foreach (var client in page.Members.Where(IsValid))
+        foreach (var client in page.Members.Where(ValidateAndCountRefused))
             snapshots.AddReconnectingMember(client, turn.Now);
         foreach (var state in page.States)
             snapshots.Merge(state, turn.Now);
@@ -141,7 +144,7 @@ internal sealed class RoomSync(
             SendRequest(new SyncMessage { WantsMore = true }, turn);
     }
 
-    private bool IsValid(ClientState client)
+    private bool ValidateAndCountRefused(ClientState client)
     {
         var isValid = client.Member is { } member && RoomMember.IsValid(member) && ClientId.TryReadHome(client.Id, out _)
             && EnvelopeFields.NormalizeRoomCode(client.Room) == client.Room;
@@ -154,6 +157,7 @@ internal sealed class RoomSync(
         if (rooms.Find(post.Room) is not { } room)
             return;
 
+        // An evicted post has no message. TryRead returns an error, or null on success.
         ClientMessage? message = null;
         if (post is { Place: not null, Post: not null, Author.Length: > 0 }
             && (post.Message.IsEmpty || ClientMessage.TryRead(post.Message.Memory, out message) is null))

@@ -12,7 +12,10 @@ internal sealed class RoomView(IRoomClientOutput output)
     private const int MaxAuthors = 20_000;
 
     private readonly Dictionary<string, KnownPeer> _peers = [];
-    private readonly HashSet<string> _plain = [];
+
+    /// <summary>The room's clients that are not members. The relay announces them one by one, outside the member list.</summary>
+    private readonly HashSet<string> _plainClientIds = [];
+
     private Dictionary<string, (ulong Stay, ulong Last)> _lastByAuthor = [];
     private Dictionary<string, (ulong Stay, ulong Last)> _olderLastByAuthor = [];
     private StateEntry[] _snapshot = [];
@@ -36,7 +39,7 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     public void BeginJoin()
     {
-        _plain.Clear();
+        _plainClientIds.Clear();
         _snapshot = [];
     }
 
@@ -44,7 +47,8 @@ internal sealed class RoomView(IRoomClientOutput output)
     /// <returns>The entries of the state that the relay lacks.</returns>
     public StateEntry[] CompleteJoin(JsonElement response)
     {
-        var listed = response.GetProperty("members").EnumerateArray().Select(PeerOf).Concat(_plain.Select(PlainPeer)).ToArray();
+        var listed = response.GetProperty("members").EnumerateArray().Select(PeerOf)
+            .Concat(_plainClientIds.Select(PlainPeer)).ToArray();
         foreach (var id in _peers.Keys.Except(listed.Select(peer => peer.Id)).ToArray())
             Remove(id);
         foreach (var peer in listed)
@@ -73,12 +77,12 @@ internal sealed class RoomView(IRoomClientOutput output)
         switch (TextOf(message, "type"))
         {
             case "peer:joined":
-                _plain.Add(TextOf(message, "peerId")!);
+                _plainClientIds.Add(TextOf(message, "peerId")!);
                 if (isInRoom)
                     Put(PlainPeer(TextOf(message, "peerId")!));
 
                 break;
-            case "peer:left" when _plain.Remove(TextOf(message, "peerId")!):
+            case "peer:left" when _plainClientIds.Remove(TextOf(message, "peerId")!):
                 Remove(TextOf(message, "peerId")!);
                 break;
             case "room:state":
@@ -110,7 +114,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     private static KnownPeer PeerOf(JsonElement member) =>
         new(TextOf(member, "id")!, TextOf(member, "user"), FieldOf(member, "me").GetRawText());
 
-    private static KnownPeer PlainPeer(string id) => new(id, User: null, "null");
+    private static KnownPeer PlainPeer(string id) => new(id, User: null, ProfileJson: "null");
 
     private static (ulong Stay, ulong Number)? NumbersOf(JsonElement pair) =>
         pair.ValueKind == JsonValueKind.Array && pair.GetArrayLength() == 2
@@ -143,8 +147,8 @@ internal sealed class RoomView(IRoomClientOutput output)
             return;
         else if (item.TryGetProperty("message", out var message))
             OnMessage(from!, user, message, post);
-        else if (post is { } lost)
-            TryAdvance(from!, lost, isLost: true);
+        else if (post is { } evictedPost)
+            TryAdvance(from!, evictedPost, isLost: true);
     }
 
     private void OnMessage(string from, string? user, JsonElement message, (ulong Stay, ulong Number)? post)
@@ -204,15 +208,15 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     private void RollBack(JsonElement refusal)
     {
-        var valid = MemberMessage.EntriesOf(refusal.GetProperty("entries")).ToDictionary(entry => entry.Key);
+        var relayEntries = MemberMessage.EntriesOf(refusal.GetProperty("entries")).ToDictionary(entry => entry.Key);
         foreach (var refused in MemberMessage.EntriesOf(refusal.GetProperty("refused")))
         {
             if (State.Find(refused.Key)?.Stamp != refused.Stamp)
                 continue;
 
             // A refused entry comes back without its value, so setting it reports the key as deleted.
-            SetStateEntry(valid.GetValueOrDefault(refused.Key) ?? refused, from: null, user: null);
-            if (!valid.ContainsKey(refused.Key))
+            SetStateEntry(relayEntries.GetValueOrDefault(refused.Key) ?? refused, from: null, user: null);
+            if (!relayEntries.ContainsKey(refused.Key))
                 State.Remove(refused.Key);
         }
 

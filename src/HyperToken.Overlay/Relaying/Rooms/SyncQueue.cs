@@ -19,6 +19,7 @@ internal sealed class SyncQueue
 
     public void Add(RemoteRelay from, ByteString message) => Inbox.Enqueue((from, message));
 
+    /// <summary>Queues a relay to copy from. <paramref name="offers"/> invites it to copy the state that it lacks in return.</summary>
     public void Schedule(RemoteRelay relay, bool offers = true) => _pending[relay] = offers || _pending.GetValueOrDefault(relay);
 
     /// <summary>Tracks a relay's stream, and schedules a synchronization if the stream is new or has a gap.</summary>
