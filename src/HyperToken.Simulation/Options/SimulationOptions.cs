@@ -117,7 +117,7 @@ public sealed record SimulationOptions
     /// <summary>Churn that is replayed from a file, or null.</summary>
     internal ChurnTrace? ChurnTrace { get; init; }
 
-    /// <summary>Peers with slow links, or null.</summary>
+    /// <summary>Peers with higher latency than the others, or null.</summary>
     public SlowPeerOptions? SlowPeers { get; init; }
 
     /// <summary>Peers with less bandwidth than the others, or null.</summary>
@@ -206,7 +206,7 @@ public sealed record SimulationOptions
     /// <summary>
     /// The maximum time to watch the network after the first broadcast. By default, it is 10 s after the last broadcast and the last crash.
     /// The simulation ends earlier once everything is delivered and no broadcast frame is in flight. After a crash of supernodes or of a
-    /// region, it waits 30 s longer, so that leaves can find new supernodes.
+    /// region, both the default and this earlier end allow 30 s more, so that leaves can find new supernodes.
     /// </summary>
     public TimeSpan? Duration { get; init; }
 
@@ -216,7 +216,7 @@ public sealed record SimulationOptions
 
     internal int MaxPayloadBytes => Math.Max(Size, Large?.Size ?? 0);
 
-    /// <summary>The share of the eligible peers that crash.</summary>
+    /// <summary>The expected share of peers that crash; with <see cref="CrashSupernodes"/>, the share of supernodes.</summary>
     internal double EffectiveCrashShare => CrashRegion ? 1.0 / (Regions ?? 1) : Math.Max(Crash, CrashSupernodes);
 
     /// <summary>The actual number of contacts that an epidemic broadcast is forwarded to.</summary>

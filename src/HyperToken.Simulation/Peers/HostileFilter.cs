@@ -19,9 +19,11 @@ internal sealed class HostileFilter
     private readonly Contact _self;
     private readonly HostileConduct _withBroadcasts;
     private readonly bool _lies;
-    private PeerId _target;
-    private int _wanted;
-    private ushort _height;
+
+    // Remembered from the last incoming frames, to forge the replies to them.
+    private PeerId _lookupTarget;
+    private int _contactsWanted;
+    private ushort _requestedHeight;
 
     public HostileFilter(HostilePeers all, Contact self, (HostileConduct WithBroadcasts, bool Lies) conduct)
     {
@@ -29,6 +31,8 @@ internal sealed class HostileFilter
         _self = self;
         (_withBroadcasts, _lies) = conduct;
     }
+
+    private bool ForwardsHonestly => _withBroadcasts == 0;
 
     /// <summary>Whether this peer forwards a frame after <see cref="Delay"/>.</summary>
     public bool Delays(Frame frame) =>
@@ -40,13 +44,13 @@ internal sealed class HostileFilter
         switch (frame)
         {
             case FindNodeFrame find:
-                (_target, _wanted) = (find.Target, find.Count);
+                (_lookupTarget, _contactsWanted) = (find.Target, find.Count);
                 return frame;
             case ServeFrame serve:
-                _height = (ushort)(PeerId.Bits - serve.Length);
+                _requestedHeight = (ushort)(PeerId.Bits - serve.Length);
                 return frame;
-            case BroadcastFrame broadcast when _withBroadcasts != 0:
-                _height = broadcast.Header.Height;
+            case BroadcastFrame broadcast when !ForwardsHonestly:
+                _requestedHeight = broadcast.Header.Height;
                 return broadcast with { Header = broadcast.Header with { Height = 0 } };
             default:
                 return frame;
@@ -56,10 +60,10 @@ internal sealed class HostileFilter
     /// <summary>Returns what the peer sends in place of a frame, or null if it sends nothing.</summary>
     public Frame? FilterOutgoing(Frame frame) => frame switch
     {
-        FindNodeReplyFrame reply when _lies => reply with { Contacts = _all.ClosestTo(_target, _wanted, _self.Id) },
-        _ when _withBroadcasts == 0 => frame,
+        FindNodeReplyFrame reply when _lies => reply with { Contacts = _all.ClosestTo(_lookupTarget, _contactsWanted, _self.Id) },
+        _ when ForwardsHonestly => frame,
         AckFrame or HaveFrame or WantFrame when _withBroadcasts == HostileConduct.Drop => null,
-        AckFrame ack => ack with { Height = _height },
+        AckFrame ack => ack with { Height = _requestedHeight },
         HaveFrame have => have with { Served = PeerId.Bits },
         BroadcastFrame { Header.Plan: BroadcastPlan.Repair } => null,
         BroadcastFrame or OfferFrame or ServeFrame when _withBroadcasts != HostileConduct.Delay => null,

@@ -8,6 +8,10 @@ namespace HyperToken.Simulation.Peers;
 /// <summary>The hostile peers of a simulation. They collude, so each knows all the others.</summary>
 internal sealed class HostilePeers
 {
+    // These distinguish the two independent random draws for each peer.
+    private const ulong HostilityDraw = 0;
+    private const ulong ConductDraw = 1;
+
     private static readonly HostileConduct[] WithBroadcasts = [HostileConduct.Drop, HostileConduct.Delay, HostileConduct.Claim];
 
     private readonly bool[] _isHostile;
@@ -24,7 +28,7 @@ internal sealed class HostilePeers
         var below = StatelessRandom.Threshold(options.Share);
         _isHostile = new bool[peers];
         for (var i = 1; i < peers; i++)
-            _isHostile[i] = StatelessRandom.Bits(_seed, (ulong)i, 0) < below;
+            _isHostile[i] = StatelessRandom.Bits(_seed, (ulong)i, HostilityDraw) < below;
 
         _closest = new Lazy<ClosestPeers>(() => new ClosestPeers(_contacts.Keys));
     }
@@ -52,7 +56,7 @@ internal sealed class HostilePeers
     {
         var chosen = Array.FindAll(WithBroadcasts, conduct => _conduct.HasFlag(conduct));
         return (
-            chosen.Length == 0 ? 0 : chosen[StatelessRandom.Below(StatelessRandom.Bits(_seed, (ulong)peer, 1), chosen.Length)],
+            chosen.Length == 0 ? 0 : chosen[StatelessRandom.Below(StatelessRandom.Bits(_seed, (ulong)peer, ConductDraw), chosen.Length)],
             _conduct.HasFlag(HostileConduct.Lie));
     }
 

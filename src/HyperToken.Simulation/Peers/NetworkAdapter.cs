@@ -90,7 +90,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         {
             if (frame is BroadcastFrame lost)
                 world.Observer?.Lost(receiver, lost);
-            NotifyOpened(to, receiver, opensLink, now);
+            NotifyOpenedOrBreak(to, receiver, opensLink, now);
             return;
         }
 
@@ -140,7 +140,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (world.HasCrashedPermanently(receiver, now))
             BreakLater(receiver, isNew: true, now);
         else
-            NotifyOpened(contact, receiver, isNew: true, now);
+            NotifyOpenedOrBreak(contact, receiver, isNew: true, now);
     }
 
     public void CloseUnwanted(Contact contact)
@@ -205,12 +205,13 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     private void OnClosed(Contact contact, bool isLost)
     {
-        if (_links?.Remove(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id))
+        var hadLink = _links?.Remove(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);
+        if (hadLink)
             _peer!.Handle(new LinkClosed(contact, isLost), worker.Now);
     }
 
     /// <summary>Notifies the other side if the link is new. Across a partition, any link times out on this side instead.</summary>
-    private void NotifyOpened(Contact contact, int receiver, bool isNew, Instant now)
+    private void NotifyOpenedOrBreak(Contact contact, int receiver, bool isNew, Instant now)
     {
         if (IsPartitionedFrom(receiver, now))
             BreakLater(receiver, isNew, now);
@@ -226,6 +227,8 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private void OnBroken(LinkBreak broken, Instant now)
     {
         var contact = world.Contacts[broken.Other];
+
+        // The link never opened or has closed meanwhile, but the protocol may still be waiting for it.
         if (!HasLink(contact))
             _peer!.Handle(new LinkClosed(contact, Lost: false), now);
 

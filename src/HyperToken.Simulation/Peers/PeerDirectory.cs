@@ -13,6 +13,7 @@ internal sealed class PeerDirectory
     /// <exception cref="InvalidOperationException">Two ids share their first 64 bits, which is very unlikely by chance.</exception>
     public PeerDirectory(Contact[] contacts)
     {
+        // A power of two above twice the number of peers, which keeps linear probing short.
         var size = 1 << (33 - int.LeadingZeroCount(contacts.Length));
         _mask = size - 1;
         _slots = new (ulong, int)[size];

@@ -28,7 +28,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     private long _processingUntil;
     private uint _starts;
 
-    // Half of all frames are responses, whose receiver need not be looked up.
+    // Half of all frames are responses, which go to the last sender, so its index is cached.
     private (Contact? Contact, int Index) _lastSender;
     private readonly HostileFilter? _hostile;
 
@@ -92,7 +92,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// <summary>Processes an event. Returns false if the peer is down and the event is not a command.</summary>
     public bool TryProcess(in SimulatedEvent item)
     {
-        if (MustWait(item))
+        if (TryPostpone(item))
             return true;
         if (item.Content is Frame arrived)
             _worker.CountInFlight(arrived, -1);
@@ -221,7 +221,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     private void Resume(Instant since, Instant now, NeighbourSnapshot table)
     {
-        PendingOperations = 1;
+        PendingOperations = 1; // The join below.
         Start(since, table);
         _peer!.Join([], since);
         while (NextDeadline < now)
@@ -303,9 +303,9 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     /// <summary>
     /// Delays a frame until the peer has received all of it and has processed earlier frames, if the peer's bandwidth or processing rate is
-    /// limited. A delay that ends within the current time window is too short to matter.
+    /// limited. Returns whether it was rescheduled. A delay that ends within the worker's current time window is too short to matter.
     /// </summary>
-    private bool MustWait(in SimulatedEvent item)
+    private bool TryPostpone(in SimulatedEvent item)
     {
         if (item.HasWaited || item.Content is not Frame frame || _peer is null)
             return false;
@@ -331,6 +331,7 @@ internal sealed class SimulatedPeer : IPeerOutput
             Publish(number, now);
     }
 
+    /// <summary>The load for the publish gate. No links are reported, so only the peer's capacity to publish counts.</summary>
     private FanOutLoad Load => new(Links: 0, FullLinks: 0) { IsWindowFull = !_peer!.Peer.CapacityToPublish(BackPressured).IsAvailable };
 
     private void Publish(int number, Instant now)

@@ -204,7 +204,7 @@ internal static class LookupTable
     }
 }
 
-/// <summary>The supernodes and leaves at the end of each run.</summary>
+/// <summary>The supernodes and leaves at the end of each run, and the share of deliveries within 3 s and 30 s.</summary>
 internal static class RoleTable
 {
     /// <summary>Formats the results with roles. Returns null if there are none.</summary>

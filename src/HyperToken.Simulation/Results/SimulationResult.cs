@@ -47,7 +47,9 @@ public sealed record SimulationResult
     /// </summary>
     public required IReadOnlyDictionary<string, double>? DeliveredWithin { get; init; }
 
-    /// <summary>The number of missed deliveries to peers that were neither down nor cut off the whole time.</summary>
+    /// <summary>
+    /// The number of missed deliveries to peers that were up from publishing to the end, unless a partition cut them off all that time.
+    /// </summary>
     public required long UnexplainedMisses { get; init; }
 
     /// <summary>The number of messages delivered twice to a peer without a restart in between. Anything above 0 is a defect.</summary>
@@ -181,7 +183,8 @@ public sealed record Latencies(double P50, double P90, double P99, double Max);
 /// <summary>Statistics about supernodes and leaves.</summary>
 /// <param name="Supernodes">The number of live supernodes.</param>
 /// <param name="AttachedRate">
-/// The share of live leaves that are attached to enough live supernodes, or to all that exist. Null without leaves.
+/// The share of live leaves that are attached to as many live supernodes as a leaf seeks (primary and standbys), or to all that exist.
+/// Null without leaves.
 /// </param>
 /// <param name="MaxLeavesOverMean">
 /// The highest number of leaves that get their payloads from one supernode, divided by the average. Null without leaves.

@@ -16,9 +16,10 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     /// <summary>The number of bootstrap peers that a returning peer knows. Some of them may be down.</summary>
     public const int BootstrapPeerCount = 4;
 
+    private const int MaxBootstrapDraws = 4 * BootstrapPeerCount;
     private const long ShortestMicros = 1_000;
     private const long LongestMicros = 1L << 50;
-    private readonly ulong _seedBits = seed ^ StatelessRandom.Salt("churn seeds");
+    private readonly ulong _bootstrapChoiceSeed = seed ^ StatelessRandom.Salt("churn seeds");
 
     public ChurnSchedule(ChurnOptions options, ulong seed)
         : this(DrawAbsences(options, seed ^ StatelessRandom.Salt("churn")), seed)
@@ -58,12 +59,12 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     }
 
     /// <summary>Returns the bootstrap peers for a peer's nth return: random ones that were up at the start.</summary>
-    public Contact[] BootstrapPeersOf(int peer, int returns, int[] upAtStart, Contact[] contacts)
+    public Contact[] BootstrapPeersOf(int peer, int returnNumber, int[] upAtStart, Contact[] contacts)
     {
         var chosen = new List<Contact>(BootstrapPeerCount);
-        for (var n = 0UL; n < 4 * BootstrapPeerCount && chosen.Count < BootstrapPeerCount; n++)
+        for (var n = 0UL; n < MaxBootstrapDraws && chosen.Count < BootstrapPeerCount; n++)
         {
-            var bits = StatelessRandom.Mix(StatelessRandom.Bits(_seedBits, (ulong)peer, (ulong)returns) ^ n);
+            var bits = StatelessRandom.Mix(StatelessRandom.Bits(_bootstrapChoiceSeed, (ulong)peer, (ulong)returnNumber) ^ n);
             var other = upAtStart[StatelessRandom.Below(bits, upAtStart.Length)];
             if (other != peer && !chosen.Contains(contacts[other]))
                 chosen.Add(contacts[other]);
@@ -79,6 +80,8 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     private static Func<int, IEnumerable<(long, long)>> DrawAbsences(ChurnOptions options, ulong seed)
     {
         var sessions = Quantiles.Weibull(options.MeanSession.TotalMicroseconds, options.Shape, ShortestMicros, LongestMicros);
+
+        // Downtimes are exponential (Weibull shape 1), with a minimum of 0.
         var downtimes = Quantiles.Weibull(options.MeanDowntime.TotalMicroseconds, 1, 0, LongestMicros);
         var remaining = new RemainingUptime(sessions);
         return AbsencesOfPeer;

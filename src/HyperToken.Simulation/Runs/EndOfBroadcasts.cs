@@ -101,6 +101,7 @@ internal sealed class PendingSubtrees(SimulationWorld world)
         var peers = world.Peers;
         for (var looked = 0; looked < peers.Length; looked++)
         {
+            // The regions here are subtrees, not geographic regions.
             if (peers[_lastWaitingPeer] is { IsHostile: false, Local.Peer.RegionsUnderWay: > 0 })
                 return false;
 

@@ -156,7 +156,7 @@ internal sealed class ClosestPeers
         for (var bit = PeerId.Bits - 1; bit >= 0; bit--)
         {
             var middle = FirstWithBit(first, last, bit);
-            var (nextFirst, nextLast) = target.DistanceTo(default).Bit(bit) ? (middle, last) : (first, middle);
+            var (nextFirst, nextLast) = HasBit(target, bit) ? (middle, last) : (first, middle);
             if (nextLast - nextFirst < count + 1)
                 break;
 
@@ -178,7 +178,7 @@ internal sealed class ClosestPeers
         while (first < last)
         {
             var middle = first + ((last - first) / 2);
-            if (_sorted[middle].DistanceTo(default).Bit(bit))
+            if (HasBit(_sorted[middle], bit))
                 last = middle;
             else
                 first = middle + 1;
@@ -186,4 +186,7 @@ internal sealed class ClosestPeers
 
         return first;
     }
+
+    // The XOR distance to the zero id has the same bits as the id itself.
+    private static bool HasBit(in PeerId id, int bit) => id.DistanceTo(default).Bit(bit);
 }

@@ -10,7 +10,7 @@ internal sealed class SettingFactory(SettingGroup group)
     private const string ByDefault = "default";
     private static readonly SimulationOptions Defaults = new();
 
-    private static string Is(string text) => $"is '{text}'";
+    private static string InvalidValueProblem(string text) => $"is '{text}'";
 
     /// <summary>Creates a setting for a whole number.</summary>
     public SimulationSetting Whole(
@@ -23,7 +23,7 @@ internal sealed class SettingFactory(SettingGroup group)
             name,
             (options, text) => range.ReadWhole(text) is { } value ? set(options, value) : null,
             options => NumberText.Write(get(options)),
-            (options, text) => range.Contains(get(options)) ? null : Is(text))
+            (options, text) => range.Contains(get(options)) ? null : InvalidValueProblem(text))
         {
             Group = group,
             Kind = SettingKind.Number,
@@ -42,7 +42,7 @@ internal sealed class SettingFactory(SettingGroup group)
         NumberRange range,
         Func<SimulationOptions, long?> get,
         Func<SimulationOptions, long?, SimulationOptions> set)
-        => OptionalWhole(name, valueName, description, range, (None, None), get, set);
+        => OptionalWhole(name, valueName, description, range, (Word: None, Meaning: None), get, set);
 
     /// <summary>Creates a setting for a whole number or the default.</summary>
     public SimulationSetting WholeOrDefault(
@@ -60,7 +60,7 @@ internal sealed class SettingFactory(SettingGroup group)
         (options, text) =>
             ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seed) ? options with { Seed = seed } : null,
         options => options.Seed.ToString(CultureInfo.InvariantCulture),
-        (_, _) => null)
+        (_, _) => null) // Every value is valid.
     {
         Group = group,
         Kind = SettingKind.Number,
@@ -82,7 +82,7 @@ internal sealed class SettingFactory(SettingGroup group)
             name,
             (options, text) => NumberText.Read(text) is { } value ? set(options, value) : null,
             options => NumberText.Write(get(options)),
-            (options, text) => range.Contains(get(options)) ? null : Is(text))
+            (options, text) => range.Contains(get(options)) ? null : InvalidValueProblem(text))
         {
             Group = group,
             Kind = SettingKind.Number,
@@ -108,7 +108,7 @@ internal sealed class SettingFactory(SettingGroup group)
                 : NumberText.ReadSeconds(text) is { } value ? set(options, value)
                 : null,
             options => get(options) is { } value ? NumberText.Write(value.TotalSeconds) : ByDefault,
-            (options, text) => get(options) is not { } value || range.ContainsSeconds(value) ? null : Is(text))
+            (options, text) => get(options) is not { } value || range.ContainsSeconds(value) ? null : InvalidValueProblem(text))
         {
             Group = group,
             Kind = SettingKind.Number,
@@ -127,7 +127,7 @@ internal sealed class SettingFactory(SettingGroup group)
             name,
             (options, text) => text switch { "true" => set(options, true), "false" => set(options, false), _ => null },
             options => get(options) ? "true" : "false",
-            (_, _) => null)
+            (_, _) => null) // Every value is valid.
         {
             Group = group,
             Kind = SettingKind.Flag,
@@ -201,7 +201,7 @@ internal sealed class SettingFactory(SettingGroup group)
             name,
             (options, text) => read(text) is { } value ? set(options, value) : null,
             options => write(get(options)),
-            (options, text) => isAllowed(get(options)) ? null : Is(text))
+            (options, text) => isAllowed(get(options)) ? null : InvalidValueProblem(text))
         {
             Group = group,
             Kind = SettingKind.Text,
@@ -228,7 +228,7 @@ internal sealed class SettingFactory(SettingGroup group)
             name,
             (options, text) => text == None ? set(options, null) : read(text) is { } value ? set(options, value) : null,
             options => get(options) is { } value ? write(value) : None,
-            (options, text) => get(options) is not { } value || isAllowed(value) ? null : Is(text))
+            (options, text) => get(options) is not { } value || isAllowed(value) ? null : InvalidValueProblem(text))
         {
             Group = group,
             Kind = SettingKind.Text,
@@ -255,7 +255,7 @@ internal sealed class SettingFactory(SettingGroup group)
                 : range.ReadWhole(text) is { } value ? set(options, value)
                 : null,
             options => get(options) is { } value ? NumberText.Write(value) : unset.Word,
-            (options, text) => get(options) is not { } value || range.Contains(value) ? null : Is(text))
+            (options, text) => get(options) is not { } value || range.Contains(value) ? null : InvalidValueProblem(text))
         {
             Group = group,
             Kind = SettingKind.Number,

@@ -59,14 +59,16 @@ internal sealed class LinePlot
     public LinePlot Add(PlotSeries series, bool markers)
     {
         var color = PlotColors.Of(series.Color);
+
+        // Each time the colours repeat, the next style keeps the lines distinguishable.
         var style = Styles[(series.Style + (series.Color / PlotColors.Count)) % Styles.Length];
         foreach (var point in series.Points)
         {
             if (point.Range is { } range && range.Max > range.Min)
-                _model.Series.Add(Line(color, 1.2, [new DataPoint(point.X, range.Min), new DataPoint(point.X, range.Max)]));
+                _model.Series.Add(Line(color, thickness: 1.2, [new DataPoint(point.X, range.Min), new DataPoint(point.X, range.Max)]));
         }
 
-        var line = Line(color, 2.4, series.Points.Select(point => new DataPoint(point.X, point.Y)));
+        var line = Line(color, thickness: 2.4, series.Points.Select(point => new DataPoint(point.X, point.Y)));
         line.Title = series.Name;
         line.LineStyle = style;
         if (markers)

@@ -19,6 +19,7 @@ internal sealed record PlotAxis(string Title, double Min, double Max)
     /// <summary>Creates a logarithmic axis for some values, with a margin for the outermost markers.</summary>
     public static PlotAxis Logarithmic(string title, IReadOnlyCollection<double> values)
     {
+        // The margin is a factor. Nearly equal values get a large one, so that the axis still has several labels.
         var margin = values.Max() > values.Min() * 1.5 ? 1.25 : 4;
         return new PlotAxis(title, values.Min() / margin, values.Max() * margin) { IsLogarithmic = true };
     }

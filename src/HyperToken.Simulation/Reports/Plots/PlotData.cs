@@ -13,27 +13,27 @@ namespace HyperToken.Simulation.Reports.Plots;
 internal sealed class PlotData
 {
     private const string PeersTitle = "peers in the network";
-    private readonly string? _axis;
-    private readonly string[] _others;
+    private readonly string? _axisSetting;
+    private readonly string[] _otherSweptSettings;
     private readonly bool _hasCases;
-    private readonly bool _hasTopologiesOrPlans;
-    private readonly bool _hasSizes;
-    private readonly bool _hasBuilds;
+    private readonly bool _topologiesOrPlansDiffer;
+    private readonly bool _sizesDiffer;
+    private readonly bool _buildsDiffer;
 
     /// <param name="results">Finished runs.</param>
     public PlotData(IReadOnlyList<SimulationResult> results)
     {
         var swept = results.SelectMany(result => result.Swept?.Keys ?? []).Distinct().ToList();
-        _axis = swept
+        _axisSetting = swept
             .Where(name => results.All(result => NumberOf(result, name) is not null))
             .MaxBy(name => results.Select(result => NumberOf(result, name)).Distinct().Count());
-        _others = [.. swept.Where(name => name != _axis)];
+        _otherSweptSettings = [.. swept.Where(name => name != _axisSetting)];
         _hasCases = results.Any(result => result.Case is not null);
-        _hasTopologiesOrPlans = results.Select(FigureText.TopologyAndPlan).Distinct().Skip(1).Any();
-        _hasSizes = results.Select(result => result.Peers).Distinct().Skip(1).Any();
+        _topologiesOrPlansDiffer = results.Select(FigureText.TopologyAndPlan).Distinct().Skip(1).Any();
+        _sizesDiffer = results.Select(result => result.Peers).Distinct().Skip(1).Any();
 
         // Large networks get generated routing tables by default. So builds get separate lines only if they differ at the same size.
-        _hasBuilds = results.GroupBy(result => result.Peers).Any(size => size.Select(result => result.Build).Distinct().Skip(1).Any());
+        _buildsDiffer = results.GroupBy(result => result.Peers).Any(size => size.Select(result => result.Build).Distinct().Skip(1).Any());
         Lines =
             [.. results.GroupBy(NameOf).Select(line => new PlotLine(line.Key, [.. line.GroupBy(PositionOf).OrderBy(point => point.Key)]))];
     }
@@ -48,12 +48,12 @@ internal sealed class PlotData
     public PlotAxis Axis()
     {
         double[] positions = [.. Lines.SelectMany(line => line.Points).Select(point => point.Key)];
-        return _axis is null ? PlotAxis.Logarithmic(PeersTitle, positions) : PlotAxis.Around(TitleOf(_axis), positions);
+        return _axisSetting is null ? PlotAxis.Logarithmic(PeersTitle, positions) : PlotAxis.Around(TitleOf(_axisSetting), positions);
     }
 
     /// <summary>Names a point of a line by its place on the axis, such as <c>1,000 peers</c> or <c>crash 0.1</c>.</summary>
     public string NameOf(IGrouping<double, SimulationResult> point) =>
-        _axis is null ? Size(point.First()) : string.Create(CultureInfo.InvariantCulture, $"{_axis} {point.Key}");
+        _axisSetting is null ? Size(point.First()) : string.Create(CultureInfo.InvariantCulture, $"{_axisSetting} {point.Key}");
 
     private static string Size(SimulationResult result) => string.Create(CultureInfo.InvariantCulture, $"{result.Peers:#,0} peers");
 
@@ -67,21 +67,21 @@ internal sealed class PlotData
         return $"{char.ToLowerInvariant(description[0])}{description[1..]}";
     }
 
-    private double PositionOf(SimulationResult result) => _axis is null ? result.Peers : NumberOf(result, _axis)!.Value;
+    private double PositionOf(SimulationResult result) => _axisSetting is null ? result.Peers : NumberOf(result, _axisSetting)!.Value;
 
     private string NameOf(SimulationResult result)
     {
         var parts = new List<string>();
         if (_hasCases)
             parts.Add(result.Case ?? "no name");
-        if (_hasTopologiesOrPlans || !_hasCases)
+        if (_topologiesOrPlansDiffer || !_hasCases)
             parts.Add(FigureText.TopologyAndPlan(result));
-        if (_hasSizes && _axis is not null)
+        if (_sizesDiffer && _axisSetting is not null)
             parts.Add(Size(result));
-        if (_hasBuilds)
+        if (_buildsDiffer)
             parts.Add($"build {EnumText.Write(result.Build)}");
 
-        parts.AddRange(_others.Select(name => $"{name} {result.Swept?.GetValueOrDefault(name)}"));
+        parts.AddRange(_otherSweptSettings.Select(name => $"{name} {result.Swept?.GetValueOrDefault(name)}"));
         return string.Join(", ", parts);
     }
 }

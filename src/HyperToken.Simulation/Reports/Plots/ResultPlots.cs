@@ -67,7 +67,8 @@ public static class ResultPlots
             .SelectMany(point => point)
             .Max(result => result.LatencyCdf![^1].Milliseconds);
         var plot = new LinePlot(
-            "Latency of delivery", $"share of the expected peers reached within a time, from publishing to the first copy{Averaged(data)}")
+            "Latency of delivery",
+            $"share of the expected peers reached within a time, from publishing to the first copy{AveragingNote(data)}")
             .Axes(new PlotAxis("milliseconds", 0, longest * 1.04), new PlotAxis("peers reached, %", 0, 102));
         foreach (var (number, line) in data.Lines.Index())
         {
@@ -98,7 +99,7 @@ public static class ResultPlots
 
         range ??= result => (figure(result)!.Value, figure(result)!.Value);
         var data = new PlotData(measured);
-        var plot = new LinePlot(title, subtitle + Averaged(data)).Axes(
+        var plot = new LinePlot(title, subtitle + AveragingNote(data)).Axes(
             data.Axis(), axis([.. measured.SelectMany(result => (double[])[range(result).Min, figure(result)!.Value, range(result).Max])]));
         foreach (var (number, line) in data.Lines.Index())
             plot.Add(new PlotSeries(line.Name, [.. line.Points.Select(Point)]) { Color = number }, markers: true);
@@ -112,7 +113,7 @@ public static class ResultPlots
             };
     }
 
-    private static string Averaged(PlotData data) => data.HasMultipleRandomSeeds ? "; random seeds averaged" : "";
+    private static string AveragingNote(PlotData data) => data.HasMultipleRandomSeeds ? "; random seeds averaged" : "";
 
     /// <summary>Averages distributions of runs that differ by their random seed.</summary>
     private static List<PlotPoint> Average(IReadOnlyList<SimulationResult> seeds, double longest)
