@@ -43,7 +43,7 @@ public sealed class AdminServer : IAsyncDisposable
     /// <summary>Starts an endpoint that answers these queries only.</summary>
     /// <param name="settings">Where to listen, and who may ask.</param>
     /// <param name="queries">The queries.</param>
-    /// <param name="peer">Measures a peer, so that every request sees its latest figures. The server disposes it.</param>
+    /// <param name="peer">A peer's metrics, refreshed for each request to <c>/metrics</c>. The server disposes them.</param>
     /// <exception cref="AdminSettingsException">The settings are not allowed, or the address cannot be listened on.</exception>
     public static async Task<AdminServer> StartAsync(
         AdminSettings settings, IReadOnlyList<IInspectionQuery> queries, PeerMetrics? peer = null)

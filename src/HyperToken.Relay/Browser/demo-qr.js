@@ -13,7 +13,7 @@ export function qrCode(text) {
   if (index < 0)
     return [];
 
-  // The mode indicator has four bits, so the length and each data byte straddle two code words.
+  // The mode indicator (4 means bytes) has four bits, so the length and each data byte straddle two code words.
   const [capacity, correction] = VERSIONS[index];
   const data = [bytes.length, ...bytes, 0].map((byte, i, all) => (all[i - 1] ?? 4) % 16 << 4 | byte >> 4);
   for (let i = 0; data.length < capacity; i++)
@@ -53,6 +53,8 @@ function fill(rows, words) {
   for (let right = rows.length - 1, isUp = true; right > 0; right -= right === 8 ? 3 : 2, isUp = !isUp) {
     for (let step = 0; step < 2 * rows.length; step++) {
       const [x, y] = [right - step % 2, isUp ? rows.length - 1 - (step >> 1) : step >> 1];
+
+      // Only a free cell consumes a bit. The comparison applies mask 0, which inverts the cells where x + y is even.
       rows[y][x] ??= (words[bit >> 3] >> 7 - bit++ % 8 & 1) === (x + y) % 2;
     }
   }

@@ -42,4 +42,5 @@ export class ForwardingSocket {
   }
 }
 
+/** Receives broadcasts from other pages, but forwards none. The base constructor tells the relay so. */
 export class ReceivingSocket extends ForwardingSocket { }

@@ -49,7 +49,7 @@ export class HyperToken extends Client {
 
   #requests = new Requests(message => this.askRelay(message));
 
-  /** Whether the page listens for contradictions, and whether the subscription request is pending. */
+  /** Whether the page listens for contradictions (conflicting claims for one key), and whether the subscription request is pending. */
   #hasListener = false;
   #isSubscribing = false;
 
@@ -196,8 +196,8 @@ export class HyperToken extends Client {
   }
 
   async #sign(head, payload) {
-    const more = { ...head, at: Date.now(), id: crypto.randomUUID() };
-    const text = `${JSON.stringify(more).slice(0, -1)},"payload":${payload}}`;
+    const header = { ...head, at: Date.now(), id: crypto.randomUUID() };
+    const text = `${JSON.stringify(header).slice(0, -1)},"payload":${payload}}`;
     const [publicKey, signature] = await Promise.all([this.#publicKey, sign(this.#key, messageBytes(text))]);
     return { [SIGNED]: text, publicKey, signature: toBase64(signature) };
   }
@@ -358,7 +358,7 @@ class Requests {
   }
 }
 
-/** Relays are untrusted, so the page verifies the claims itself. It omits claims that have expired by its own clock. */
+/** Relays are untrusted, so the page verifies the claims itself. Two prove a conflict, so more are invalid. Omits expired claims. */
 async function verifyClaims(claims, key) {
   try {
     const verified = await Promise.all(claims.map(claim => verifyClaim(claim, key)));

@@ -42,7 +42,7 @@ export class HyperToken extends EventTarget {
 
   get access() { return this.#client.kept.access; }
 
-  // Programs for earlier versions may keep values of their own under these names.
+  // Pages written before these getters existed may assign their own values to these names. Such a value then hides the getter.
 
   set isHost(value) { this.#shadow("isHost", value); }
 

@@ -9,10 +9,11 @@ namespace HyperToken.Relay.Admin;
 /// </summary>
 internal sealed class MetricsCollector : IDisposable
 {
-    /// <summary>How many values one instrument may have, each with other attributes.</summary>
+    /// <summary>How many values one instrument may have, one for each combination of attributes.</summary>
     public const int MaxValues = 1_000;
 
     private const string DroppedName = "hypertoken_metrics_dropped_total";
+    private const string NoLabels = "";
     private readonly Lock _lock = new();
     private readonly MeterListener _listener = new();
     private readonly Dictionary<Instrument, Series> _series = [];
@@ -54,7 +55,7 @@ internal sealed class MetricsCollector : IDisposable
                     DroppedName,
                     PrometheusType.Counter,
                     "Values left out here, because one instrument had too many.",
-                    new Dictionary<string, double> { [""] = _dropped }),
+                    new Dictionary<string, double> { [NoLabels] = _dropped }),
             };
             foreach (var series in _series.Values.Where(series => series.Values.Count > 0))
                 metrics[series.Name] = metrics.TryGetValue(series.Name, out var same) ? series.MergedInto(same) : series.Metric();
@@ -96,7 +97,7 @@ internal sealed class MetricsCollector : IDisposable
     }
 
     /// <summary>The values of one instrument.</summary>
-    private sealed class Series(string name, PrometheusType type, string help, bool isObservable, bool isSum)
+    private sealed class Series(string name, PrometheusType type, string help, bool isObservable, bool reportsDeltas)
     {
         public string Name => name;
 
@@ -115,14 +116,14 @@ internal sealed class MetricsCollector : IDisposable
 
             var type = isCounter ? PrometheusType.Counter : PrometheusType.Gauge;
 
-            // Only a gauge can be a ratio.
+            // The unit "1" adds the suffix "_ratio" to a Prometheus gauge, which would be wrong for an up-down counter.
             var unit = instrument.Unit == "1" && !kind.EndsWith("Gauge", StringComparison.Ordinal) ? null : instrument.Unit;
             return new Series(
                 PrometheusName.OfMetric(instrument.Name, unit, type),
                 type,
                 instrument.Description ?? "",
                 instrument.IsObservable,
-                isSum: kind is "Counter" or "UpDownCounter");
+                reportsDeltas: kind is "Counter" or "UpDownCounter");
         }
 
         /// <summary>Keeps a value. Returns false if there are too many already.</summary>
@@ -131,7 +132,7 @@ internal sealed class MetricsCollector : IDisposable
             if (!Values.TryGetValue(labels, out var before) && Values.Count >= MaxValues)
                 return false;
 
-            Values[labels] = isSum ? before + value : value;
+            Values[labels] = reportsDeltas ? before + value : value;
             return true;
         }
 

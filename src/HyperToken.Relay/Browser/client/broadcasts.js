@@ -12,7 +12,7 @@ export class SendLog {
   #retained = [];
   #size = 0;
 
-  /** The posts: retained broadcasts that went to a relay, not only over direct connections. And the number of the last post. */
+  /** The posts: retained broadcasts that went to a relay, not only over direct connections. */
   #posts = [];
   #lastPosted = 0;
 
@@ -33,7 +33,7 @@ export class SendLog {
 
   /** Records broadcasts that go to the relay in one message, and returns the sequence numbers by which relays order that message. */
   post(entries) {
-    const first = this.#lastPosted;
+    const postedBefore = this.#lastPosted;
     for (const { text, number } of entries) {
       if (number > this.last - this.#retained.length)
         this.#posts.push({ text, number, previous: this.#lastPosted, at: Date.now() });
@@ -41,7 +41,7 @@ export class SendLog {
       this.#lastPosted = number;
     }
 
-    return [this.stream, first, this.#lastPosted];
+    return [this.stream, postedBefore, this.#lastPosted];
   }
 
   /** Returns the posts that a new relay lacks. A relay that does not know this client gets all posts from shortly before `lostAt` on. */
@@ -53,6 +53,7 @@ export class SendLog {
     return undelivered;
   }
 
+  /** Returns the items that answer a resend request: a `start` item, then the retained broadcasts from `number` on. */
   repeat(number) {
     const oldest = this.last + 1 - this.#retained.length;
     const first = Math.min(Math.max(number, oldest), this.last + 1);
@@ -64,6 +65,8 @@ export class SendLog {
 export class Author {
   user;
   address;
+
+  /** The version of the protocol between pages that the author speaks; 0 for none. */
   client = 0;
   peer = null;
   reorderBuffer = new ReorderBuffer(this);
@@ -95,6 +98,8 @@ export class Author {
   receiveUnnumbered(message) {
     const isBroadcast = !message.targetPeerId;
     const item = isBroadcast ? message : message.payload;
+
+    // Drop an overtaken `newestOnly` message (`newest` is its counter), and the protocol's own message types.
     if (item.newest <= this.#newest || /^(hypertoken:|webrtc-)/.test(item.type))
       return;
 
@@ -126,6 +131,7 @@ export class ReorderBuffer {
 
   get hasBegun() { return this.#stream > 0; }
 
+  /** Handles the publisher's notice that this client gets the broadcasts from `first` on, and requests any missing up to `last`. */
   start([stream, first, last], room) {
     this.#switchStream(stream, first);
     if (stream < this.#stream)

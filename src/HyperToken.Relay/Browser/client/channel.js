@@ -4,7 +4,7 @@ const PATH_POLL_INTERVAL = 5000;
 
 /** A WebRTC connection with two data channels: one reliable, and one unreliable and unordered. */
 export class Channel {
-  /** Null until the connection is open. */
+  /** "direct" or "turn". Null until the connection is open. */
   path = null;
 
   #peer;
@@ -30,6 +30,8 @@ export class Channel {
       client.guard(peer.id, () => typeof content === "string" ? peer.receive(JSON.parse(content)) : peer.files.ingestBinary(content));
     data.onclose = () => this.close();
     data.onopen = () => this.#attempt(() => this.#findPath());
+
+    // Older versions of this client have no unreliable channel.
     if (!peer.isUpToDate)
       return;
 

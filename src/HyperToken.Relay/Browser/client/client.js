@@ -130,7 +130,7 @@ export class Client {
     if (written?.length > MAX_BROADCAST)
       throw new RangeError("This is too long for a broadcast. Make it a Blob.");
 
-    // The message is for the room of the pending room change.
+    // During a room change, the message is meant for the new room.
     if (this.rooms.isChanging)
       await this.rooms.waitForChange();
 
@@ -197,6 +197,8 @@ export class Client {
     this.#isFlushScheduled = true;
     queueMicrotask(() => {
       this.#isFlushScheduled = false;
+
+      // Send on the data channels. Peers without an open one stay in the set, for the relay.
       [...this.#peersToFlush].filter(peer => peer.flush()).forEach(peer => this.#peersToFlush.delete(peer));
       this.#relay.flush();
     });
@@ -330,6 +332,8 @@ export class Client {
     this.state.fetch();
     this.presence.update();
     this.#relay.check();
+
+    // Only a relay whose welcome has the field `rateLimit` understands the two messages below.
     if (Math.abs(now - this.#reportedAt) < REPORT_INTERVAL || !this.#relay.isOpen || !("rateLimit" in this.welcome))
       return;
 

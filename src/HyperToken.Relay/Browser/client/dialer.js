@@ -7,7 +7,7 @@ const MIN_BACK_OFF = 500;
 const MAX_BACK_OFF = 30_000;
 const ATTEMPT_DELAY = 1000;
 
-/** After a failure, the next relay may be busy with all clients of the first. Dialling a third as well would double that work. */
+/** After a failure, the next relay may be busy taking over the failed one's clients. Dialling a third would double that work. */
 const BUSY_ATTEMPT_DELAY = 4000;
 const CONNECT_TIMEOUT = 20_000;
 
@@ -55,7 +55,6 @@ export class Dialer {
     this.#backOff = Math.min(this.#backOff * 2, MAX_BACK_OFF);
   }
 
-  /** Resets the back-off. */
   resetBackOff() { this.#backOff = MIN_BACK_OFF; }
 
   stop() {
@@ -111,6 +110,7 @@ export class Dialer {
   }
 
   #try(relay) {
+    // VERSION + 1 tells peers to wait for this client's profile.
     relay.url.searchParams.set("hypertoken-client", VERSION + Number(this.#client.presence.me !== null));
     relay.url.searchParams.set("hypertoken-start", this.#client.rooms.next ? "room" : "lobby");
     if (this.#token)

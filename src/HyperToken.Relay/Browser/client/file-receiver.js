@@ -23,8 +23,8 @@ export class FileReceiver {
 
     if (header.type !== undefined) {
       // The negated comparison also rejects NaN, as from a missing size.
-      const open = [...this.#transfers.values()].reduce((sum, { size }) => sum + size, header.size);
-      if (!(open <= MAX_FILE_BYTES))
+      const totalBytes = [...this.#transfers.values()].reduce((sum, { size }) => sum + size, header.size);
+      if (!(totalBytes <= MAX_FILE_BYTES))
         return this.#peer.emitEvent("missed", { count: 1 });
 
       this.#transfers.set(id, { ...header, bytes: new Uint8Array(header.size), received: 0, ends: new Map(), waiters: [] });

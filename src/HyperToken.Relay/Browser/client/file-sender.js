@@ -24,8 +24,8 @@ export async function sendFile(client, peers, type, content, { isBroadcast, onPr
   const file = ++lastFile;
   const { sendLog } = client;
   const sent = new Map(peers.map(peer => [peer, 0]));
-  const current = peers.filter(peer => peer.isUpToDate);
-  const sharing = client.room && current.length > 1 ? current : [];
+  const upToDate = peers.filter(peer => peer.isUpToDate);
+  const relayReceivers = client.room && upToDate.length > 1 ? upToDate : [];
   const read = at => markHandled(blob.slice(at, at + CHUNK).arrayBuffer());
 
   // Push to the link itself, which keeps the item even for a peer that has left and may return.
@@ -52,7 +52,9 @@ export async function sendFile(client, peers, type, content, { isBroadcast, onPr
     for (let at = 0; at < size && sent.size > 0; at += CHUNK) {
       const chunk = { file, at, bytes: new Uint8Array(await next) };
       next = read(at + CHUNK);
-      const sharers = sharing.filter(peer => sent.has(peer) && client.sendLog === sendLog);
+
+      // The sharers get the chunk in one relayed broadcast. A new send log means that this client has left their room.
+      const sharers = relayReceivers.filter(peer => sent.has(peer) && client.sendLog === sendLog);
       if (sharers.length > 0)
         await shareChunk(client, sharers, chunk);
 

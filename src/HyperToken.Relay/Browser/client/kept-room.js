@@ -41,7 +41,10 @@ export class KeptRoom {
     this.list = new MemberList(client, memberList !== false);
   }
 
-  /** Returns the `member` field for a room request, or undefined if the relay does not keep rooms. */
+  /**
+   * Begins a room request, and returns its `member` field, or undefined if the relay does not keep rooms. `stay` is the number of the
+   * broadcast stream that the client will use in the room.
+   */
   describe(isSameRoom) {
     const { id, presence, sendLog, welcome } = this.#client;
     const [me, rank] = [presence.me, isSameRoom ? presence.rank : null];
@@ -60,7 +63,9 @@ export class KeptRoom {
       return this.isActive && this.leave();
 
     const client = this.#client;
-    const { user = null, mayPublish, mayWrite, rank, hasLeft, heard } = member;
+
+    // `hasLeft` means that the other members have seen this client leave.
+    const { user = null, mayPublish, mayWrite, rank, hasLeft, heard: lastReceivedPost } = member;
     this.isActive = true;
     this.access = Object.freeze({ user, mayPublish, mayWrite });
     this.rank = rank;
@@ -70,9 +75,9 @@ export class KeptRoom {
       client.presence.resetRank();
 
     this.#applyHeader(response);
-    client.outbox.requeue(client.sendLog, heard, lostAt);
+    client.outbox.requeue(client.sendLog, lastReceivedPost, lostAt);
     client.state.compare(this.#snapshot.splice(0));
-    this.list.replace(members, hasLeft, heard === undefined && !hasLeft);
+    this.list.replace(members, hasLeft, lastReceivedPost === undefined && !hasLeft);
     this.publish();
   }
 
@@ -148,7 +153,7 @@ export class KeptRoom {
     return author;
   }
 
-  /** Returns the peer for a member. Most members of a large room never need one. */
+  /** Returns the Peer for a member that uses this module, creating it if necessary. Most members of a large room never need one. */
   peerOf(id) {
     const member = this.list.find(id) ?? (this.list.isWanted ? null : this.#authors.get(id));
     return member?.client ? this.#client.peers.identify(member, this.authorOf(id, member.user)) : undefined;
@@ -173,6 +178,8 @@ export class KeptRoom {
   #applyItem(item) {
     const { id, left, from, user, entries, message, post } = item;
     const client = this.#client;
+
+    // A member's `client` is its protocol version: 0 if it does not use this module, as with server code.
     if (entries)
       return client.state.mergeFromRelay(entries, from, user, this.list.find(from)?.client === 0);
     if ((id ?? left ?? from) === client.id)

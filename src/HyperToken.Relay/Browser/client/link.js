@@ -65,6 +65,7 @@ export class Link {
     if (texts.length === 0 && !this.needsAck && !this.#requestsResend)
       return null;
 
+    // The third value echoes the peer's timestamp plus the time since it arrived, from which the peer computes the round trip.
     const ack = [this.#remoteNumber, this.#received, at + this.#clockOffset];
 
     // `more` makes the peer acknowledge without delay, which is also wanted after a time-out.
@@ -104,6 +105,7 @@ export class Link {
     return fresh.flatMap(item => this.#reassemble(item));
   }
 
+  /** Rewinds, so that all unacknowledged items are sent again. `requestsResend` asks the peer to do the same. */
   repeat(requestsResend = false) {
     this.#sent = this.#inFlight = 0;
     this.#requestsResend ||= requestsResend;
@@ -111,7 +113,7 @@ export class Link {
 
   /**
    * Whether an acknowledgement is overdue. The time-out starts at the first call that finds items in flight, because a busy page sees
-   * acknowledgements late.
+   * acknowledgements late. Returning true also resets the wait and doubles the time-out.
    */
   hasTimedOut(now) {
     this.#waitingSince = this.#sent === 0 ? 0 : this.#waitingSince || now;

@@ -31,7 +31,7 @@ export class MemberList {
 
   find(id) { return this.#members.get(id); }
 
-  /** Replaces the list with the relay's snapshot. */
+  /** Replaces the list with the relay's snapshot. `hasLeft` means that the members have seen this client leave. */
   replace(members, hasLeft, isRelayNew) {
     const listed = new Set(members.map(({ id }) => id));
     for (const member of this.all) {
@@ -50,15 +50,15 @@ export class MemberList {
     const client = this.#client;
     const known = this.#members.get(id);
     const peer = client.peers.lookUp(id, address);
-    const wasAnnounced = known ?? (peer?.id === id && peer.member.isAnnounced && peer.member);
+    const announced = known ?? (peer?.id === id && peer.member.isAnnounced && peer.member);
     const text = JSON.stringify(profile);
-    const hasChanged = wasAnnounced && text !== JSON.stringify(wasAnnounced.me);
-    const me = wasAnnounced && !hasChanged ? wasAnnounced.me : readFrozen(text);
+    const hasChanged = announced && text !== JSON.stringify(announced.me);
+    const me = announced && !hasChanged ? announced.me : readFrozen(text);
     this.#missing.delete(known);
     this.#members.set(id, { id, address, client: version, rank, user, isMute, me, since: known?.since ?? client.sendLog.last + 1 });
     if (peer || client.kept.size <= SMALL_GROUP + 1)
       client.kept.peerOf(id);
-    if (!wasAnnounced || hasChanged)
+    if (!announced || hasChanged)
       client.emit(hasChanged ? "changed" : "joined", withUser({ id, me }, user));
   }
 

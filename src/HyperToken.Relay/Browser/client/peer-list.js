@@ -142,6 +142,7 @@ export class PeerList {
         peer.member.join(isSmall || this.#client.room);
     }
 
+    // In a small group, greet every peer that uses this module. In a large one, open a link only for data that the relay does not carry.
     if (!peer.held && (isSmall ? peer.version : peer.isUpToDate && !peer.isMember && this.#client.presence.hasDataToShare))
       peer.greet();
     else if (peer.held && this.#hasJustMoved && crypto.subtle)
@@ -166,6 +167,7 @@ export class PeerList {
       this.part(peer);
   }
 
+  /** Takes a peer out of the room. Unlike `forget`, it keeps a peer that has a link, for direct messages. */
   part(peer) {
     const { isPresent } = peer;
     peer.isPresent = false;
@@ -230,6 +232,7 @@ export class PeerList {
     if (broadcasts && targetPeerId && this.#client.requiresAuth)
       return;
 
+    // Numbered broadcasts and link frames show that the sender has at least version 1 of this module.
     const peer = broadcasts || kind === "hypertoken:link" ? this.at(from, 1) : this.#byAddress.get(from);
     if (peer?.held && !peer.hasSentProof && kind === "hypertoken:link") {
       if (payload.was)

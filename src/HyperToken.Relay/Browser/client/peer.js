@@ -146,6 +146,8 @@ export class Peer {
 
   receive(frame) {
     this.lastSeenAt = Date.now();
+
+    // A frame with `was` holds only proofs of identity, which are PeerList's concern.
     if (frame.was)
       return;
 
@@ -234,6 +236,7 @@ export class Peer {
       this.#client.scheduleSend(this);
     }
 
+    // An empty item serves as a ping.
     if (wantsRoundTrip && this.isPresent && this.isUpToDate && this.link?.isIdle && now - this.link.acknowledgedAt > PING_INTERVAL)
       this.push("{}");
 
@@ -306,6 +309,7 @@ export class Peer {
     if (requiresAuth && (start || want || item.broadcast || item.isBroadcast && kept.list.find(this.id)?.isMute !== false))
       return;
 
+    // The peer had made this client dormant, so treat its greeting as a return, unless this side has just handled one.
     if (start && item.isBack && this.isPresent && Date.now() - this.#resumedAt > DEFAULT_TIMEOUT) {
       this.#resendBroadcasts(this.since);
       this.member.rejoin();
@@ -362,8 +366,7 @@ export class Peer {
       this.emitEvent("request", { type: item.type, payload: payloadOf(item), answer });
   }
 
-  // The peer with the smaller address offers a data channel.
-
+  /** Offers a data channel if one is due. Only the side with the smaller address offers. */
   #upgrade(now) {
     const { address, peers } = this.#client;
     if (this.#acceptsChannels && !this.channel && now >= this.#retryAt && address < this.address && peers.acceptsChannels)

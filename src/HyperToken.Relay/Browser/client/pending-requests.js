@@ -16,7 +16,7 @@ export class PendingRequests {
       this.#pending.set(ask, { resolve, reject });
       this.#peer.push(writeMessage({ ask, ...item })).catch(reject);
 
-      // False for undefined too. With a longer delay, setTimeout would overflow and fire early.
+      // Set no timer if the time-out is undefined, or so long that setTimeout would overflow and fire early.
       if (timeout < 2 ** 31)
         timer = setTimeout(() => reject(new Error(`${this.#peer.id} has not answered in time.`)), timeout);
     }).finally(() => {

@@ -133,6 +133,7 @@ export class Presence {
       this.#client.emit("hypertoken:host", this.#hosts = hosts);
   }
 
+  /** Ends the current sync, if any. The Presence stays in use. */
   end() {
     this.#sync?.resolve();
     this.#sync = null;
@@ -197,6 +198,8 @@ export class Member {
     this.isHost = isHost === true;
     this.digest = digest;
     this.#room = room;
+
+    // Infinity makes an early profile count as a response to the sync that begins when this client enters that room.
     this.lastSeenAt = room === this.#client.room ? Date.now() : Infinity;
     if (this.#heldEvents)
       this.#announce();

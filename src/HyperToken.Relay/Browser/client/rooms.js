@@ -64,8 +64,10 @@ export class Rooms {
     outbox.addFirst({ type: room && "room:join", room, name: this.#exactName, create: true, resolve, reject });
   }
 
-  // Returns the texts for a request. The relay lists the members before its response; an echo to this client marks where that list begins.
-
+  /**
+   * Makes a request the pending one, and returns its texts. The relay lists the members before its response; an echo to this client marks
+   * where that list begins. A request without a type stays in the lobby, and sends only the echo.
+   */
   ask(request) {
     request.sentAt = Date.now();
     this.#request = request;
@@ -78,6 +80,7 @@ export class Rooms {
 
   echoed() {
     if (this.#request?.type) {
+      // The relay handles messages in order, so its next room response is for this request.
       this.#request.isNext = true;
       this.#members = new Map();
     } else if (this.#request) {

@@ -6,8 +6,8 @@ const MAX_DELETED = 1000;
 
 /**
  * A room's shared state, a last-writer-wins map of which every member has a replica. A writer sends each change to its relay, and directly
- * to the peers with an open data channel or for which no relay keeps the room. The profiles of the latter carry a digest (a checksum of the
- * state). If a peer's digest differs from the local one, the client fetches that peer's replica.
+ * to two kinds of peer: those with an open data channel, and those whose relay does not keep the room. The latter put a digest (a checksum
+ * of the state) in their profiles. If a peer's digest differs from the local one, the client fetches that peer's replica.
  */
 export class SharedState {
   #client;
@@ -30,6 +30,7 @@ export class SharedState {
 
   get isEmpty() { return this.#entries.size === 0; }
 
+  /** Sums the timestamps' low bits, including 12 bits of their random fraction. Only an empty state has the digest 0. */
   get digest() { return [...this.#entries.values()].reduce((sum, [stamp]) => sum + Math.round(stamp % 2 ** 20 * 4096) + 1, 0); }
 
   /** Whether the first snapshot of this room is being fetched. */
@@ -117,6 +118,8 @@ export class SharedState {
    */
   fetch() {
     const { peers, presence, room } = this.#client;
+
+    // A member's digest is set to 0 once there is nothing to fetch from it, and to -1 to force a fetch.
     const members = this.#fetching || this.#client.requiresAuth ? [] : peers.recipients.filter(({ member }) => member.digest);
     const digest = members.length > 0 && this.digest;
     members.filter(({ member }) => member.digest === digest).forEach(({ member }) => member.digest = 0);

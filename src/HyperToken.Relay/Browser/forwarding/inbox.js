@@ -1,4 +1,4 @@
-/** In characters. The relay limits the news (room updates) behind a missing payload, but not other messages. */
+/** How many characters may wait behind a missing payload. Needed because the relay limits only news (room updates), not other messages. */
 const MAX_HELD = 16 << 20;
 
 /** A keep-alive. The client ignores its content, but takes it as proof that the relay is alive. */
@@ -61,7 +61,7 @@ export class Inbox {
 
   /**
    * Drops the waiting news: the next relay replays from the last news that the client saw, so delivering any would hide the gap. No relay
-   * replays other clients' messages, errors or contradictions, so they are delivered now.
+   * replays other clients' messages, errors or notices of conflicting claims, so they are delivered now.
    */
   end() {
     this.#missing.clear();

@@ -25,6 +25,7 @@ export class Session {
   }
 
   receive(text) {
+    // The first message is the relay's welcome.
     this.#iceServers ??= stunServersOf(JSON.parse(text));
     const announced = this.#announced;
     const notice = text.startsWith(NOTICE) ? JSON.parse(text) : null;

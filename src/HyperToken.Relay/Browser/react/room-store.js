@@ -59,6 +59,7 @@ export class RoomStore {
       this.#end("closed", error);
     }
 
+    // Not "closed", because React may render this view again just before it reconnects.
     return () => this.#end("connecting", null);
   }
 
