@@ -38,7 +38,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     {
         (_context, _output) = (context, output);
         _router = new TopicRouter(context, this);
-        _router.Register(new Registration(RegistrationKind.File, Registry.AllTopics), hasFile ? 1 : 0);
+        _router.Register(new Registration(RegistrationKind.File, Registry.AllTopics), count: hasFile ? 1 : 0);
         _subscribers = new LocalSubscribers(_router);
         _receiver = new BroadcastReceiver(context, _subscribers, output);
         _neighbours = new TopicNeighbours(context, _router);
@@ -113,6 +113,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
         return routed switch
         {
+            // The scope selects only other nodes, but the object cannot leave this one.
             { Scope: { IsThisNode: false, LocalOnlyReason: not null } } => (0, null),
             { Route: not (TopicRoute.Topic or TopicRoute.TopicIfSubscribed) } => (Send(routed), null),
             { Scope.IsThisNode: true } => (PublishHere(routed) ? 1 : 0, null),
@@ -136,7 +137,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     void IRouterOutput.Connect(Contact to) => _neighbours.Connect(to);
 
-    void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => _context.Signal(BroadcastOf(payload));
+    void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => _context.Signal(NextBroadcast(payload));
 
     void IRouterOutput.Deliver(TopicMessage message) => Deliver(message, _subscribers.Of(message.Topic, isUnordered: null));
 
@@ -164,22 +165,25 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     {
         var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
         var isDeliveredLocally = routed.Object != HostHandle.None && routed.Scope is null && PublishHere(routed);
-        return (others + (isDeliveredLocally || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
+        return (others + (isDeliveredLocally || needsBroadcast ? 1 : 0), needsBroadcast ? NextBroadcast(routed.Payload) : null);
     }
 
+    /// <returns>Whether the topic has a subscriber on this node.</returns>
     private bool PublishHere(RoutedObject routed) => DeliverOwn(routed, _subscribers.Of(routed.Name, isUnordered: null));
 
+    /// <returns>The number of nodes that get the object.</returns>
     private int Send(RoutedObject routed) =>
         _router.Send(routed, (to, isForAll) => DeliverOwn(routed, _subscribers.OfRegistration(to, isForAll)));
 
+    /// <returns>Whether there was a receiver.</returns>
     private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<HostHandle> receivers)
     {
         _output.DeliverOwn(routed.Object, receivers);
         return !receivers.IsEmpty;
     }
 
-    /// <summary>Creates the signal for a broadcast. Receipts are cumulative, so only a few signals ask for one.</summary>
-    private BroadcastObject BroadcastOf(ReadOnlyMemory<byte> payload) =>
+    /// <summary>Counts a broadcast and creates its signal. Receipts are cumulative, so only a few signals ask for one.</summary>
+    private BroadcastObject NextBroadcast(ReadOnlyMemory<byte> payload) =>
         new(payload, ++_broadcasts.Sent % (MaxOpenBroadcasts / 4) == 0 ? new BroadcastsTaken(_broadcasts.Sent) : null);
 
     private void OnBroadcasts(BroadcastsReceived received)

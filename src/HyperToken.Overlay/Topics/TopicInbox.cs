@@ -77,10 +77,10 @@ public sealed class TopicInbox
         if (broadcast.CreatedMicros < now.Micros - StartedAt.Micros)
             _order.ExpectFromStart(broadcast.Origin, broadcast.Incarnation, now, _release);
 
-        var tooEarly = _order.DroppedAsTooEarly;
+        var droppedBefore = _order.DroppedAsTooEarly;
         _heldBytes += message?.Content.Length ?? 0;
         _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, message, now, _release);
-        _heldBytes -= _order.DroppedAsTooEarly > tooEarly ? message?.Content.Length ?? 0 : 0;
+        _heldBytes -= _order.DroppedAsTooEarly > droppedBefore ? message?.Content.Length ?? 0 : 0;
         while (_heldBytes > _maxHeldBytes && _order.Held > 0)
             _order.SkipOldestGap(_release);
     }
@@ -92,7 +92,7 @@ public sealed class TopicInbox
         _order.Advance(now, _release);
     }
 
-    /// <summary>Returns messages that have arrived before, in the order of their publishers.</summary>
+    /// <summary>Returns messages that have arrived before, each publisher's in the order in which it published them.</summary>
     /// <param name="recent">All broadcasts that the peer still keeps, in the order of their arrival.</param>
     /// <param name="withWaiting">
     /// Whether to include the messages that <see cref="Hear(EnvelopeBody, Instant, Action{TopicMessage})"/> or <see cref="Advance"/> will
@@ -104,6 +104,8 @@ public sealed class TopicInbox
         var publishers = recent.GroupBy(broadcast => (broadcast.Origin, broadcast.Incarnation))
             .ToDictionary(
                 publisher => publisher.Key, publisher => new Queue<EnvelopeBody>(publisher.OrderBy(broadcast => broadcast.Sequence)));
+
+        // Publishers stay interleaved as on arrival, but each position takes its publisher's lowest remaining sequence number.
         return recent.Select(broadcast => publishers[(broadcast.Origin, broadcast.Incarnation)].Dequeue())
             .Where(broadcast => withWaiting || !_order.IsHeld(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence))
             .Select(TopicMessage.TryReadForSubscribers)

@@ -31,7 +31,10 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>The payload of the broadcast.</summary>
     public byte[] ToPayload() => TopicPayloadCodec.Encode(this);
 
-    /// <summary>Returns a broadcast's topic in UTF-8, or no bytes if it has none. It reads only the first fields.</summary>
+    /// <summary>
+    /// Returns a broadcast's topic in UTF-8, or no bytes if it has none. The topic is the first field, or the second after a count of
+    /// dropped objects, so the rest is not read.
+    /// </summary>
     internal static ReadOnlySpan<byte> TopicOf(EnvelopeBody broadcast) =>
         broadcast is { Type: MessageType, ClientId: null, Payload: var payload }
         && ProtobufReader.TryReadField(ref payload, out var field, out _, out var name)

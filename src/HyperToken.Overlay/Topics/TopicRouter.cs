@@ -75,6 +75,10 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>Whether all responsive nodes have everything that was sent to them.</summary>
     public bool IsAllAcknowledged => _sessions.Nodes.All(node => node.IsSilent || (node.IsOpen && node.Session!.IsAllAcknowledged));
 
+    /// <summary>
+    /// When <see cref="Advance"/> is due. The outbox's deadline only expires retained messages, so it may be late.
+    /// <see cref="FirstSessionTimeout"/> doubles as that slack.
+    /// </summary>
     public Instant NextDeadline => !IsStarted || _hasLeft ? Instant.Never
         : _exchange.HasChanges || _sessions.HasUnflushed ? Instant.Zero
         : Instant.Min(_sessions.NextDeadline, _outbox.NextDeadline + FirstSessionTimeout);
@@ -128,7 +132,8 @@ internal sealed class TopicRouter : ISessionHandler
 
     public void OnPacket(PeerId from, SessionPacket packet)
     {
-        if (_hasLeft || packet.Life == 0)
+        var senderIncarnation = packet.Life;
+        if (_hasLeft || senderIncarnation == 0)
             return;
 
         Start();
@@ -144,10 +149,13 @@ internal sealed class TopicRouter : ISessionHandler
 
         // Publishers match only whole topics against logs, so a log with a pattern asks for all topics, as a file does.
         if (registration.Kind is RegistrationKind.Named or RegistrationKind.Member
-            && TopicOrPattern.PatternOf(registration.Name) is not null
-            && (count > 0 ? _loggedPatterns.Add(registration) : _loggedPatterns.Remove(registration)))
-            _exchange.Register(
-                new Registration(RegistrationKind.File, Registry.AllTopics, Label: "patterns"), Math.Min(1, _loggedPatterns.Count));
+            && TopicOrPattern.PatternOf(registration.Name) is not null)
+        {
+            var hasChanged = count > 0 ? _loggedPatterns.Add(registration) : _loggedPatterns.Remove(registration);
+            if (hasChanged)
+                _exchange.Register(
+                    new Registration(RegistrationKind.File, Registry.AllTopics, Label: "patterns"), Math.Min(1, _loggedPatterns.Count));
+        }
     }
 
     /// <summary>
@@ -186,7 +194,10 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>Closes all sessions, and ignores other nodes from then on.</summary>
     public void Leave()
     {
-        foreach (var node in Nodes.Where(each => !_hasLeft))
+        if (_hasLeft)
+            return;
+
+        foreach (var node in Nodes)
             node.Session!.SendClose();
 
         _hasLeft = true;
@@ -228,7 +239,7 @@ internal sealed class TopicRouter : ISessionHandler
         var rest = item;
         if (ProtobufReader.TryReadField(ref rest, out var field, out _, out var payload) && field == SessionItem.MessageFieldNumber)
         {
-            if (Read(from, payload.Span) is { } message)
+            if (ReadOrDrop(from, payload.Span) is { } message)
                 _output.Deliver(message);
         }
         else
@@ -248,6 +259,8 @@ internal sealed class TopicRouter : ISessionHandler
         var items = undelivered.Select(item => SessionItem.Parser.ParseFrom(item)).ToArray();
         foreach (var sent in items.Select(item => item.Sent).Where(each => each is { IsForAll: false }))
             SendElsewhere(node, sent);
+
+        // A result with no flags says that the member never got the task, so the dispatcher assigns it again.
         foreach (var task in items.Select(item => item.Task).Where(each => each is not null))
             Groups.OnResult(node, new GroupTaskResult { Number = task.Number });
 
@@ -291,13 +304,13 @@ internal sealed class TopicRouter : ISessionHandler
             case { Task: { } task }:
                 // A result must not overtake the member's deregistration, or the dispatcher would choose it again.
                 _exchange.Flush();
-                Members.OnTask(from, task, Read(from, task.Message.Span));
+                Members.OnTask(from, task, ReadOrDrop(from, task.Message.Span));
                 break;
             case { Result: { } result }:
                 Groups.OnResult(from, result);
                 break;
-            case { Room: { } room }:
-                Groups.OnCapacityChanged(from, room);
+            case { Room: { } capacity }:
+                Groups.OnCapacityChanged(from, capacity);
                 break;
             case { Renewal: { } renewal }:
                 Members.OnRenewal(from, renewal);
@@ -320,16 +333,17 @@ internal sealed class TopicRouter : ISessionHandler
                 $"A message for '{sent.To?.Name}' is lost: its receiver has stopped or unsubscribed meanwhile, and there is no other.");
     }
 
+    /// <returns>False if the message is malformed or too long.</returns>
     private bool Deliver(TopicNode from, SentMessage sent)
     {
-        if (Read(from, sent.Message.Span) is not { } message)
+        if (ReadOrDrop(from, sent.Message.Span) is not { } message)
             return false;
 
         _output.Deliver(message, Registration.Of(sent.To), sent.IsForAll);
         return true;
     }
 
-    private TopicMessage? Read(TopicNode from, ReadOnlySpan<byte> payload)
+    private TopicMessage? ReadOrDrop(TopicNode from, ReadOnlySpan<byte> payload)
     {
         var message = payload.Length > _context.PeerSettings.Broadcast.MaxPayloadBytes ? null : TopicMessage.TryRead(payload);
         if (message is null)

@@ -31,7 +31,8 @@ internal sealed record BroadcastsTaken(long Count) : NodeSignal;
 internal sealed record GetRetainedBroadcasts : NodeSignal;
 
 /// <summary>
-/// The broadcasts that the peer retains, in the order of their arrival. It comes in order with <see cref="BroadcastsReceived"/>.
+/// The broadcasts that the peer retains, in the order of their arrival. This signal and <see cref="BroadcastsReceived"/> never
+/// overtake each other.
 /// </summary>
 internal sealed record RetainedBroadcastsListed(IReadOnlyList<Envelope> Envelopes) : NodeSignal;
 

@@ -24,14 +24,14 @@ internal sealed record FindClaimsFrame(ulong Request, PeerId Key) : Frame
 /// <summary>Answers a <see cref="KeepClaimFrame"/> or a <see cref="FindClaimsFrame"/>.</summary>
 /// <param name="Request">The number of the request.</param>
 /// <param name="Outcome">Why a claim was not kept, otherwise <see cref="ClaimOutcome.Kept"/>.</param>
-/// <param name="Claims">The claims of the key that the sender keeps now, at most two. They are unverified.</param>
+/// <param name="Claims">The claims of the key that the sender keeps now: none, one, or two that conflict. They are unverified.</param>
 internal sealed record KeptClaimsFrame(ulong Request, ClaimOutcome Outcome, IReadOnlyList<Claim> Claims) : Frame
 {
     public override FrameKind Kind => FrameKind.KeptClaims;
 }
 
 /// <summary>Lists claims that the sender keeps and the receiver should keep, too.</summary>
-/// <param name="Keys">Each key with the tag of its claims: at least one, at most <see cref="MaxKeys"/>.</param>
+/// <param name="Keys">Each key with the tag (a hash) of its claims: at least one, at most <see cref="MaxKeys"/>.</param>
 internal sealed record ClaimDigestFrame(IReadOnlyList<(PeerId Key, ClaimTag Tag)> Keys) : Frame
 {
     public const int MaxKeys = 1024;
@@ -42,8 +42,8 @@ internal sealed record ClaimDigestFrame(IReadOnlyList<(PeerId Key, ClaimTag Tag)
 /// <summary>
 /// Encodes and decodes the frames about claims. Returns null for invalid messages.
 /// <list type="table">
-/// <item><term>FindClaims</term><description>request 8, key 32: 42 bytes</description></item>
-/// <item><term>ClaimDigest</term><description>for each key: key 32, tag 16</description></item>
+/// <item><term>FindClaims</term><description>request 8 bytes, key 32: 42 with the frame prefix</description></item>
+/// <item><term>ClaimDigest</term><description>for each key: key 32 bytes, tag 16</description></item>
 /// <item><term>KeepClaim, KeptClaims</term><description>a message of overlay.proto</description></item>
 /// </list>
 /// </summary>

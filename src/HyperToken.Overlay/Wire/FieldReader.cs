@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Wire;
 /// <summary>Iterates over the fields of a protobuf message in place. The generated parser would copy each of them.</summary>
 internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
 {
-    private const int MaxNumberBytes = 10;
+    private const int MaxVarintBytes = 10;
     private const int MaxFieldNumber = (1 << 29) - 1;
 
     private readonly ReadOnlySpan<byte> _bytes = bytes;
@@ -38,12 +38,12 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
     {
         var at = End;
 
-        // Reject field numbers out of range. The generated parser of version 0.1 would misread them as other fields, or read none.
-        if (!TryReadNumber(ref at, out var tag) || tag >> 3 is 0 or > MaxFieldNumber)
+        // Reject field numbers out of range. Peers of HyperToken 0.1 use the generated parser, which would misread or reject them.
+        if (!TryReadVarint(ref at, out var tag) || tag >> 3 is 0 or > MaxFieldNumber)
             return false;
 
         var (type, number) = ((WireFormat.WireType)(tag & 7), 0UL);
-        if (type is WireFormat.WireType.Varint or WireFormat.WireType.LengthDelimited && !TryReadNumber(ref at, out number))
+        if (type is WireFormat.WireType.Varint or WireFormat.WireType.LengthDelimited && !TryReadVarint(ref at, out number))
             return false;
 
         var length = type switch
@@ -52,7 +52,7 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
             WireFormat.WireType.LengthDelimited => number,
             WireFormat.WireType.Fixed32 => 4UL,
             WireFormat.WireType.Fixed64 => 8UL,
-            _ => ulong.MaxValue,
+            _ => ulong.MaxValue, // An unsupported wire type fails the length check below.
         };
         if (length > (ulong)(_bytes.Length - at))
             return false;
@@ -62,10 +62,10 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private readonly bool TryReadNumber(ref int at, out ulong number)
+    private readonly bool TryReadVarint(ref int at, out ulong number)
     {
         number = 0;
-        for (var shift = 0; shift < 7 * MaxNumberBytes && at < _bytes.Length; shift += 7)
+        for (var shift = 0; shift < 7 * MaxVarintBytes && at < _bytes.Length; shift += 7)
         {
             var part = _bytes[at++];
             number |= (ulong)(part & 0x7F) << shift;

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Wire;
 
 /// <summary>
 /// Encodes and decodes frames. Byte 0 is the version, byte 1 the <see cref="FrameKind"/>. Numbers are big-endian. The table gives each
-/// field's length in bytes.
+/// field's length in bytes, and after a colon the total, which includes bytes 0 and 1.
 /// <list type="table">
 /// <item><term>Ping, Pong</term><description>request 8: 10 bytes</description></item>
 /// <item><term>Broadcast</term><description>the header of <see cref="HopHeaderCodec"/>, then the envelope</description></item>
@@ -65,9 +65,9 @@ public static class FrameCodec
             case RouteFrame route:
                 return new EncodedFrame(EncodeRouteHeader(route), route.Envelope.Bytes);
             case PingFrame ping:
-                return Head(EncodeRequest(FrameKind.Ping, ping.Request));
+                return Head(EncodePingOrPong(FrameKind.Ping, ping.Request));
             case PongFrame pong:
-                return Head(EncodeRequest(FrameKind.Pong, pong.Request));
+                return Head(EncodePingOrPong(FrameKind.Pong, pong.Request));
             case RouteResultFrame result:
                 return Head(EncodeRouteResult(result));
             case FindNodeFrame find:
@@ -190,7 +190,7 @@ public static class FrameCodec
                 return DecodeRoute(encoded, out frame);
             case FrameKind.Ping:
             case FrameKind.Pong:
-                return DecodeRequest((FrameKind)head[1], encoded, out frame);
+                return DecodePingOrPong((FrameKind)head[1], encoded, out frame);
             case FrameKind.RouteResult:
                 return DecodeRouteResult(encoded, out frame);
             case FrameKind.Goodbye:
@@ -262,7 +262,7 @@ public static class FrameCodec
         var headerBytes = HopHeaderCodec.LengthOf(header);
         if (encoded.Length == headerBytes)
             return FrameError.Truncated;
-        if (IsSplit(encoded, headerBytes))
+        if (IsEnvelopeSplit(encoded, headerBytes))
             return FrameError.Malformed;
 
         frame = new BroadcastFrame(header, EnvelopeOf(encoded, headerBytes));
@@ -284,7 +284,7 @@ public static class FrameCodec
         var head = encoded.Head.Span;
         if (head.Length < RouteHeaderBytes || encoded.Length == RouteHeaderBytes)
             return FrameError.Truncated;
-        if (head[3] != 0 || IsSplit(encoded, RouteHeaderBytes))
+        if (head[3] != 0 || IsEnvelopeSplit(encoded, RouteHeaderBytes))
             return FrameError.Malformed;
 
         var target = new PeerId(head.Slice(4 + MessageId.Size, PeerId.Size));
@@ -315,14 +315,14 @@ public static class FrameCodec
         return FrameError.None;
     }
 
-    private static byte[] EncodeRequest(FrameKind kind, ulong request)
+    private static byte[] EncodePingOrPong(FrameKind kind, ulong request)
     {
         var bytes = FrameLayout.CreateFrame(kind, PingBytes);
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(PrefixBytes), request);
         return bytes;
     }
 
-    private static FrameError DecodeRequest(FrameKind kind, in EncodedFrame encoded, out Frame? frame)
+    private static FrameError DecodePingOrPong(FrameKind kind, in EncodedFrame encoded, out Frame? frame)
     {
         frame = null;
         var error = FrameLayout.CheckLength(encoded, PingBytes);
@@ -372,7 +372,7 @@ public static class FrameCodec
     private static Envelope EnvelopeOf(in EncodedFrame encoded, int headerBytes) =>
         encoded.Envelope ?? Envelope.FromWire(encoded.Head.Length > headerBytes ? encoded.Head[headerBytes..] : encoded.Tail);
 
-    private static bool IsSplit(in EncodedFrame encoded, int headerBytes) =>
+    private static bool IsEnvelopeSplit(in EncodedFrame encoded, int headerBytes) =>
         encoded.Head.Length > headerBytes && !encoded.Tail.IsEmpty;
 
     private static EncodedFrame Head(byte[] bytes) => new(bytes, default);

@@ -12,7 +12,7 @@ internal static class FrameLayout
     /// <summary>The length of the prefix: version and kind.</summary>
     public const int PrefixBytes = 2;
 
-    /// <summary>The length of a height or a prefix length, whose values are 0 to 256.</summary>
+    /// <summary>The size of a field that counts id bits, 0 to 256: a height, or the length of an id prefix.</summary>
     public const int HeightBytes = 2;
 
     public const int PeerCountBytes = 4;
@@ -37,7 +37,7 @@ internal static class FrameLayout
 
     public static void WriteHeight(Span<byte> bytes, ushort height) => BinaryPrimitives.WriteUInt16BigEndian(bytes, height);
 
-    /// <summary>Reads a height. Returns false if it is above 256, the number of buckets.</summary>
+    /// <summary>Reads a height. Returns false if it is above 256, the number of bits in an id.</summary>
     public static bool TryReadHeight(ReadOnlySpan<byte> bytes, out ushort height)
     {
         height = BinaryPrimitives.ReadUInt16BigEndian(bytes);
@@ -89,6 +89,6 @@ public enum FrameError
     /// <summary>A field is out of range, a protobuf message is unreadable, or an envelope does not match its header.</summary>
     Malformed,
 
-    /// <summary>On a network: the frame contains a record that its peer has not signed.</summary>
+    /// <summary>The frame came from another process, and contains a record that is not signed by the peer that it describes.</summary>
     Forged,
 }

@@ -52,7 +52,9 @@ internal enum LinkAbilities : ulong
     /// <summary>Operators' requests about subscriptions. Peers without this flag get none.</summary>
     Steering = 16,
 
-    /// <summary>Delayed acknowledgements. Peers without this flag hold back their next pack until the acknowledgement arrives.</summary>
+    /// <summary>
+    /// Delayed acknowledgements. Peers without this flag are acknowledged at once, because they hold back their next pack until then.
+    /// </summary>
     LateAcks = 32,
 
     All = Packs | Log | Sessions | HandOver | Steering | LateAcks,
@@ -145,7 +147,7 @@ public readonly record struct HopHeader(
     /// <summary>The highest age that a header can hold, in seconds. Older messages carry this value.</summary>
     public const byte MaxAge = 127;
 
-    /// <summary>Tree plan: the peers that the receiver forwards to, or null for all. A scope is sent only to peers with a region.</summary>
+    /// <summary>Tree plan: the regions that the receiver forwards to, or null for all. It is sent only to peers with a region.</summary>
     internal RegionScope? Scope { get; init; }
 
     /// <summary>Returns the header for the next hop.</summary>

@@ -23,7 +23,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The maximum number of gaps in one cursor.</summary>
     public const int MaxGaps = 64;
 
-    /// <summary>The maximum number of merged lineages that a cursor lists; see <see cref="Overlay.Log.CursorLineage"/>.</summary>
+    /// <summary>The maximum number of merged lineages in <c>Cursor.Absorbed</c>; see <see cref="Overlay.Log.CursorLineage"/>.</summary>
     public const int MaxMergedLineages = 16;
 
     /// <summary>The maximum length of the name of a node, a topic or a subscription.</summary>
@@ -55,6 +55,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { HandOver: { } offer } => offer is { Heads.Count: <= MaxHandOverItems, Ranges.Count: <= MaxHandOverItems }
             && offer.Heads.All(IsValid) && offer.Ranges.All(range => IsValidPosition(range.Stream, range.First | range.Last)),
         { Read: { } read } => IsValidPosition(read.Stream, read.First | read.Last),
+
+        // Rest counts the bytes of an entry that did not fit. Such an entry must be alone on its page, with some of its content.
         { Page: { } page } => page.LeftOut <= long.MaxValue && (page.Rest == 0 || page.Entries is [{ Content.IsEmpty: false }]),
         { FindCursor: { } name } => IsValid(name),
         { KeepCursor: { } cursor } => IsValid(cursor),
@@ -75,6 +77,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     private static bool IsValid(CursorName? name) =>
         name is { Node.Length: <= MaxNameLength, Topic.Length: <= MaxNameLength, Name.Length: <= MaxNameLength };
 
+    /// <summary>Whether a list holds pairs of first and last sequence numbers, in ascending order.</summary>
     private static bool AreRanges(IReadOnlyList<ulong> bounds) => bounds.Count % 2 == 0
         && bounds.All(number => number is > 0 and <= long.MaxValue) && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);
 

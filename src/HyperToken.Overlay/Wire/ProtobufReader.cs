@@ -21,8 +21,8 @@ internal static class ProtobufReader
 
     /// <summary>
     /// Parses a message with its generated parser, but returns one bytes field in <paramref name="content"/> without copying it. If the
-    /// encoding is one that only the generated parser handles, that parser reads the field too, and <paramref name="content"/> is null.
-    /// Returns null if the message is malformed.
+    /// field occurs more than once, or <see cref="FieldReader"/> cannot read the whole message, the generated parser reads the field too,
+    /// and <paramref name="content"/> is null. Returns null if the message is malformed.
     /// </summary>
     public static TMessage? TryParseAndSliceField<TMessage>(
         MessageParser<TMessage> parser, ReadOnlyMemory<byte> bytes, int field, out ReadOnlyMemory<byte>? content)
@@ -53,13 +53,13 @@ internal static class ProtobufReader
     }
 
     /// <summary>
-    /// Reads the next field. A varint is returned as the number; length-delimited and fixed-width fields are returned as content.
+    /// Reads the next field and advances past it. A varint is returned as the value; other types are returned as content.
     /// </summary>
-    public static bool TryReadField(ref ReadOnlyMemory<byte> bytes, out ulong field, out ulong number, out ReadOnlyMemory<byte> content)
+    public static bool TryReadField(ref ReadOnlyMemory<byte> bytes, out ulong field, out ulong value, out ReadOnlyMemory<byte> content)
     {
         var reader = new FieldReader(bytes.Span);
         var isRead = reader.MoveNext();
-        (field, number, content) = ((ulong)reader.FieldNumber, reader.ValueOrLength, reader.ContentIn(bytes));
+        (field, value, content) = ((ulong)reader.FieldNumber, reader.ValueOrLength, reader.ContentIn(bytes));
         bytes = bytes[reader.End..];
         return isRead;
     }

@@ -51,8 +51,8 @@ public sealed record FindRecordReplyFrame(ulong Request, SignedRecord? Record, I
 /// <summary>
 /// Encodes and decodes the frames that store and find records. Returns null for invalid messages.
 /// <list type="table">
-/// <item><term>StoreReply</term><description>request 8, outcome 1: 11 bytes</description></item>
-/// <item><term>FindRecord</term><description>request 8, kind of record 1, key 32: 43 bytes</description></item>
+/// <item><term>StoreReply</term><description>request 8 bytes, outcome 1: 11 with the frame prefix</description></item>
+/// <item><term>FindRecord</term><description>request 8 bytes, kind of record 1, key 32: 43 with the frame prefix</description></item>
 /// <item><term>Store, FindRecordReply</term><description>a message of overlay.proto</description></item>
 /// </list>
 /// The codec does not limit the size or the lifetime of a record. The peers that store or use it check both, and report why they refuse.
@@ -138,7 +138,7 @@ internal static class RecordFrameCodec
         var record = message.Record is null ? null : TryRead(message.Record);
 
         // The record is optional, but one that is present must be readable.
-        if (record is null != message.Record is null)
+        if (record is null && message.Record is not null)
             return null;
 
         return ContactCodec.TryReadAll(message.Closest, FrameCodec.MaxContacts) is { } closest

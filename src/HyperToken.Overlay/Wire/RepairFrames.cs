@@ -71,6 +71,9 @@ internal static class RepairFrameCodec
     /// <summary>The maximum number of ranges in a frame, over all its streams. A frame with more is malformed.</summary>
     public const int MaxRanges = 4096;
 
+    /// <summary>The tag and value of a Boolean field that is true. A false one is left out.</summary>
+    private const int TrueFieldBytes = 2;
+
     public static byte[] Encode(DigestFrame digest)
     {
         var bytes = FrameLayout.CreateFrame(FrameKind.Digest, LengthOf(digest));
@@ -97,8 +100,8 @@ internal static class RepairFrameCodec
         TryRead(message.Streams) is { } streams ? new FetchFrame(streams) : null;
 
     public static int LengthOf(DigestFrame digest) =>
-        FrameLayout.PrefixBytes + LengthOf(digest.Streams) + (digest.WantsReply ? 2 : 0) + (digest.HasMore ? 2 : 0)
-        + ProtobufWriter.LengthOfField(digest.SpanMillis);
+        FrameLayout.PrefixBytes + LengthOf(digest.Streams) + (digest.WantsReply ? TrueFieldBytes : 0)
+        + (digest.HasMore ? TrueFieldBytes : 0) + ProtobufWriter.LengthOfField(digest.SpanMillis);
 
     public static int LengthOf(FetchFrame fetch) => FrameLayout.PrefixBytes + LengthOf(fetch.Streams);
 

@@ -125,6 +125,7 @@ public sealed record ConfirmFrame(bool IsConfirmed) : Frame
 
 /// <summary>
 /// Encodes and decodes the frames between supernodes and leaves.
+/// The table gives each field's length in bytes, and then the total with the frame prefix.
 /// <list type="table">
 /// <item><term>Register</term><description>flags 1 (1: primary, 2: eligible), zero 1, score 4 (IEEE 754): 8 bytes</description></item>
 /// <item><term>Candidate</term><description>score 4, zero 2: 8 bytes</description></item>

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Wire;
 
 /// <summary>
-/// Tree plan: acknowledges one payload, even a duplicate, or one <see cref="ServeFrame"/>. It also answers an
-/// <see cref="OfferFrame"/> from a peer that waits for a <see cref="DoneFrame"/> and has to keep waiting.
+/// Tree plan: acknowledges one payload, even a duplicate, or one <see cref="ServeFrame"/>. A peer that waits for a
+/// <see cref="DoneFrame"/> checks on its delegate with an <see cref="OfferFrame"/>. In response to that, this frame means "not done yet".
 /// </summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Height">The subtree's height (<see cref="HopHeader.Height"/>) in the acknowledged frame, 0 to 256.</param>
@@ -79,6 +79,7 @@ public sealed record DoneFrame(MessageId Id, ushort Height, uint Reached) : Fram
 
 /// <summary>
 /// Encodes and decodes the frames of the tree plan. All of them have a fixed layout.
+/// The table gives each field's length in bytes, and then the total with the frame prefix.
 /// <list type="table">
 /// <item><term>Ack</term><description>height 2, message id 16, reached 4, load 2: 26 bytes</description></item>
 /// <item><term>Done</term><description>height 2, message id 16, reached 4: 24 bytes</description></item>
@@ -92,24 +93,25 @@ internal static class TreeFrameCodec
     private const int HeightAt = FrameLayout.PrefixBytes;
     private const int IdAt = HeightAt + FrameLayout.HeightBytes;
     private const int ReachedAt = IdAt + MessageId.Size;
+    private const int LoadAt = ReachedAt + FrameLayout.PeerCountBytes;
     private const int LoadBytes = 2;
-    private const int WantIdAt = FrameLayout.PrefixBytes;
-    private const int PointAt = WantIdAt + MessageId.Size;
+    private const int WantOrServeIdAt = FrameLayout.PrefixBytes;
+    private const int PointAt = WantOrServeIdAt + MessageId.Size;
     private const int LengthAt = PointAt + PeerId.Size;
 
     /// <summary>Stands for an unknown number of peers reached.</summary>
     private const uint ReachedUnknown = uint.MaxValue;
 
     public const int DoneBytes = ReachedAt + FrameLayout.PeerCountBytes;
-    public const int AckBytes = DoneBytes + LoadBytes;
+    public const int AckBytes = LoadAt + LoadBytes;
     public const int OfferBytes = IdAt + MessageId.Size;
-    public const int WantBytes = WantIdAt + MessageId.Size;
+    public const int WantBytes = WantOrServeIdAt + MessageId.Size;
     public const int ServeBytes = LengthAt + FrameLayout.HeightBytes;
 
     public static byte[] Encode(AckFrame ack)
     {
         var bytes = EncodeReached(FrameKind.Ack, AckBytes, ack.Height, ack.Id, ack.Reached ?? ReachedUnknown);
-        BinaryPrimitives.WriteUInt16BigEndian(bytes.AsSpan(DoneBytes), ack.Load);
+        BinaryPrimitives.WriteUInt16BigEndian(bytes.AsSpan(LoadAt), ack.Load);
         return bytes;
     }
 
@@ -122,14 +124,14 @@ internal static class TreeFrameCodec
     public static byte[] Encode(WantFrame want)
     {
         var bytes = FrameLayout.CreateFrame(FrameKind.Want, WantBytes);
-        want.Id.Write(bytes.AsSpan(WantIdAt));
+        want.Id.Write(bytes.AsSpan(WantOrServeIdAt));
         return bytes;
     }
 
     public static byte[] Encode(ServeFrame serve)
     {
         var bytes = FrameLayout.CreateFrame(FrameKind.Serve, ServeBytes);
-        serve.Id.Write(bytes.AsSpan(WantIdAt));
+        serve.Id.Write(bytes.AsSpan(WantOrServeIdAt));
         serve.Point.Write(bytes.AsSpan(PointAt));
         FrameLayout.WriteHeight(bytes.AsSpan(LengthAt), serve.Length);
         return bytes;
@@ -153,7 +155,7 @@ internal static class TreeFrameCodec
         frame = kind switch
         {
             FrameKind.Ack => new AckFrame(
-                id, height, BinaryPrimitives.ReadUInt16BigEndian(bytes[DoneBytes..]), reached == ReachedUnknown ? null : reached),
+                id, height, BinaryPrimitives.ReadUInt16BigEndian(bytes[LoadAt..]), reached == ReachedUnknown ? null : reached),
             FrameKind.Offer => new OfferFrame(id, height),
             FrameKind.Have => new HaveFrame(id, height),
             _ => new DoneFrame(id, height, reached),
@@ -164,7 +166,7 @@ internal static class TreeFrameCodec
     public static FrameError DecodeWant(in EncodedFrame encoded, out Frame? frame)
     {
         var error = FrameLayout.CheckLength(encoded, WantBytes);
-        frame = error == FrameError.None ? new WantFrame(MessageId.Read(encoded.Head.Span[WantIdAt..])) : null;
+        frame = error == FrameError.None ? new WantFrame(MessageId.Read(encoded.Head.Span[WantOrServeIdAt..])) : null;
         return error;
     }
 
@@ -179,7 +181,7 @@ internal static class TreeFrameCodec
         if (!FrameLayout.TryReadHeight(bytes[LengthAt..], out var length))
             return FrameError.Malformed;
 
-        frame = new ServeFrame(MessageId.Read(bytes[WantIdAt..]), new PeerId(bytes.Slice(PointAt, PeerId.Size)), length);
+        frame = new ServeFrame(MessageId.Read(bytes[WantOrServeIdAt..]), new PeerId(bytes.Slice(PointAt, PeerId.Size)), length);
         return FrameError.None;
     }
 

@@ -3,7 +3,7 @@ namespace HyperToken.Overlay.Wiring;
 /// <summary>A part of a node that runs beside its peer: the log or the topics. All times are by the peer's clock.</summary>
 internal interface INodeComponent
 {
-    /// <summary>The time at which <see cref="Advance"/> has to be called next. After an input it has usually passed.</summary>
+    /// <summary>The time at which <see cref="Advance"/> has to be called next. After an input, that is usually at once.</summary>
     Instant NextDeadline { get; }
 
     /// <summary>Processes an input. The resulting work may be deferred to <see cref="Advance"/>, so that inputs are batched.</summary>
@@ -52,7 +52,7 @@ internal abstract record ComponentContext(INodeOutput Output)
 
     public void WakeAt(Instant time) => _deadline = Instant.Min(_deadline, time);
 
-    /// <summary>Returns the earliest wake-up that was scheduled since the last call.</summary>
+    /// <summary>Returns the earliest wake-up that was scheduled since the last call, and clears it.</summary>
     public Instant TakeDeadline()
     {
         (var deadline, _deadline) = (_deadline, Instant.Never);

@@ -19,10 +19,12 @@ internal static class NodeWiring
         BroadcastsTaken or RetainedBroadcastsListed => NodePart.Topics,
         SendLogFrame or SendPacket or Connect or ConnectToMember or FindDirectory or BroadcastObject or GetRetainedBroadcasts =>
             NodePart.Peer,
-        LogInputRead or DiskWaitEnded or LogHandedOver or LogReported or TopicsReported or LogRequest => NodePart.Peer,
+        LogInputRead or DiskWaitEnded or LogHandedOver or LogReported or TopicsReported => NodePart.Peer,
+        LogRequest => NodePart.Peer, // The peer starts the log if necessary, and passes the request on.
 
-        // A group is a named subscription whose subscriber is the group's dispatcher.
         StartSubscription or StopSubscriptions or SubscriberStopped or DeliverySettled or GapDelivered or SteeringRequest => NodePart.Log,
+
+        // A group is a named subscription whose subscriber is the group's dispatcher, which runs in the topics.
         SubscriberSignal { Key.IsGroup: true } => NodePart.Topics,
         SubscriberSignal => NodePart.Application,
 

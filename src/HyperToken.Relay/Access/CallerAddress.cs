@@ -11,8 +11,8 @@ namespace HyperToken.Relay.Access;
 /// <summary>Determines the IP address of a client or peer, even behind a proxy.</summary>
 internal sealed class CallerAddress
 {
-    /// <summary>Customers get this part of an IPv6 address from their provider, and choose the rest themselves.</summary>
-    private const int CustomerBytes = 8;
+    /// <summary>The leading bytes of an IPv6 address, which an internet provider assigns. Its customer chooses the rest.</summary>
+    private const int PrefixBytes = 8;
 
     private readonly ForwardedHeadersMiddleware? _proxies;
 
@@ -33,6 +33,7 @@ internal sealed class CallerAddress
     }
 
     /// <inheritdoc cref="Of(IPAddress)"/>
+    /// <remarks>Behind a trusted proxy, this also replaces the request's remote address with the forwarded one.</remarks>
     public IPAddress Of(HttpContext context)
     {
         _proxies?.ApplyForwarders(context);
@@ -50,7 +51,7 @@ internal sealed class CallerAddress
             return address;
 
         var bytes = address.GetAddressBytes();
-        bytes.AsSpan(CustomerBytes).Clear();
+        bytes.AsSpan(PrefixBytes).Clear();
         return new IPAddress(bytes);
     }
 }

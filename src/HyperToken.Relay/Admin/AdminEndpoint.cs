@@ -96,7 +96,7 @@ public sealed class AdminEndpoint : IDisposable
             http, _ => throw new AdminException(StatusCodes.Status404NotFound, "there is nothing here; /admin lists what can be asked"));
 
     private async Task AnswerAsync(HttpContext http, Func<HttpContext, Task<AdminResponse>> answer) =>
-        await SendAsync(http, await AskAsync(http, answer).ConfigureAwait(false)).ConfigureAwait(false);
+        await SendAsync(http, await AnswerOrRefuseAsync(http, answer).ConfigureAwait(false)).ConfigureAwait(false);
 
     private static async Task SendAsync(HttpContext http, AdminResponse given)
     {
@@ -112,7 +112,7 @@ public sealed class AdminEndpoint : IDisposable
         await response.Body.WriteAsync(given.Content, http.RequestAborted).ConfigureAwait(false);
     }
 
-    private async Task<AdminResponse> AskAsync(HttpContext http, Func<HttpContext, Task<AdminResponse>> answer)
+    private async Task<AdminResponse> AnswerOrRefuseAsync(HttpContext http, Func<HttpContext, Task<AdminResponse>> answer)
     {
         try
         {
@@ -167,7 +167,8 @@ public sealed class AdminEndpoint : IDisposable
                 StatusCodes.Status404NotFound, $"'{name}' is not a query; available: {string.Join(", ", ReadOnlyQueries.Select(UsageOf))}");
         }
 
-        if (!_limits.TryTakeToken(query))
+        var isWithinRateLimit = _limits.TryTakeToken(query);
+        if (!isWithinRateLimit)
             throw new AdminException(
                 StatusCodes.Status429TooManyRequests, $"'{name}' is asked more than {_settings.LookupsPerSecond} times a second");
 

@@ -5,18 +5,18 @@ using Microsoft.AspNetCore.Http;
 namespace HyperToken.Relay.Admin;
 
 /// <summary>
-/// Authorizes requests to the admin endpoint. Without a token, only local programs are allowed. Other sites' pages in a local browser are
-/// rejected, because they could reach loopback directly or through DNS rebinding.
+/// Authorizes requests to the admin endpoint. If no token is configured, only local programs are allowed. An endpoint on loopback also
+/// rejects other sites' pages in a local browser, because they could reach it directly or through DNS rebinding.
 /// </summary>
 internal sealed class AdminGate
 {
     private static readonly string[] LocalHosts = ["localhost", "127.0.0.1", "[::1]"];
-    private readonly bool _isLoopback;
+    private readonly bool _listensOnLoopback;
     private readonly AccessToken? _token;
 
     public AdminGate(AdminSettings settings)
     {
-        _isLoopback = settings.IsLoopback;
+        _listensOnLoopback = settings.IsLoopback;
         _token = AccessToken.Of(settings.Token, settings.OtherTokens);
     }
 
@@ -32,9 +32,9 @@ internal sealed class AdminGate
         var request = http.Request;
         if (_token is null && !(http.Connection.RemoteIpAddress is { } from && IPAddress.IsLoopback(from)))
             return new AdminRefusal(StatusCodes.Status403Forbidden, "without a token only this machine is answered");
-        if (_isLoopback && !IsLocal(request.Host.Host))
+        if (_listensOnLoopback && !IsLocal(request.Host.Host))
             return new AdminRefusal(StatusCodes.Status403Forbidden, "the host has to be localhost, 127.0.0.1 or [::1]");
-        if (_isLoopback && IsFromAnotherSite(request.Headers))
+        if (_listensOnLoopback && IsFromAnotherSite(request.Headers))
             return new AdminRefusal(StatusCodes.Status403Forbidden, "pages of other sites are not answered");
 
         return null;

@@ -11,7 +11,7 @@ public static class AdminHosting
     /// <summary>The port that <c>hypertoken status</c> queries by default.</summary>
     private const int DefaultPort = 9100;
 
-    /// <summary>Opens the admin endpoint at 127.0.0.1:9100, apart from the host's web server. Only this machine reaches it.</summary>
+    /// <summary>Opens the admin endpoint at 127.0.0.1:9100, separate from the host's web server. Only this machine reaches it.</summary>
     /// <param name="services">The services. They have the <see cref="ActorSystem"/>, whose peer starts with the host.</param>
     public static IServiceCollection AddHyperTokenAdmin(this IServiceCollection services) =>
         services.AddHyperTokenAdmin(new AdminSettings { Listen = new IPEndPoint(IPAddress.Loopback, DefaultPort) });
