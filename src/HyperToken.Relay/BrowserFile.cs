@@ -39,7 +39,9 @@ internal sealed partial class BrowserFile
         _tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 8))}\"", isWeak: true);
     }
 
-    /// <summary>All files.</summary>
+    /// <summary>
+    /// All files. The build minifies <c>hypertoken.js</c> and the forwarding module; the signed module is shortened here.
+    /// </summary>
     public static IReadOnlyList<BrowserFile> All { get; } =
     [
         new("/hypertoken.js", Script, Read("hypertoken.js")),
@@ -106,7 +108,7 @@ internal sealed partial class BrowserFile
         return reader.ReadToEnd().ReplaceLineEndings("\n");
     }
 
-    /// <summary>Matches comment lines, empty lines and indentation, which make up a quarter of the file.</summary>
+    /// <summary>Matches comment lines, empty lines and indentation, which make up a quarter of <c>hypertoken-signed.js</c>.</summary>
     [GeneratedRegex(@"^ *(//.*|/\*\*[^\0]*?\*/)?\n|^ +", RegexOptions.Multiline)]
     private static partial Regex CommentsAndIndentation();
 

@@ -52,6 +52,8 @@ internal sealed class EdgeServer : IAsyncDisposable
             kestrel.Listen(endpoint, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1;
+
+                // The filter reads the first bytes before Kestrel does, so it applies the time-out that Kestrel would apply to them.
                 listen.Use(web =>
                     new PeerTlsFilter(peerHandler, web, certificate is null ? kestrel.Limits.KeepAliveTimeout : HttpsTimeout)
                         .OnConnectionAsync);

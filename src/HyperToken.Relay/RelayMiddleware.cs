@@ -48,11 +48,11 @@ public static class RelayMiddleware
         ArgumentNullException.ThrowIfNull(application);
         RequestDrain.Register(application.ApplicationServices, system: null);
         var edge = new Edge(application.ApplicationServices, path, settings);
-        var files = new PathString(path.TrimEnd('/'));
+        var filesPrefix = new PathString(path.TrimEnd('/'));
         return application.UseWebSockets().Use((context, next) =>
             context.Request.Path == path ? edge.HandleClientAsync(context)
             : OverlayEndpoint.Matches(context) ? edge.HandlePeerAsync(context)
-            : context.Request.Path.StartsWithSegments(files, out var name) && BrowserFile.Find(context.Request, name) is { } file
+            : context.Request.Path.StartsWithSegments(filesPrefix, out var name) && BrowserFile.Find(context.Request, name) is { } file
                 ? file.ServeAsync(context)
             : next(context));
     }
@@ -81,9 +81,9 @@ public static class RelayMiddleware
         private static Task RefuseAsync(HttpContext context) =>
             PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "No peer runs here yet.");
 
-        private Task<ClientRelay> StartRelayAsync(HyperTokenPeer peer, ClientSettings limits) =>
+        private Task<ClientRelay> StartRelayAsync(HyperTokenPeer peer, ClientSettings given) =>
             ClientRelay.StartAsync(
-                peer, limits with { Relay = limits.Relay with { Address = RelayAddress.Of(limits.Relay, peer.Contact, path) } });
+                peer, given with { Relay = given.Relay with { Address = RelayAddress.Of(given.Relay, peer.Contact, path) } });
 
         private (OverlayEndpoint? Overlay, Task<ClientRelay>? Relay) EnsureStarted()
         {

@@ -178,8 +178,8 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         EndIfDone();
     }
 
-    /// <summary>Checks once a second whether the client is still there and keeps up.</summary>
-    /// <returns>Whether the client is too slow.</returns>
+    /// <summary>Pings a silent client, and aborts a connection whose ping or close has timed out. Called once a second.</summary>
+    /// <returns>Whether the client is too slow: a write has been pending for the stall limit.</returns>
     public bool CheckHealth(Instant now)
     {
         if (ClosingReason is not null)

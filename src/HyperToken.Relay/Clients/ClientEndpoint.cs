@@ -22,7 +22,7 @@ namespace HyperToken.Relay.Clients;
 internal sealed class ClientEndpoint
 {
     /// <summary>
-    /// A client resumes its session with a secret. The secret must be unguessable, because knowing it is enough to impersonate its client.
+    /// The minimum length of the secret with which a client resumes its session. Anybody who guesses it can impersonate the client.
     /// </summary>
     private const int MinSessionLength = 16;
 
@@ -207,7 +207,8 @@ internal sealed class ClientEndpoint
         if (end != ReadEnd.Lost)
             await connection.Ended.WaitAsync(FinalSendTimeout, _shared.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // A relay stops right after its last connection has ended, so the stop may have ended the wait although everything was sent.
+        // Check Ended, not the outcome of the wait: a relay that is shutting down cancels Stopped right after its last connection has
+        // ended, which may cancel the wait although everything was sent.
         if (end == ReadEnd.Lost || !connection.Ended.IsCompleted)
             connection.Abort();
         else if (end == ReadEnd.ProtocolError)

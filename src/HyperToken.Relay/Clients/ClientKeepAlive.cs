@@ -18,7 +18,8 @@ internal sealed class ClientKeepAlive
     /// <summary>Records activity from the client. The reader calls this, on any thread.</summary>
     public void RecordActivity() => Volatile.Write(ref _reads, _reads + 1);
 
-    /// <summary>Whether to ping the client now.</summary>
+    /// <summary>Applies the activity since the last call, and marks a ping as pending if one is due.</summary>
+    /// <returns>Whether the caller must send that ping now.</returns>
     public bool ShouldPing(Instant now)
     {
         var reads = Volatile.Read(ref _reads);

@@ -18,7 +18,7 @@ public sealed class ClientRelay : IAsyncDisposable
     private readonly IActorRef _actor;
 
     /// <summary>Whether the relay was started implicitly for server code in rooms, and has not been opened for clients yet.</summary>
-    private bool _isForRooms;
+    private bool _isForServerCodeOnly;
 
     private ClientRelay(IActorRef actor, SharedRelayState shared)
     {
@@ -85,6 +85,8 @@ public sealed class ClientRelay : IAsyncDisposable
     /// Starts a relay, or reuses the running one. A relay is identified by its peer, so server code and clients must share one relay.
     /// Starts are therefore serialized per peer.
     /// </summary>
+    /// <param name="peer">The relay's peer.</param>
+    /// <param name="settings">The settings of a relay for clients; null if the caller is server code, which accepts any relay.</param>
     private static async Task<ClientRelay> StartUnderLockAsync(HyperTokenPeer peer, ClientSettings? settings)
     {
         var startLock = StartLocks.GetValue(peer, _ => new SemaphoreSlim(1));
@@ -94,13 +96,13 @@ public sealed class ClientRelay : IAsyncDisposable
             var system = peer.Extension.System;
             var running = peer.Extension.RelayShutdownTask.Owners.OfType<ClientRelay>()
                 .FirstOrDefault(relay => relay.Shared.Peer == peer && !relay.Stopped.IsCancellationRequested);
-            if (running is not null && (settings is null || running._isForRooms))
+            if (running is not null && (settings is null || running._isForServerCodeOnly))
                 return settings is null ? running : running.OpenForClients(settings);
             if (settings is null && (peer.Stopped.IsCancellationRequested || CoordinatedShutdown.Get(system).ShutdownReason is not null))
                 throw new PeerUnavailableException($"Peer {peer.Id.ShortId} has stopped.");
 
             var relay = await StartNewAsync(peer, settings ?? ClientSettings.Create(system.Settings.Config)).ConfigureAwait(false);
-            relay._isForRooms = settings is null;
+            relay._isForServerCodeOnly = settings is null;
             return relay;
         }
         finally
@@ -136,7 +138,7 @@ public sealed class ClientRelay : IAsyncDisposable
                 + "are not used. Put them into the configuration, under hypertoken.relay");
         }
 
-        _isForRooms = false;
+        _isForServerCodeOnly = false;
         Shared.Settings = settings with { Relay = relay, RoomFolder = running.RoomFolder };
         Reload(Shared.Settings, OverlayListenerSettings.Of(Shared.Peer));
         return this;

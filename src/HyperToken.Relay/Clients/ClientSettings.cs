@@ -42,7 +42,10 @@ public sealed record ClientSettings
     /// </summary>
     public Func<RoomAccessRequest, ValueTask<RoomAccess>>? Authorize { get; init; }
 
-    /// <summary>Returns the user that a client's token names, or null if the token is not valid. Null if the host authenticates.</summary>
+    /// <summary>
+    /// Returns the user that a client's token names, or null if the token is not valid. Without this callback, authenticating users is
+    /// left to the web application.
+    /// </summary>
     internal Func<string, Task<ClaimsPrincipal?>>? Authenticate { get; init; }
 
     /// <summary>The folder in which the relay stores state that outlives its room, so that it survives restarts; null for none.</summary>

@@ -16,8 +16,7 @@ internal static class CloseFramePayload
 
         CloseReason.Memory => Write((WebSocketCloseStatus)1013, "The relay has little memory left"),
 
-        // After this code, HyperToken's clients do not connect again. Otherwise two pages with one session would disconnect each other for
-        // ever.
+        // HyperToken's clients do not reconnect after 1000. If they did, two pages with one session would keep disconnecting each other.
         CloseReason.Replaced => Write(WebSocketCloseStatus.NormalClosure, "Another connection has taken over this session"),
 
         // "Service restart". HyperToken's clients connect again after this code, but not after 1000 or 1001.
@@ -32,7 +31,8 @@ internal static class CloseFramePayload
     /// <summary>Whether a close frame means that the client has left for good. <c>EndpointUnavailable</c> is code 1001.</summary>
     /// <param name="payload">The payload of its close frame.</param>
     /// <param name="hasModule">
-    /// Whether the client uses <c>hypertoken.js</c>. Firefox closes with 1001 before such a page can close with 1000.
+    /// Whether the client uses <c>hypertoken.js</c>. If so, 1001 ends the session too: when the user leaves the page, Firefox closes with
+    /// 1001 before the module can close with 1000.
     /// </param>
     public static bool EndsSession(ReadOnlySpan<byte> payload, bool hasModule) =>
         payload.IsEmpty || (WebSocketCloseStatus)BinaryPrimitives.ReadUInt16BigEndian(payload) switch

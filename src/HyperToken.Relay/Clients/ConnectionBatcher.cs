@@ -59,12 +59,17 @@ internal sealed class ConnectionBatcher
         if (_arriving.Count == 0)
             return;
 
-        var newcomers = _arriving.Where(connection =>
-            connection is { ClosingReason: null, HasReadEnded: false } && !TryResume(connection, now))
-            .ToArray();
+        var newcomers = new List<ClientConnection>();
+        foreach (var connection in _arriving)
+        {
+            var isOpen = connection is { ClosingReason: null, HasReadEnded: false };
+            if (isOpen && !TryResume(connection, now))
+                newcomers.Add(connection);
+        }
+
         _arriving.Clear();
         var clients = _relay.Connect(newcomers, now);
-        for (var i = 0; i < newcomers.Length; i++)
+        for (var i = 0; i < newcomers.Count; i++)
         {
             newcomers[i].Client = clients[i];
             if (newcomers[i].SessionSecret is { } sessionSecret)

@@ -13,7 +13,7 @@ internal static class MemoryGuard
     private static readonly TimeSpan CollectionInterval = TimeSpan.FromSeconds(1);
     private static long _collectedAt = -CollectionInterval.Ticks;
 
-    /// <summary>Whether new clients should be refused.</summary>
+    /// <summary>Whether to refuse new clients and long messages. Near the limit, forces a collection at most once a second.</summary>
     public static bool IsNearLimit()
     {
         var threshold = MaxUsedShare * GC.GetGCMemoryInfo(GCKind.Any).TotalAvailableMemoryBytes;

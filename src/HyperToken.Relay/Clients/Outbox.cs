@@ -12,7 +12,7 @@ internal sealed class Outbox
     /// <summary>The approximate memory of a queued frame, apart from its content.</summary>
     private const int FrameCost = 64;
 
-    private const int LongBytes = 4 << 10;
+    private const int MinSharedBytes = 4 << 10;
 
     /// <summary>A queue that held more than this gives back its memory when it is empty.</summary>
     private const int TrimThreshold = 16;
@@ -24,6 +24,8 @@ internal sealed class Outbox
     private readonly ClientCounters _counters;
     private long _bytes;
     private long _number;
+
+    /// <summary>The part of the last dequeued frame that did not fit into the write buffer.</summary>
     private ReadOnlyMemory<byte> _rest;
 
     /// <param name="maxBytes">
@@ -69,7 +71,7 @@ internal sealed class Outbox
     public bool TryTakeShared(out ReadOnlyMemory<byte> bytes)
     {
         bytes = default;
-        if (!_rest.IsEmpty || !_certain.TryPeek(out var next) || next.Opcode != Opcode.AlreadyFramed || next.Content.Length < LongBytes
+        if (!_rest.IsEmpty || !_certain.TryPeek(out var next) || next.Opcode != Opcode.AlreadyFramed || next.Content.Length < MinSharedBytes
             || !IsCertainNext(next))
             return false;
 
@@ -93,7 +95,7 @@ internal sealed class Outbox
             part.CopyTo(free);
             free = free[part.Length..];
             _rest = _rest[part.Length..];
-            if (free.Length < WebSocketHead.MaxBytes || !TryNext(out var frame))
+            if (free.Length < WebSocketHead.MaxBytes || !TryDequeue(out var frame))
             {
                 Shrink(_certain);
                 Shrink(_broadcasts);
@@ -123,7 +125,7 @@ internal sealed class Outbox
     private static int WriteHeader(Span<byte> head, in Frame frame) =>
         frame.Opcode == Opcode.AlreadyFramed ? 0 : WebSocketHead.Write(head, (byte)frame.Opcode, frame.Content.Length);
 
-    private bool TryNext(out Frame frame)
+    private bool TryDequeue(out Frame frame)
     {
         return _certain.TryPeek(out var certain) && IsCertainNext(certain)
             ? _certain.TryDequeue(out frame)

@@ -23,7 +23,6 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private readonly ClientWriter _writer;
     private readonly HashSet<ClientConnection> _connections = [];
     private readonly Queue<Received> _awaitingCredit = [];
-
     private readonly ConnectionBatcher _batcher;
     private readonly LocalClients _local;
     private readonly RoomFileStore? _roomStore;
@@ -73,7 +72,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _timer.Arm(_maintenanceAt);
         _roomStore?.Load(_shared.Clock.Now);
         _relay.IsAlone = !_shared.Peer.HasLinks;
-        _relay.Start(_shared.Clock.Now, hasNetwork: !_relay.IsAlone || _shared.Peer.NotReadyReason is not null);
+        var isLinkedOrJoining = !_relay.IsAlone || _shared.Peer.NotReadyReason is not null;
+        _relay.Start(_shared.Clock.Now, hasNetwork: isLinkedOrJoining);
         Context.Watch(_shared.Peer.Actor);
         _log.Info("The relay of peer {Peer} takes clients", _shared.Peer.Id.ShortId);
     }
@@ -238,13 +238,13 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         if (connection.Client is not { } client)
             return;
 
-        var tooLong = _relay.Counters.TooLong;
+        var tooLongBefore = _relay.Counters.TooLong;
         if (received.Message is { } message)
             _relay.Receive(client, message, _now, _output);
         else
             _relay.Refuse(client, received.Format, received.Error!);
 
-        if (_relay.Counters.TooLong > tooLong)
+        if (_relay.Counters.TooLong > tooLongBefore)
             _shared.Peer.Extension.LimitLog.WarnOfLimit(
                 "hypertoken.broadcast.max-payload", "longer messages of clients do not reach the clients of other relays");
     }
@@ -336,7 +336,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         };
         foreach (var connection in _connections)
         {
-            if (connection.CheckHealth(_now))
+            var isTooSlow = connection.CheckHealth(_now);
+            if (isTooSlow)
                 Close(connection, CloseReason.TooSlow);
         }
     }

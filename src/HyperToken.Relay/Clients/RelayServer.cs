@@ -48,7 +48,7 @@ public sealed class RelayServer : IAsyncDisposable
                 endpoint,
                 server.HandleAsync,
                 server._overlay.AcceptTlsAsync,
-                server.CountRejected,
+                server.OnFileDescriptorLimit,
                 server._certificate).ConfigureAwait(false);
         return server;
     }
@@ -112,6 +112,8 @@ public sealed class RelayServer : IAsyncDisposable
     {
         using var limit = new CancellationTokenSource(3 * heartbeat < StartTimeout ? 3 * heartbeat : StartTimeout);
         await WhileAsync(() => peer.NotReadyReason == SeedKeeper.NotTriedYet).ConfigureAwait(false);
+
+        // Every other relay announces itself once per heartbeat. The extra quarter allows for delays.
         await Task.Delay(1.25 * heartbeat, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await WhileAsync(() => relay.Report.Relays == 0 && peer.HasLinks).ConfigureAwait(false);
 
@@ -122,7 +124,7 @@ public sealed class RelayServer : IAsyncDisposable
         }
     }
 
-    private void CountRejected()
+    private void OnFileDescriptorLimit()
     {
         Relay?.Shared.Counters.Count(RefusalReason.Files);
         FileDescriptorLimit.Warn(_overlay.Peer);

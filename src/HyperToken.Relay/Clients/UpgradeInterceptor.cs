@@ -34,7 +34,7 @@ internal sealed class UpgradeInterceptor : IHttpUpgradeFeature, IHttpExtendedCon
         features.Set<IHttpUpgradeFeature>(installed);
         features.Set<IHttpExtendedConnectFeature>(installed);
 
-        // The application's own WebSocket middleware may have handled the request already.
+        // The application's own WebSocket middleware may already have installed a WebSocket feature, which would bypass this class.
         features.Set<IHttpWebSocketFeature>(null);
     }
 

@@ -53,10 +53,11 @@ internal sealed class OverlayEndpoint
             return;
         }
 
-        if (await AdmitAsync(
+        var refusal = await AdmitAsync(
             new CallerAddress(Settings.TrustedProxies).Of(context),
             () => HandshakeAsync(context),
-            link => WaitForEndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
+            link => WaitForEndAsync(link, context)).ConfigureAwait(false);
+        if (refusal is var (status, reason))
             await PlainTextResponse.WriteAsync(context, status, reason).ConfigureAwait(false);
     }
 

@@ -5,7 +5,7 @@ namespace HyperToken.Relay.Overlay;
 
 /// <summary>
 /// Runs a web server at which other peers connect to a peer: with TLS, or by WebSocket at the path <c>/overlay</c>. Monitors and load
-/// balancers ask for <c>/health</c> and <c>/ready</c>. An application with its own web server maps the path there instead: see
+/// balancers ask for <c>/health</c> and <c>/ready</c>. An application with its own web server maps <c>/overlay</c> there instead: see
 /// <see cref="OverlayRoute"/>.
 /// </summary>
 public sealed class OverlayListener : IAsyncDisposable

@@ -11,6 +11,7 @@ namespace HyperToken.Relay.Rooms;
 /// </summary>
 internal sealed class LocalConnection : IClientPort, IClientTraits
 {
+    /// <summary>The approximate memory of a queued message in bytes, apart from its content.</summary>
     private const int MessageCost = 64;
 
     private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateUnbounded<ReadOnlyMemory<byte>>(new() { SingleReader = true });

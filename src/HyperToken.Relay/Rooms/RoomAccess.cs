@@ -49,15 +49,17 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
     public string? Code => code;
 
     /// <summary>
-    /// The room's case-sensitive name (the page's option <c>exactRoom</c>), if the page has sent one. A client can omit the name, so use
-    /// <see cref="Is"/> to deny a room.
+    /// The room's case-sensitive name (the page's option <c>exactRoom</c>), if the page has sent one. A client can enter the same room by
+    /// its code alone, so identify a forbidden room with <see cref="Is"/>, not by this name.
     /// </summary>
     public string? ExactName { get; init; }
 
     /// <summary>Whether the client has called <c>createRoom</c>. The relay has then generated the code.</summary>
     public bool IsNew { get; init; }
 
-    /// <summary>Whether this is the room that a page enters with a name as its <c>room</c> or <c>exactRoom</c>.</summary>
+    /// <summary>
+    /// Whether the request is for the room called <paramref name="name"/> in a page's <c>room</c> or <c>exactRoom</c> option.
+    /// </summary>
     public bool Is(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
