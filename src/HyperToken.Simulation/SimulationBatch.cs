@@ -26,7 +26,7 @@ public static class SimulationBatch
         return new BatchRun(options, MemoryEstimate.Available(), progress).Run(stop);
     }
 
-    /// <summary>Runs the simulations one after another, with another implementation of a single run.</summary>
+    /// <summary>Runs the simulations one after another, each with <paramref name="runner"/>.</summary>
     /// <param name="options">The options of each simulation. All of them are checked before the first one runs.</param>
     /// <param name="runner">Runs one simulation.</param>
     /// <param name="progress">Receives the progress a few times a second.</param>
@@ -57,6 +57,7 @@ public static class SimulationBatch
             SimulationOptionsValidator.Check(one);
     }
 
+    /// <summary>Reports the progress of one run as progress of the batch.</summary>
     private sealed class OneRun(int run, IReadOnlyList<SimulationOptions> options, IProgress<SimulationBatchProgress> batch)
         : IProgress<SimulationProgress>
     {

@@ -26,9 +26,9 @@ internal sealed class SimulationRun
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly ChurnSchedule? _churn;
     private readonly Lazy<Func<SimulationOptions, SimulationWorld>> _copier;
-    private Instant[]? _crashes;
+    private Instant[]? _crashTimes;
     private ClaimPhase? _claims;
-    private TimeSpan _buildTime, _timeBefore;
+    private TimeSpan _buildTime, _buildTimeOfOriginal;
 
     public SimulationRun(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop)
         : this(() => new SimulationWorld(options), progress, stop)
@@ -65,20 +65,20 @@ internal sealed class SimulationRun
 
     /// <summary>Returns a run that continues from a copy of this run's network. Call this directly after the build.</summary>
     public SimulationRun CopyFor(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop) =>
-        new(() => _copier.Value(options), progress, stop) { _timeBefore = _buildTime };
+        new(() => _copier.Value(options), progress, stop) { _buildTimeOfOriginal = _buildTime };
 
     /// <summary>Runs the phases that follow <see cref="Build"/>.</summary>
     public SimulationResult Measure()
     {
         if (_options.Stale > 0)
-            CrashNow(Victims(_world.Alive, _options.Stale));
+            CrashNow(ChooseVictims(_world.Alive, _options.Stale));
         LookUp();
         if (_options is { EffectiveCrashShare: > 0, CrashBefore: true })
-            CrashNow(Victims());
+            CrashNow(ChooseVictims());
         Settle();
         Claim();
         Broadcast();
-        return ResultBuilder.Build(_world, _timeBefore + _clock.Elapsed, isPartial: _stop.IsCancellationRequested);
+        return ResultBuilder.Build(_world, _buildTimeOfOriginal + _clock.Elapsed, isPartial: _stop.IsCancellationRequested);
     }
 
     public void Build()
@@ -111,11 +111,12 @@ internal sealed class SimulationRun
     private void SettleRoles()
     {
         var stablePeriod = 5 * _world.Settings.Supernode.EvaluationInterval;
-        var publishes = _options.Topology == Topology.Hybrid;
+        var leavesPublishRecords = _options.Topology == Topology.Hybrid;
         RunTasks(SimulationPhase.Settling, RoleTimeout, () => _world.Peers.Count(peer => peer.IsUp && IsStable(peer)), _options.Peers);
 
         bool IsStable(SimulatedPeer peer) =>
-            _world.Loop.Now - peer.RoleChangedAt >= stablePeriod && (!publishes || _world.Loop.Now - peer.UpSince >= stablePeriod);
+            _world.Loop.Now - peer.RoleChangedAt >= stablePeriod
+            && (!leavesPublishRecords || _world.Loop.Now - peer.UpSince >= stablePeriod);
     }
 
     private void PunchHoles()
@@ -229,8 +230,8 @@ internal sealed class SimulationRun
     }
 
     /// <summary>
-    /// Returns a random peer that is up at a time. It prefers peers that have had time to join after their return. If all peers are down,
-    /// the broadcast is skipped.
+    /// Returns a random origin that is up at <paramref name="at"/>, or null if churn has taken all of them down. It prefers peers that have
+    /// had time to join after their return.
     /// </summary>
     private int? OriginAt(int[] origins, Instant start, Instant at) =>
         OriginAt(origins, index => _churn?.IsUp(index, start, at, TimeToJoin) != false)
@@ -251,18 +252,18 @@ internal sealed class SimulationRun
         return null;
     }
 
-    private bool SurvivesCrashes(int peer) => _crashes is null || _crashes[peer] == Instant.Never;
+    private bool SurvivesCrashes(int peer) => _crashTimes is null || _crashTimes[peer] == Instant.Never;
 
     private void ScheduleCrashes(Instant start)
     {
-        _crashes = new Instant[_options.Peers];
-        Array.Fill(_crashes, Instant.Never);
+        _crashTimes = new Instant[_options.Peers];
+        Array.Fill(_crashTimes, Instant.Never);
         var window = _options.CrashWindow.To - _options.CrashWindow.From;
-        foreach (var index in Victims())
+        foreach (var index in ChooseVictims())
         {
-            _crashes[index] = start + _options.CrashWindow.From + (window / 1_000_000 * _random.Next(1_000_001));
-            _world.SetCrashTime(index, _crashes[index]);
-            _world.Commands.Add(index, _crashes[index], PeerCommand.Crash.Instance);
+            _crashTimes[index] = start + _options.CrashWindow.From + (window / 1_000_000 * _random.Next(1_000_001));
+            _world.SetCrashTime(index, _crashTimes[index]);
+            _world.Commands.Add(index, _crashTimes[index], PeerCommand.Crash.Instance);
         }
     }
 
@@ -271,7 +272,7 @@ internal sealed class SimulationRun
     {
         foreach (var index in upAtStart)
         {
-            var gone = _crashes is null ? end : Instant.Min(end, _crashes[index]);
+            var gone = _crashTimes is null ? end : Instant.Min(end, _crashTimes[index]);
             var returns = 0;
             foreach (var absence in churn.AbsencesOf(index, start, gone))
             {
@@ -294,14 +295,15 @@ internal sealed class SimulationRun
     }
 
     /// <summary>Selects the peers that crash.</summary>
-    private int[] Victims() => _options switch
+    private int[] ChooseVictims() => _options switch
     {
         { CrashRegion: true } => [.. _world.Alive.Select(peer => peer.Index).Where(index => _world.Links.Regions!.Of(index) == 0)],
-        { CrashSupernodes: > 0 and var share } => Victims(_world.Alive.Where(peer => peer.Local!.Role!.Role == PeerRole.Supernode), share),
-        _ => Victims(_world.Alive, _options.Crash),
+        { CrashSupernodes: > 0 and var share } =>
+            ChooseVictims(_world.Alive.Where(peer => peer.Local!.Role!.Role == PeerRole.Supernode), share),
+        _ => ChooseVictims(_world.Alive, _options.Crash),
     };
 
-    private int[] Victims(IEnumerable<SimulatedPeer> among, double share)
+    private int[] ChooseVictims(IEnumerable<SimulatedPeer> among, double share)
     {
         var drawn = among.Select(peer => peer.Index).ToArray();
         _random.Shuffle(drawn.AsSpan());

@@ -81,7 +81,7 @@ internal sealed class SimulationWorld
     /// <summary>Schedules commands for peers.</summary>
     public CommandScheduler Commands { get; }
 
-    /// <summary>Whether each link has to be tracked.</summary>
+    /// <summary>Whether peers have to track which of their links are open.</summary>
     public bool TracksLinks => Options.DialCost || Options.MaxLinks is not null;
 
     public DeliveryLog? Deliveries { get; set; }
@@ -113,7 +113,8 @@ internal sealed class SimulationWorld
     /// </summary>
     public Func<SimulationOptions, SimulationWorld> Copier()
     {
-        // ConcurrentRuns refers to the BatchRun, which must not be copied. So the batch is listed as its own replacement.
+        // The copier does not copy the objects that PartsOf lists: it substitutes those of the new run. The delegate ConcurrentRuns
+        // captures the BatchRun, which all copies must share, so the same batch is in both lists.
         var batch = Loop.ConcurrentRuns.Target!;
         var copier = new ObjectGraphCopier(this, replaced: PartsOf(Options, Settings, Links, _payload));
         return options =>
@@ -174,7 +175,7 @@ internal static class PeerSettingsOfRun
         {
             Strategy = Topologies.StrategyOf(options.Topology),
             Supernode = SupernodePreset.Quick.Settings,
-            Kademlia = Undefended(KademliaSettings.Of(options.ExplicitK, options.ExplicitAlpha), options.Undefended) with
+            Kademlia = ApplyUndefended(KademliaSettings.Of(options.ExplicitK, options.ExplicitAlpha), options.Undefended) with
             {
                 ProbeInterval = settings.Kademlia.ProbeInterval * options.MaintenancePause,
                 BucketRefresh = settings.Kademlia.BucketRefresh * options.MaintenancePause,
@@ -204,6 +205,6 @@ internal static class PeerSettingsOfRun
         };
     }
 
-    private static KademliaSettings Undefended(KademliaSettings settings, bool isUndefended) =>
+    private static KademliaSettings ApplyUndefended(KademliaSettings settings, bool isUndefended) =>
         isUndefended ? settings with { Paths = 1, MaxPerNetworkInBucket = int.MaxValue, MaxPerNetwork = int.MaxValue } : settings;
 }

@@ -98,7 +98,7 @@ internal static class PooledLatency
         if (results.Count == 0 || results.Any(result => result.LatencyCdf is null or { Count: 0 }))
             return null;
 
-        // Each point of a run stands for the deliveries since the previous point.
+        // LatencyCdf is cumulative, so the difference between two points is what was delivered between them.
         var steps = results.SelectMany(result =>
         {
             var points = result.LatencyCdf!;

@@ -20,7 +20,7 @@ public sealed class Expectations
     /// <summary>Returns a description of each limit that a result violates, in order.</summary>
     public IEnumerable<string> BrokenBy(SimulationResult result) => Limits.Select(limit => limit.BrokenBy(result)).OfType<string>();
 
-    /// <summary>Combines two sets of expectations. Where both set a limit or a comparison, this one wins.</summary>
+    /// <summary>Combines two sets of expectations. Where both set the same limit, or a comparison, this one wins.</summary>
     internal Expectations WithFallback(Expectations fallback) => new(
         [.. Limits, .. fallback.Limits.Where(theirs => !Limits.Any(own => own.Figure == theirs.Figure && own.Kind == theirs.Kind))],
         Comparison ?? fallback.Comparison);
@@ -48,8 +48,8 @@ public sealed record Limit(ResultFigure Figure, LimitKind Kind, double Bound)
         if (Figure.Of(result) is not { } value)
             return $"{Figure.Name} has no value, {allowed}";
 
-        var isKept = Kind == LimitKind.AtMost ? value <= Bound + Noise : value >= Bound - Noise;
-        return isKept ? null : $"{Figure.Name} is {NumberText.Write(value)}, {allowed}";
+        var isMet = Kind == LimitKind.AtMost ? value <= Bound + Noise : value >= Bound - Noise;
+        return isMet ? null : $"{Figure.Name} is {NumberText.Write(value)}, {allowed}";
     }
 }
 

@@ -26,28 +26,29 @@ internal sealed partial class ScenarioReader(string source)
 
     public Scenario Read(string json)
     {
-        var wrongLine = UserTextFile.FindUndecodableLine(WithoutComments(json));
+        var encodingProblem = UserTextFile.FindUndecodableLine(WithoutComments(json));
         json = UserTextFile.ReplaceUndecodable(json);
         try
         {
             using var document = JsonDocument.Parse(json, Lenient);
             var scenario = Read(document.RootElement);
-            scenario.Warning = wrongLine is null ? null : Error(null, wrongLine).Message;
+            scenario.Warning = encodingProblem is null ? null : Error(place: null, encodingProblem).Message;
             return scenario;
         }
-        catch (JsonException) when (wrongLine is not null)
+        catch (JsonException) when (encodingProblem is not null)
         {
-            throw Error(null, wrongLine);
+            throw Error(place: null, encodingProblem);
         }
         catch (JsonException wrong)
         {
             throw Error(
-                null, $"it is not JSON, from line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1} on: {TextAt(json, wrong)}");
+                place: null,
+                $"it is not JSON, from line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1} on: {TextAt(json, wrong)}");
         }
         catch (InvalidOperationException)
         {
             // The parser throws this for an incomplete surrogate pair.
-            throw Error(null, "it contains text that is not valid Unicode");
+            throw Error(place: null, "it contains text that is not valid Unicode");
         }
     }
 
@@ -72,10 +73,10 @@ internal sealed partial class ScenarioReader(string source)
 
     private Scenario Read(JsonElement root) => root.ValueKind switch
     {
-        JsonValueKind.Array => Of(null, null, [.. ReadRuns(root)]),
+        JsonValueKind.Array => CreateScenario(name: null, description: null, [.. ReadRuns(root)]),
         JsonValueKind.Object when root.TryGetProperty(RunsField, out _) => ReadNamed(root),
-        JsonValueKind.Object => Of(null, null, [ReadRun(root, "run 1")]),
-        _ => throw Error(null, "it is neither a run, nor an array of runs, nor an object with runs"),
+        JsonValueKind.Object => CreateScenario(name: null, description: null, [ReadRun(root, "run 1")]),
+        _ => throw Error(place: null, "it is neither a run, nor an array of runs, nor an object with runs"),
     };
 
     private Scenario ReadNamed(JsonElement root)
@@ -83,7 +84,7 @@ internal sealed partial class ScenarioReader(string source)
         string? name = null, description = null;
         var defaults = ScenarioRun.Empty;
         IReadOnlyList<ScenarioRun> runs = [];
-        foreach (var field in FieldsOf(root, null))
+        foreach (var field in FieldsOf(root, place: null))
         {
             switch (field.Name)
             {
@@ -101,17 +102,17 @@ internal sealed partial class ScenarioReader(string source)
                     break;
                 default:
                     const string Known = $"{NameField}, {DescriptionField}, {DefaultsField}, {RunsField}";
-                    throw Error(null, $"{field.Name} is not known next to {RunsField}; known are {Known}");
+                    throw Error(place: null, $"{field.Name} is not known next to {RunsField}; known are {Known}");
             }
         }
 
-        return Of(name, description, [.. runs.Select(run => run.WithFallback(defaults))]);
+        return CreateScenario(name, description, [.. runs.Select(run => run.WithFallback(defaults))]);
     }
 
     private static string KnownFields =>
         string.Join(", ", [.. SimulationSettings.All.Select(known => known.Name), CaseField, AtMostField, AtLeastField, NoWorseThanField]);
 
-    private Scenario Of(string? name, string? description, IReadOnlyList<ScenarioRun> runs)
+    private Scenario CreateScenario(string? name, string? description, IReadOnlyList<ScenarioRun> runs)
     {
         for (var i = 0; i < runs.Count; i++)
         {
@@ -125,7 +126,7 @@ internal sealed partial class ScenarioReader(string source)
     private IEnumerable<ScenarioRun> ReadRuns(JsonElement array)
     {
         if (array.ValueKind != JsonValueKind.Array || array.GetArrayLength() == 0)
-            throw Error(null, $"{RunsField} is {Describe(array)}; allowed: an array of one run or more");
+            throw Error(place: null, $"{RunsField} is {Describe(array)}; allowed: an array of one run or more");
 
         return array.EnumerateArray().Select((run, i) => ReadRun(run, $"run {i + 1}"));
     }
@@ -194,6 +195,7 @@ internal sealed partial class ScenarioReader(string source)
         var text = isText ? value.GetString()! : TextOf(value);
         try
         {
+            // This only validates the value. The options are discarded.
             setting.Set(new SimulationOptions(), text);
             return text;
         }

@@ -11,7 +11,7 @@ public sealed class ScenarioRun
 
     private readonly IReadOnlyDictionary<SimulationSetting, IReadOnlyList<string>> _values;
 
-    /// <param name="values">One or more texts for each setting. Each text was checked by itself.</param>
+    /// <param name="values">One or more texts for each setting. Each is valid, but their combinations may not be.</param>
     /// <param name="name">The name of the run, or null.</param>
     /// <param name="expected">The expectations, or null.</param>
     internal ScenarioRun(
@@ -37,6 +37,8 @@ public sealed class ScenarioRun
         foreach (var (setting, text) in texts)
         {
             string[] each = setting.IsList ? text.Split(',') : [text];
+
+            // This only validates the values. The options are discarded.
             foreach (var one in each)
                 setting.Set(new SimulationOptions(), one);
 

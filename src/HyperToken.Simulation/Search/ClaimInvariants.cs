@@ -15,6 +15,7 @@ internal static class ClaimInvariants
             world.Options.Churn is null || world.Alive.Any(peer => peer.Local!.Peer.KeptClaims.Any(claim => claim.Key == key)));
         findings.Require(lost == 0, "every claim is found in the end", $"{lost} of {world.Options.Claims} were not");
 
+        // These peers should have been notified of a conflicting claim.
         var notNotified = world.Alive.Where(peer => log.AwaitsNotification(peer.Index)).ToArray();
         findings.Require(
             notNotified.Length == 0,

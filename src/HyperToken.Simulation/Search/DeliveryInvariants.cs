@@ -14,7 +14,7 @@ namespace HyperToken.Simulation.Search;
 /// </summary>
 internal static class DeliveryInvariants
 {
-    private const double EpidemicShare = 0.999;
+    private const double MinEpidemicReach = 0.999;
 
     /// <summary>With a lower fan-out, an epidemic misses some peers by chance.</summary>
     private const int FanOutThatReachesAll = 16;
@@ -56,7 +56,8 @@ internal static class DeliveryInvariants
                     continue;
 
                 expected++;
-                missed += log.LatencyMicros(peer.Index, number) == 0 ? 1 : 0;
+                var isMissing = log.LatencyMicros(peer.Index, number) == 0;
+                missed += isMissing ? 1 : 0;
             }
         }
 
@@ -76,7 +77,7 @@ internal static class DeliveryInvariants
                 break;
             default:
                 findings.Require(
-                    world.Options.EffectiveFanOut < FanOutThatReachesAll || missed <= (1 - EpidemicShare) * expected,
+                    world.Options.EffectiveFanOut < FanOutThatReachesAll || missed <= (1 - MinEpidemicReach) * expected,
                     "an epidemic without faults reaches 99.9 %",
                     $"{missed} of {expected} missed");
                 break;
@@ -127,7 +128,8 @@ internal static class RepairInvariants
                     continue;
 
                 expected++;
-                if (log.LatencyMicros(peer.Index, number) == 0)
+                var isMissing = log.LatencyMicros(peer.Index, number) == 0;
+                if (isMissing)
                 {
                     missed++;
                     peersWithMisses.Add(peer);

@@ -96,7 +96,7 @@ public sealed class FaultSearch
     }
 }
 
-/// <summary>The options of a fault search. They do not affect the run of a seed.</summary>
+/// <summary>The options of a fault search. They do not change the scenario or the events of a seed's run.</summary>
 public sealed record FaultSearchOptions
 {
     /// <summary>The number of scenarios to run in parallel, 1 to 64.</summary>

@@ -26,7 +26,7 @@ internal sealed class InvariantRun
     {
         _scenario = scenario;
         _stop = stop;
-        _run = new SimulationRun(scenario, null, stop);
+        _run = new SimulationRun(scenario, progress: null, stop);
         Ledger = new PayloadLedger(_run.World);
         _run.World.Observer = Ledger;
     }
@@ -47,13 +47,13 @@ internal sealed class InvariantRun
         var world = _run.World;
         var faultsEnd = EndOfFaults();
         var drainDeadline = world.Loop.Now + DrainTimeout;
-        Until(() => world.Loop.Now >= drainDeadline || (world.Loop.Now >= faultsEnd && FramesInFlight == 0));
+        RunUntil(() => world.Loop.Now >= drainDeadline || (world.Loop.Now >= faultsEnd && FramesInFlight == 0));
         var findings = new Findings(_scenario);
         DeliveryInvariants.Check(world, Ledger, findings);
 
         world.Links.EndFaults();
         var recovered = world.Loop.Now + RecoveryTime;
-        Until(() => world.Loop.Now >= recovered);
+        RunUntil(() => world.Loop.Now >= recovered);
         _run.Maintain();
         _run.Maintain();
         _run.LookUp(Lookups, TableInvariants.JoinedPeers(world, Ledger));
@@ -93,7 +93,7 @@ internal sealed class InvariantRun
         var world = _run.World;
         var busy = world.Alive.ToHashSet();
         var end = world.Loop.Now + IdleTimeout;
-        Until(() =>
+        RunUntil(() =>
         {
             busy.RemoveWhere(peer =>
                 !peer.IsUp
@@ -115,7 +115,7 @@ internal sealed class InvariantRun
             + $"{local.Peer.FetchesUnderWay} fetches, {peer.PendingBroadcasts} own broadcasts and {peer.PendingOperations} tasks of "
             + $"the simulation";
 
-    private void Until(Func<bool> isOver) => _run.World.Loop.RunUntil(() => isOver() || _stop.IsCancellationRequested);
+    private void RunUntil(Func<bool> isOver) => _run.World.Loop.RunUntil(() => isOver() || _stop.IsCancellationRequested);
 }
 
 /// <summary>Collects the violated invariants of one run.</summary>
@@ -145,6 +145,7 @@ internal static class CapacityInvariants
 {
     public static void Check(SimulationWorld world, PayloadLedger ledger, Findings findings)
     {
+        // These four are the maxima over all live peers.
         int links = 0, bucket = 0, dormant = 0, kept = 0;
         var disagree = 0;
         foreach (var peer in world.Alive)
@@ -153,11 +154,14 @@ internal static class CapacityInvariants
             links = Math.Max(links, neighbours.Linked.Count);
             dormant = Math.Max(dormant, peer.Local.DormantCount);
             kept = Math.Max(kept, peer.Local.Peer.MessagesKept);
+
+            // The simulated machine tracks its open links independently of the protocol.
             disagree += peer.OpenLinkCount(world.Loop.Now) is { } counted && counted != neighbours.Linked.Count ? 1 : 0;
             for (var index = neighbours.Table.LowestBucket; index < PeerId.Bits; index++)
                 bucket = Math.Max(bucket, neighbours.Table.Bucket(index).Length);
         }
 
+        // Keepers announce conflicting claims in additional broadcasts.
         var published = ledger.Contradictions + Enumerable.Range(0, world.Options.Broadcasts).Sum(number => PartsOf(world, number));
         var maxLinks = world.Options.MaxLinks ?? world.Options.Peers - 1;
         findings.Require(links <= maxLinks, "links stay within their cap", $"{links} links, at most {maxLinks} allowed");

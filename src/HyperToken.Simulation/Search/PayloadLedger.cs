@@ -60,17 +60,19 @@ internal sealed class PayloadLedger : IPayloadObserver
     /// <summary>Returns the bootstrap peers that a peer had at its last start.</summary>
     public IReadOnlyList<Contact> BootstrapPeersOf(int peer) => _seeds[peer] ?? [];
 
-    void IPayloadObserver.Sent(int receiver, BroadcastFrame frame) => Count(_sent, receiver, frame);
+    void IPayloadObserver.Sent(int receiver, BroadcastFrame frame) => AddCopy(_sent, receiver, frame);
 
-    void IPayloadObserver.Lost(int receiver, BroadcastFrame frame) => Count(_lost, receiver, frame);
+    void IPayloadObserver.Lost(int receiver, BroadcastFrame frame) => AddCopy(_lost, receiver, frame);
 
     void IPayloadObserver.Arrived(int receiver, BroadcastFrame frame, bool isUp, Instant now)
     {
-        Count(_arrived, receiver, frame);
+        AddCopy(_arrived, receiver, frame);
         var (content, log) = (ContentOf(frame), _world.Deliveries!);
-        if (!isUp || !Completes(receiver, content))
+        var mustBeDelivered = isUp && RecordArrivalAndCheckComplete(receiver, content);
+        if (!mustBeDelivered)
             return;
 
+        // A latency of 0 means that the broadcast has not been delivered.
         if (Array.Exists(content.Numbers, number => log.LatencyMicros(receiver, number) == 0 && log.OriginOf(number) != receiver))
             Interlocked.Increment(ref _undelivered);
     }
@@ -98,7 +100,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     /// Records an arrival, and returns whether the peer must now deliver. A large message is due once all its data chunks have arrived.
     /// Parity chunks may complete it earlier, but that is not required.
     /// </summary>
-    private bool Completes(int peer, Content content)
+    private bool RecordArrivalAndCheckComplete(int peer, Content content)
     {
         if (content.Chunk is not { } chunk)
             return true;
@@ -107,7 +109,7 @@ internal sealed class PayloadLedger : IPayloadObserver
         return !chunk.IsParity && arrived.Add(chunk.Index) && arrived.Count == chunk.Count;
     }
 
-    private void Count(int[] copies, int peer, BroadcastFrame frame)
+    private void AddCopy(int[] copies, int peer, BroadcastFrame frame)
     {
         foreach (var number in ContentOf(frame).Numbers)
             Interlocked.Increment(ref copies[Cell(peer, number)]);

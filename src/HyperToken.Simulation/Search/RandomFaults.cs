@@ -38,6 +38,9 @@ internal sealed class RandomFaults
         var some = _dice.Chance(60) ? [node] : _service.Nodes.FindAll(each => each == node || _dice.Chance(60));
         var (names, length) = (string.Join('+', some), _dice.UpTo(_dice.OneOf(2, 15, 15, 60, 200)));
 
+        // Nodes that one fault cuts off together can still reach each other, so each fault gets its own side of the partition.
+        var side = _described.Count;
+
         // The first fault is listed twice, which doubles its probability.
         var (name, inject) = _dice.OneOf<(string, Action)>(
             ($"{names} stopped", () => some.ForEach(each => Stop(each, length))),
@@ -48,9 +51,9 @@ internal sealed class RandomFaults
             ("all downed", _service.Cluster.DownAll),
             ($"{names} paused", () => some.ForEach(each => each.Pause(length))),
             ($"{node} paused until it is killed", () => PauseAndKill(node, length)),
-            ($"{names} cut off", () => some.ForEach(each => each.CutOff(length, side: _described.Count))),
+            ($"{names} cut off", () => some.ForEach(each => each.CutOff(length, side))),
             ($"{node} cut off one way",
-                () => node.CutOff(length, _described.Count, _dice.OneOf(CutDirection.Incoming, CutDirection.Outgoing))),
+                () => node.CutOff(length, side, _dice.OneOf(CutDirection.Incoming, CutDirection.Outgoing))),
             ($"{node} killed, its file lost or older", () => LoseFile(node, length)),
             ($"the clock of {node} set, and it restarts", () => SetClock(node, length)));
         _described.Add(FormattableString.Invariant($"{name} at {_service.Now.Micros / 1e6:0.0}+{length.TotalSeconds:0.0} s"));
@@ -81,8 +84,9 @@ internal sealed class RandomFaults
     /// <summary>Kills a node while its last messages may still be in flight to the disk and to other nodes.</summary>
     private void Kill(ServiceNode node, TimeSpan length)
     {
+        const int MessageBytes = 20;
         for (var burst = _dice.OneOf(0, 0, 3); burst > 0; burst--)
-            _publish(node, 20);
+            _publish(node, MessageBytes);
 
         var process = node.Process;
         _service.After(_dice.UpTo(0.01), () => process.End(isGraceful: false));
@@ -97,12 +101,12 @@ internal sealed class RandomFaults
 
     private void LoseFile(ServiceNode node, TimeSpan length)
     {
-        var other = _dice.Chance(50) ? node.Store?.Copy() : new MemoryStore();
+        var olderOrEmptyStore = _dice.Chance(50) ? node.Store?.Copy() : new MemoryStore();
         _service.After(_dice.UpTo(15), () =>
         {
             node.Crash();
             if (node.Store is not null)
-                node.ReplaceFile(other!);
+                node.ReplaceFile(olderOrEmptyStore!);
 
             RestartAfter(node, length);
         });

@@ -19,6 +19,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
     private readonly int _rewindPercent = dice.OneOf(0, 0, 20);
     private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
 
+    /// <summary>Whether working handlers have been deployed, which read and confirm every message.</summary>
     public bool HaveStoppedFailing { get; set; }
 
     /// <summary>Generates the handler of one subscription. All members of a group run the same handler.</summary>
@@ -40,6 +41,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
             Rules = keys == 0 && dice.Chance(50) ? null : rules,
             KeyOf = keys == 0 ? null : message => (int)(message.Number % (ulong)keys),
             // An old release cannot read one topic message in every _unreadableEvery. The remainder 3 is arbitrary.
+            // Broadcasts have an empty topic, and are always readable.
             CanRead = (message, process) =>
                 HaveStoppedFailing || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !RunsOldRelease(process),
             React = React,

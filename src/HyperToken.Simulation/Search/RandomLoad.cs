@@ -40,7 +40,9 @@ internal sealed class RandomLoad(ulong seed)
     private SimulationOptions WithBurst(SimulationOptions scenario)
     {
         var broadcasts = Between(20, 200);
-        var burst = scenario with { Publishers = Between(1, 3), Broadcasts = broadcasts, Rate = broadcasts * 1_000 / Between(2, 30) };
+        var publishers = Between(1, 3);
+        var burstMilliseconds = Between(2, 30);
+        var burst = scenario with { Publishers = publishers, Broadcasts = broadcasts, Rate = broadcasts * 1_000 / burstMilliseconds };
 
         // A burst is over within milliseconds, so most faults have to begin earlier to overlap it.
         return Chance(30) ? burst : burst with
@@ -58,10 +60,10 @@ internal sealed class RandomLoad(ulong seed)
         // Parity chunks are added from 50 chunks on. Messages of that size are cheap to simulate only in the trees of a small network.
         var hasParity = scenario is { EffectivePlan: BroadcastPlan.Tree, Peers: <= 120 } && Chance(60);
         var size = hasParity ? Between(820_000, 900_000) : Between(10_000, 100_000);
-        return scenario with
-        {
-            Large = new LargeBroadcastOptions(size, Between(Math.Max(2, (scenario.Broadcasts / 3) + 1), scenario.Broadcasts)),
-        };
+
+        // Every n-th broadcast is large. With n above a third of the broadcasts, that makes at most two.
+        var every = Between(Math.Max(2, (scenario.Broadcasts / 3) + 1), scenario.Broadcasts);
+        return scenario with { Large = new LargeBroadcastOptions(size, every) };
     }
 
     private bool Chance(int percent) => _random.Next(100) < percent;

@@ -14,7 +14,7 @@ internal static class RandomScenario
     private const int Largest = 400;
 
     /// <summary>
-    /// The most peers in a full mesh. It is lower, because the frames of each broadcast grow with the square of the peers.
+    /// The most peers in a full mesh. A mesh is costly, because the frames of each broadcast grow with the square of the peers.
     /// </summary>
     private const int LargestMesh = 120;
 

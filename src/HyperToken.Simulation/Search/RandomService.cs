@@ -18,6 +18,8 @@ internal sealed class RandomService
     private readonly Dice _dice;
     private readonly RandomFaults _faults;
     private readonly RandomHandlers _handlers;
+
+    /// <summary>Empty if the service uses broadcasts instead of a topic.</summary>
     private readonly string _topic;
     private bool _isPublishing = true;
 
@@ -35,6 +37,8 @@ internal sealed class RandomService
 
         _topic = _dice.Chance(85) ? SimulatedService.Topic : "";
         var (isCluster, filePercent) = (_dice.Chance(75), _dice.OneOf(0, 40, 100));
+
+        // Without a cluster, the last node always has a file. Subscribe always gives that node a named subscription.
         for (var nodes = 2 + _dice.Random.Next(4); nodes > 0; nodes--)
             Service.AddNode(isCluster, hasFile: _dice.Chance(filePercent) || (!isCluster && nodes == 1));
 
@@ -44,10 +48,13 @@ internal sealed class RandomService
 
     public SimulatedService Service { get; }
 
-    private IEnumerable<ServiceNode> NotBegun => Service.Nodes.Where(node => node.Subscribers.Any(subscriber => !subscriber.HasBegun));
+    private IEnumerable<ServiceNode> NodesStillSubscribing =>
+        Service.Nodes.Where(node => node.Subscribers.Any(subscriber => !subscriber.HasBegun));
 
+    /// <summary>Whether all subscriptions have begun, and lack only messages that the guarantees allow them to lose.</summary>
     private bool IsSettled =>
-        !NotBegun.Any() && Service.History.Subscriptions.All(subscription => subscription.Missing().All(each => each.Excuse is not null));
+        !NodesStillSubscribing.Any()
+        && Service.History.Subscriptions.All(subscription => subscription.Missing().All(each => each.Excuse is not null));
 
     private Instant LastProgressAt => Service.History.Subscriptions.Max(subscription => subscription.LastProgressAt);
 
@@ -72,7 +79,7 @@ internal sealed class RandomService
             || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, LastProgressAt) + StallTimeout))
             Service.RunFor(Step);
 
-        foreach (var node in NotBegun)
+        foreach (var node in NodesStillSubscribing)
             Service.RecordViolation(SubscriptionChecker.Progress, $"a subscription of {node.Process.History} has not begun");
 
         Service.History.Finish(Service.Now);
@@ -89,14 +96,14 @@ internal sealed class RandomService
     private void Subscribe()
     {
         var groupPercent = _topic.Length == 0 ? 0 : _dice.OneOf(0, 60, 100);
-        var ofGroup = _handlers.Generate();
+        var groupHandler = _handlers.Generate();
         foreach (var node in Service.Nodes)
         {
-            var ago = _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue);
+            var lookback = _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue);
             if (node == Service.Nodes[^1] || _dice.Chance(50))
-                node.Subscribe(SubscriptionKind.Named, _topic, ago, _handlers.Generate()).HandlingTime = DrawHandlingTime();
+                node.Subscribe(SubscriptionKind.Named, _topic, lookback, _handlers.Generate()).HandlingTime = DrawHandlingTime();
             if (_dice.Chance(groupPercent))
-                node.Subscribe(SubscriptionKind.Group, _topic, handler: ofGroup).HandlingTime = DrawHandlingTime();
+                node.Subscribe(SubscriptionKind.Group, _topic, handler: groupHandler).HandlingTime = DrawHandlingTime();
             if (_topic.Length > 0 && _dice.Chance(30))
                 node.Subscribe(SubscriptionKind.Plain, _topic);
         }

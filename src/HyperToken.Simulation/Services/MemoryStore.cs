@@ -23,7 +23,8 @@ internal sealed class MemoryStore : ILogStore
     public long Bytes => _streams.Values.SelectMany(stream => stream.Entries.From(0)).Sum(entry => (long)entry.Bytes.Length);
 
     /// <summary>
-    /// Records that a new process has opened the file. Group cursors, whose names begin with a line break, do not count as its own.
+    /// Call this when a new process opens the file. It sets <see cref="KnowsAllCursors"/> if the file has the cursor of one of the node's
+    /// named subscriptions. Group cursors, whose names begin with a line break, do not count.
     /// </summary>
     public void Open() => _hadCursors = _cursors.Keys.Any(key => !key.Name.StartsWith('\n'));
 

@@ -5,7 +5,7 @@ using HyperToken.Simulation.Checking;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>
-/// A node of a <see cref="SimulatedService"/>: the address, the file and the application that outlast its restarts, and its faults.
+/// A node of a <see cref="SimulatedService"/>: its faults, and the address, file and subscribers that outlast its restarts.
 /// </summary>
 internal sealed class ServiceNode(SimulatedService service, string label, bool isMember, bool hasFile)
 {
@@ -35,7 +35,8 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     public TimeSpan Latency { get; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
 
     /// <summary>
-    /// How far the node's wall clock is ahead of virtual time. By default, the clocks of two nodes differ by up to an hour.
+    /// How far the node's wall clock is ahead of virtual time, which starts at zero. The 20,000 days give it a realistic date. By default,
+    /// the clocks of two nodes differ by up to an hour.
     /// </summary>
     public TimeSpan ClockOffset { get; set; } = TimeSpan.FromDays(20_000) + TimeSpan.FromSeconds(service.Random.Next(3600));
 

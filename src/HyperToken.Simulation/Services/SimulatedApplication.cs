@@ -17,7 +17,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     private static readonly TimeSpan LeaveWait = new PublishSettings().LeaveWait;
 
     private readonly Dictionary<ulong, Publication> _broadcasts = [];
-    private readonly Queue<Publication> _selective = [];
+    private readonly Queue<Publication> _awaitingRouting = [];
     private readonly PeerDeparture _departure = new();
 
     /// <summary>The messages that this process has published, in the order of their numbers.</summary>
@@ -44,7 +44,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         Components.StartTopics();
         if (service.IsSelective)
         {
-            _selective.Enqueue(message);
+            _awaitingRouting.Enqueue(message);
             Components.Signal(new StartRouter());
             return;
         }
@@ -59,24 +59,25 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     /// <summary>Stops the subscriptions, then the topics, and then the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.</summary>
     public void Leave()
     {
-        var open = (Components.Log is null ? 0 : 1) + (Components.Topics is null ? 0 : 1);
+        var componentsToStop = (Components.Log is null ? 0 : 1) + (Components.Topics is null ? 0 : 1);
         var stopped = Callback(() =>
         {
-            if (--open == 0)
+            if (--componentsToStop == 0)
                 LeaveTopics();
         });
         if (Components.Log is not null)
             Components.Signal(new LogRequest(new StopSubscriptions(Key: null) { Caller = stopped }));
         if (Components.Topics is not null)
             Components.Signal(new LeaveGroups { Caller = stopped });
-        if (open == 0)
+        if (componentsToStop == 0)
             LeaveTopics();
     }
 
     /// <summary>Resumes pending publications and a pending shutdown. Call this after each input.</summary>
     public void ResumePending()
     {
-        while (Components.Topics is { CanRoute: true, HasCapacity: true, HasLeft: false } topics && _selective.TryDequeue(out var message))
+        while (Components.Topics is { CanRoute: true, HasCapacity: true, HasLeft: false } topics
+            && _awaitingRouting.TryDequeue(out var message))
         {
             var routed = new RoutedObject(
                 TopicRoute.Topic, message.Topic, PayloadOf(message), new HostHandle(message), IsBroadcastAnyway: false);
@@ -86,7 +87,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
                 message.IsAccepted = true;
         }
 
-        Components.Topics?.HasPendingObjects = _selective.Count > 0;
+        Components.Topics?.HasPendingObjects = _awaitingRouting.Count > 0;
         var peer = process.Peer.Peer;
         if (_departure.TryBeginHandOver(hasLog: Components.Log is not null, isAllSent: peer.UnsentCount == 0, process.LocalNow))
             Components.Signal(new LogRequest(new HandOverLog()));
@@ -208,11 +209,11 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     private void LeaveTopics()
     {
         var (began, deadline) = (process.LocalNow, process.LocalNow + LeaveWait);
-        var left = () => _departure.Begin(process.LocalNow + PeerDeparture.TimeLeft(LeaveWait, process.LocalNow - began));
+        var beginDeparture = () => _departure.Begin(process.LocalNow + PeerDeparture.TimeLeft(LeaveWait, process.LocalNow - began));
         if (Components.Topics is null)
-            left();
+            beginDeparture();
         else
-            Components.Signal(new LeaveTopics(deadline) { Caller = Callback(left) });
+            Components.Signal(new LeaveTopics(deadline) { Caller = Callback(beginDeparture) });
     }
 }
 

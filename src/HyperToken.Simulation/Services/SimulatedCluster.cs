@@ -39,8 +39,9 @@ internal sealed class SimulatedCluster(SimulatedService service)
             _unreachableSince[member] = IsReachable(member) ? Instant.Never : Instant.Min(_unreachableSince[member], service.Now);
 
         if (_members.Exists(member => _unreachableSince[member] + DownAfter <= service.Now))
-            Resolve();
+            ResolveSplitBrain();
 
+        // Admit the processes that can join now. The others keep waiting, unless they have ended.
         _joining.RemoveAll(process => process.HasEnded || TryAdmit(process));
         foreach (var member in _members.Where(IsReachable))
             member.OnClusterMembers([.. _members.Where(other => other != member).Select(other => other.Address)]);
@@ -63,10 +64,13 @@ internal sealed class SimulatedCluster(SimulatedService service)
         return true;
     }
 
-    private void Resolve()
+    private void ResolveSplitBrain()
     {
         var reachable = _members.FindAll(IsReachable);
-        var lead = (2 * reachable.Count) - _members.Count;
+        var unreachableCount = _members.Count - reachable.Count;
+        var lead = reachable.Count - unreachableCount;
+
+        // As in Akka, the side with the lowest address wins a tie.
         var hasMajority = lead > 0 || (lead == 0 && reachable.Contains(_members.MinBy(member => member.Address)!));
         if (Downed is null)
             _members.RemoveAll(member => _unreachableSince[member] + DownAfter <= service.Now);
@@ -81,6 +85,10 @@ internal sealed class SimulatedCluster(SimulatedService service)
             Downed?.Invoke(member);
     }
 
+    /// <summary>
+    /// Pauses and partitions count only if <see cref="Downed"/> is set. The history also lists the wait for admission as an outage, which
+    /// does not count.
+    /// </summary>
     private bool IsReachable(SimulatedProcess process) =>
         !process.HasEnded && (Downed is null || !process.History.HasOutage(service.Now, service.Now) || process.IsOnlyJoining);
 }

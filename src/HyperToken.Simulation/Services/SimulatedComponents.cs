@@ -16,7 +16,7 @@ namespace HyperToken.Simulation.Services;
 internal sealed class SimulatedComponents(SimulatedService service, SimulatedProcess process, MessageMemory memory) : INodeOutput
 {
     private readonly Queue<NodeSignal> _forPeer = [];
-    private readonly TimeSpan _offset = process.Node.ClockOffset + (service.Now - Instant.Zero);
+    private readonly TimeSpan _logClockOffset = process.Node.ClockOffset + (service.Now - Instant.Zero);
     private readonly MemoryStore? _store = process.Node.Store;
     private (LogComponent Component, Mailbox Mailbox, LogGateway Gateway)? _log;
     private (TopicComponent Component, Mailbox Mailbox)? _topics;
@@ -30,7 +30,7 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
     public TopicComponent? Topics => _topics?.Component;
 
     /// <summary>The time by the log's clock.</summary>
-    public Instant LogTime => process.LocalNow + _offset;
+    public Instant LogTime => process.LocalNow + _logClockOffset;
 
     public int LogTimerRuns => _log?.Mailbox.TimerRuns ?? 0;
 
@@ -48,13 +48,13 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
             service.PeerSettings,
             this)
         {
-            ClockOffset = _offset,
+            ClockOffset = _logClockOffset,
             Now = LogTime,
-            StartedAt = Instant.Zero + _offset,
+            StartedAt = Instant.Zero + _logClockOffset,
             IsPrivateNetwork = true,
         };
         _store?.Open();
-        var (log, feed) = (new LogComponent(context, _store), new LogFeed(memory, process.LocalNow, _offset));
+        var (log, feed) = (new LogComponent(context, _store), new LogFeed(memory, process.LocalNow, _logClockOffset));
         feed.Restore(log.ReadOwnRecent(), process.LocalNow);
         _log = (log, CreateMailbox(log), new LogGateway(process.Contact.Id, feed, _store is null ? null : memory, this));
         return _log.Value.Gateway;
@@ -91,7 +91,7 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
             process.Application.Handle(signal);
     }
 
-    public void OnLinked(SimulatedProcess other) => Signal(Describe(other));
+    public void OnLinked(SimulatedProcess other) => Signal(LinkedSignalFor(other));
 
     public void OnUnlinked(SimulatedProcess other)
     {
@@ -193,13 +193,16 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
     private Mailbox CreateMailbox(INodeComponent component)
     {
         var mailbox = new Mailbox(component);
-        foreach (var signal in process.Links.Open.Select<SimulatedProcess, NodeSignal?>(Describe).Append(_members).OfType<NodeSignal>())
+
+        // A component that starts late has missed the signals about the open links and the cluster members.
+        var missed = process.Links.Open.Select<SimulatedProcess, NodeSignal?>(LinkedSignalFor).Append(_members).OfType<NodeSignal>();
+        foreach (var signal in missed)
             mailbox.Post(signal, process.LocalNow);
 
         return mailbox;
     }
 
-    private NeighbourLinked Describe(SimulatedProcess other) =>
+    private NeighbourLinked LinkedSignalFor(SimulatedProcess other) =>
         new(other.Contact, Node.IsClusterMember && other.Node.IsClusterMember ? other.Address : null,
             other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs);
 }

@@ -14,13 +14,13 @@ namespace HyperToken.Simulation.Services;
 internal sealed class SimulatedProcess : IPeerOutput
 {
     private const ulong Incarnation = 1;
-    private const int MaxTicksAtOnce = 1000;
+    private const int MaxTicksPerInstant = 1000;
     private static readonly TimeSpan RejoinInterval = TimeSpan.FromSeconds(2);
 
     private readonly SimulatedService _service;
     private Queue<Action>? _paused;
     private Instant _pausedUntil;
-    private Instant _armed = Instant.Never;
+    private Instant _timerDueAt = Instant.Never;
     private (Instant At, int Count) _ticks;
     private string[]? _members;
     private int _joiningOutageIndex = -1;
@@ -72,6 +72,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     {
         if (Node.IsClusterMember)
         {
+            // The time until the cluster admits the process counts as an outage. OnClusterMembers ends it.
             _joiningOutageIndex = History.Outages.Count;
             History.Outages.Add((_service.Now, Instant.Never));
             _service.Cluster.Join(this);
@@ -142,8 +143,11 @@ internal sealed class SimulatedProcess : IPeerOutput
         input();
         Components.EndTurn();
         var due = Instant.Max(LocalNow, Instant.EarliestOf(Peer.NextDeadline, Components.NextDeadline, Application.NextDeadline));
-        if (due < _armed)
-            _service.After((_armed = due) - LocalNow, () => Do(() => OnTick(due)));
+        if (due < _timerDueAt)
+        {
+            _timerDueAt = due;
+            _service.After(due - LocalNow, () => Do(() => OnTick(due)));
+        }
     }
 
     public void DoAfter(TimeSpan delay, Action input) => _service.After(delay, () => Do(input));
@@ -170,26 +174,29 @@ internal sealed class SimulatedProcess : IPeerOutput
     private void KeepJoined() => Do(() =>
     {
         var others = _service.Nodes.Where(node => node != Node && node.IsRunning).Take(5).Select(node => node.Process).ToArray();
-        if (LocalNow == Instant.Zero || others.Any(other => !Links.Open.Contains(other) && Links.TryLink(other)))
+        if (LocalNow == Instant.Zero || TryOpenOneMissingLink(others))
             Peer.Join([.. others.Select(other => other.Contact)], LocalNow);
 
         _service.After(RejoinInterval, KeepJoined);
     });
 
+    private bool TryOpenOneMissingLink(SimulatedProcess[] others) =>
+        others.Any(other => !Links.Open.Contains(other) && Links.TryLink(other));
+
     private void OnTick(Instant due)
     {
         // Timers cannot be cancelled, so ignore one that has been superseded.
-        if (_armed != due)
+        if (_timerDueAt != due)
             return;
 
         _ticks = (LocalNow, _ticks.At == LocalNow ? _ticks.Count + 1 : 1);
-        if (_ticks.Count > MaxTicksAtOnce)
+        if (_ticks.Count > MaxTicksPerInstant)
         {
             _service.RecordViolation("no deadline stays due", $"{History} is busy");
             return;
         }
 
-        _armed = Instant.Never;
+        _timerDueAt = Instant.Never;
         if (Peer.NextDeadline <= LocalNow)
             Peer.Advance(LocalNow);
 

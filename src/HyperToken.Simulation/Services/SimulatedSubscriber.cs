@@ -6,8 +6,9 @@ namespace HyperToken.Simulation.Services;
 
 /// <summary>A subscriber of a node, across all restarts of the node.</summary>
 internal sealed class SimulatedSubscriber(
-    SimulatedService service, ServiceNode node, SubscriptionKind kind, string topic, TimeSpan ago, SimulatedHandler handler)
+    SimulatedService service, ServiceNode node, SubscriptionKind kind, string topic, TimeSpan lookback, SimulatedHandler handler)
 {
+    /// <summary>The name of every simulated subscription and group.</summary>
     public const string Name = "checked";
 
     private SubscriptionChecker? _checker;
@@ -40,7 +41,7 @@ internal sealed class SimulatedSubscriber(
         };
         _checker.KeyOf = Handler.KeyOf;
         _instance = new SubscriberInstance(service, process, this, _checker);
-        process.Do(() => _instance.Subscribe(ago));
+        process.Do(() => _instance.Subscribe(lookback));
     }
 }
 

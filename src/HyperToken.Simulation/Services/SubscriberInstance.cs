@@ -17,7 +17,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
     private readonly Worker _worker;
     private Registration _registration;
     private Instant _subscribedAt;
-    private Instant _armed = Instant.Never;
+    private Instant _timerDueAt = Instant.Never;
 
     public SubscriberInstance(
         SimulatedService service, SimulatedProcess process, SimulatedSubscriber subscriber, SubscriptionChecker checker)
@@ -38,13 +38,16 @@ internal sealed class SubscriberInstance : IWorkerOutput
 
     private SimulatedHandler Handler => _subscriber.Handler;
 
-    public void Subscribe(TimeSpan ago)
+    public void Subscribe(TimeSpan lookback)
     {
         _subscribedAt = _service.Now;
         var self = new HostHandle(this);
-        if (Key.Topic.Length > 0)
+        var isForBroadcasts = Key.Topic.Length == 0;
+        if (!isForBroadcasts)
         {
             _process.Components.StartTopics();
+
+            // A named subscription needs no callback, because the log reports its start with SubscriptionBegun.
             var begun = _checker.Kind == SubscriptionKind.Named
                 ? HostHandle.None
                 : SimulatedApplication.Callback(() => OnBegun(_service.Now));
@@ -55,7 +58,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
         if (_checker.Kind == SubscriptionKind.Named)
             _process.Components.Signal(
                 new LogRequest(
-                    new StartSubscription(Key, self, _process.LocalNow, ago) { Window = _service.LogSettings.SubscriberWindow }));
+                    new StartSubscription(Key, self, _process.LocalNow, lookback) { Window = _service.LogSettings.SubscriberWindow }));
         if (_checker.Kind != SubscriptionKind.Plain)
             _process.Application.Subscribers[Key] = this;
     }
@@ -187,13 +190,13 @@ internal sealed class SubscriberInstance : IWorkerOutput
                 Receive((LogGap)attempt.Job.Content.Target!);
         }
 
-        if (_worker.NextDeadline >= _armed)
+        if (_worker.NextDeadline >= _timerDueAt)
             return;
 
-        var due = _armed = _worker.NextDeadline;
+        var due = _timerDueAt = _worker.NextDeadline;
         _process.DoAfter(Instant.Max(due, _process.LocalNow) - _process.LocalNow, () => WithWorker(worker =>
         {
-            _armed = _armed == due ? Instant.Never : _armed;
+            _timerDueAt = _timerDueAt == due ? Instant.Never : _timerDueAt;
             worker.Advance(_process.LocalNow);
         }));
     }

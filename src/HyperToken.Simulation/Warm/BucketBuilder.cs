@@ -9,22 +9,22 @@ namespace HyperToken.Simulation.Warm;
 internal ref struct BucketBuilder
 {
     private readonly int[] _chosen;
-    private readonly ulong _prefix;
+    private readonly ulong _ownerPrefix;
     private readonly int _maxPerSubPrefix;
-    private long _perSubPrefix;
+    private long _packedSubPrefixCounts;
     private int _count;
 
     public BucketBuilder(int k, ulong prefix, int depth)
     {
         _chosen = new int[k];
-        _prefix = prefix;
+        _ownerPrefix = prefix;
         Depth = depth;
 
         // A lookup stops filling a sub-prefix once it holds its share of the bucket.
         _maxPerSubPrefix = Math.Max(1, (k + KademliaSettings.SubPrefixes - 1) / KademliaSettings.SubPrefixes);
     }
 
-    /// <summary>The number of leading bits that the contacts share with the owner.</summary>
+    /// <summary>The number of leading bits that the contacts share with the table's owner.</summary>
     public int Depth { get; }
 
     public readonly bool IsFull => _count == _chosen.Length;
@@ -38,13 +38,13 @@ internal ref struct BucketBuilder
             return;
 
         _chosen[_count++] = peer;
-        _perSubPrefix += 1L << Shift(prefix);
+        _packedSubPrefixCounts += 1L << CounterShift(prefix);
     }
 
     /// <summary>Adds a peer unless its sub-prefix has its share already.</summary>
     public void TryAddEvenly(int peer, ulong prefix)
     {
-        if (((_perSubPrefix >> Shift(prefix)) & 0xFF) < _maxPerSubPrefix)
+        if (((_packedSubPrefixCounts >> CounterShift(prefix)) & 0xFF) < _maxPerSubPrefix)
             TryAdd(peer, prefix);
     }
 
@@ -59,7 +59,8 @@ internal ref struct BucketBuilder
             return;
         }
 
-        // The k earliest peers are always enough to fill the bucket.
+        // The k earliest peers are always enough to fill the bucket. Peers are indexed in order of joining, so the negated
+        // index makes the queue evict the latest one.
         var earliest = new PriorityQueue<int, int>();
         for (var place = range.First; place < range.First + range.Count; place++)
         {
@@ -79,9 +80,10 @@ internal ref struct BucketBuilder
     }
 
     /// <summary>Returns the position of the counter for a sub-prefix: eight counters of eight bits share one number.</summary>
-    private readonly int Shift(ulong prefix)
+    private readonly int CounterShift(ulong prefix)
     {
-        var below = (prefix ^ _prefix) << Depth << 1;
-        return (int)(below >> (64 - KademliaSettings.SubPrefixBits)) * 8;
+        // The sub-prefix follows the bits shared with the owner and the first bit that differs.
+        var remainingBits = (prefix ^ _ownerPrefix) << Depth << 1;
+        return (int)(remainingBits >> (64 - KademliaSettings.SubPrefixBits)) * 8;
     }
 }

@@ -33,7 +33,10 @@ internal sealed class Generation
     /// <summary>Returns the first 64 bits of the id at a position.</summary>
     public ulong PrefixAt(int place) => _prefixes[place];
 
-    /// <summary>Divides a range by its next bit into the half that contains the given id and the other half.</summary>
+    /// <summary>
+    /// Divides a range by bit <paramref name="depth"/> of the ids, counted from the left. <c>Own</c> is the half that agrees with
+    /// <paramref name="prefix"/> in that bit.
+    /// </summary>
     public (PrefixRange Own, PrefixRange Other) Split(PrefixRange range, ulong prefix, int depth)
     {
         var bit = 1UL << (63 - depth);

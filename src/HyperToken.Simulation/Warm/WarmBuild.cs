@@ -56,12 +56,12 @@ internal static class RoutingTableHoles
     /// <param name="random">Selects the entries.</param>
     public static void Punch<TEntry>(List<TEntry[]> buckets, double share, RandomSource random)
     {
-        var below = StatelessRandom.Threshold(share);
-        if (below == 0)
+        var removalThreshold = StatelessRandom.Threshold(share);
+        if (removalThreshold == 0)
             return;
 
         for (var depth = Math.Max(0, buckets.Count - LowBuckets); depth < buckets.Count; depth++)
-            buckets[depth] = Array.FindAll(buckets[depth], _ => random.NextBits() >= below);
+            buckets[depth] = Array.FindAll(buckets[depth], _ => random.NextBits() >= removalThreshold);
     }
 
     /// <summary>Makes all live peers continue with holes in their routing tables and with empty caches.</summary>

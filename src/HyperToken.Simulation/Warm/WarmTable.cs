@@ -6,7 +6,7 @@ using HyperToken.Simulation.Network;
 
 namespace HyperToken.Simulation.Warm;
 
-/// <summary>A generated routing table as the indexes of its contacts, which take a fifth of the memory of their entries.</summary>
+/// <summary>A generated routing table. It stores only peer indexes, which take a fifth of the memory of full table entries.</summary>
 internal sealed class WarmTable : IBucketSource
 {
     private readonly Network _network;

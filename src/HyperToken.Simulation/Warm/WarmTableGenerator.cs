@@ -14,7 +14,7 @@ internal sealed class WarmTableGenerator
     private const int TriesPerContact = 16;
 
     /// <summary>
-    /// Other peers join at the same time, so a joining peer chooses from a pool whose size is this percentage of the earlier peers.
+    /// Joins overlap, so a peer also meets some that join just after it. With 118, the 100th peer chooses from about the first 118.
     /// </summary>
     private const int PoolPercent = 118;
 
@@ -60,18 +60,21 @@ internal sealed class WarmTableGenerator
             var last = Math.Min(
                 _tables.Length, Math.Min(first + Step, first == 0 ? 1 : (int)BitOperations.RoundUpToPowerOf2((uint)first + 1)));
             var finishedTables = first == 0 ? 0 : 1 << BitOperations.Log2((uint)first);
-            Parallel.For(first, last, Parallelism, peer => _tables[peer] = Of(peer, finishedTables));
-            report(first = last);
+            Parallel.For(first, last, Parallelism, peer => _tables[peer] = GenerateTable(peer, finishedTables));
+            first = last;
+            report(last);
         }
 
         return _tables;
     }
 
-    private WarmTable Of(int peer, int finishedTables)
+    private WarmTable GenerateTable(int peer, int finishedTables)
     {
         var random = new RandomSource(
             Engine.StatelessRandom.Bits(_world.Options.Seed ^ Engine.StatelessRandom.Salt("table"), (ulong)peer, 0));
         var pool = (int)Math.Min(_tables.Length, ((peer + 1L) * PoolPercent / 100) + 1);
+
+        // The smallest generation that contains the whole pool.
         var early = _generations[Math.Min(_generations.Length - 1, BitOperations.Log2((uint)Math.Max(1, pool - 1)) + 1)];
         var all = _generations[^1];
         var prefix = _world.Contacts[peer].Id.Prefix;

@@ -12,7 +12,7 @@ Console.WriteLine($"Four shops on two islands take coins. Alice, {alice.Id.Short
 var first = new Coin();
 await shops[0].SellAsync(first, alice);
 await shops[2].SellAsync(first, alice);
-await AllShopsAreNotifiedAsync();
+await WaitUntilAllShopsAreNotifiedAsync();
 
 Console.WriteLine("The cable between the islands breaks. Alice does it again:");
 await islands.BreakCableAsync();
@@ -22,7 +22,8 @@ await shops[2].SellAsync(second, alice);
 
 Console.WriteLine("Both shops have taken the same coin. The cable is mended:");
 await islands.RepairCableAsync();
-return await AllShopsAreNotifiedAsync() ? 0 : 1;
+return await WaitUntilAllShopsAreNotifiedAsync() ? 0 : 1;
 
-async Task<bool> AllShopsAreNotifiedAsync() =>
+// Returns false on time-out.
+async Task<bool> WaitUntilAllShopsAreNotifiedAsync() =>
     (await Task.WhenAll(shops.Select(shop => shop.WaitForNotificationAsync()))).All(isNotified => isNotified);

@@ -13,7 +13,7 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
 
     /// <summary>
     /// The coins that this shop has accepted. Spending a coin here twice only repeats a claim, which the network allows, so the shop must
-    /// detect that itself.
+    /// detect that itself. Each coin is stored as the key of its claim, which has the same type as a peer id.
     /// </summary>
     private readonly HashSet<PeerId> _accepted = [];
 
@@ -39,9 +39,12 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
     public async Task SellAsync(Coin coin, KeyPair customer)
     {
         var found = await peer.FindClaimAsync(await coin.SpendAsync(customer, name, peer));
+
+        // The minute allows for the time since the claim was made. A coin that passes the other checks is recorded as accepted.
         var isValid = found.Claims is [var claim] && PayeeOf(claim) == name
             && claim.Until >= DateTimeOffset.UtcNow + Coin.Lifetime - TimeSpan.FromMinutes(1)
-            && (found.Keepers >= ClaimResult.MaxKeepers / 2 || found.Keepers == found.Answers) && _accepted.Add(claim.Key);
+            && (found.Keepers >= ClaimResult.MaxKeepers / 2 || found.Keepers == found.Answers)
+            && _accepted.Add(claim.Key);
         Console.WriteLine(
             $"  {name} {(isValid ? "takes" : "refuses")} the coin. {found.Answers} peers know: "
             + $"spent at {string.Join(" and at ", found.Claims.Select(PayeeOf).Order())}.");

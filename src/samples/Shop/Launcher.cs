@@ -32,7 +32,7 @@ internal static class Launcher
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnStopSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnStopSignal);
-        string[] urls = [.. Enumerable.Range(port, 3).Select(node => $"http://127.0.0.1:{node}")];
+        string[] urls = [.. Enumerable.Range(port, 3).Select(webPort => $"http://127.0.0.1:{webPort}")];
         List<Process> processes = [];
         try
         {

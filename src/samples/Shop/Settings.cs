@@ -19,7 +19,7 @@ internal static class Settings
         (settings[name] ?? throw new InvalidOperationException($"The shop needs the setting '{name}'."))
         .Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Returns HOCON with the network secret. During a rotation, the file contains both the old and the new secret.</summary>
+    /// <summary>Returns HOCON with the network secret. During a rotation, the setting contains both the old and the new secret.</summary>
     public static string SecretHocon(this IConfiguration settings) =>
         $"hypertoken.network-secret = {JsonSerializer.Serialize(settings.Words("network-secret"))}";
 
