@@ -4,8 +4,8 @@ using HyperToken.Simulation.Results;
 namespace HyperToken.Simulation;
 
 /// <summary>
-/// Runs the real overlay classes in virtual time. It corresponds to the GossipSimulator of the original design
-/// (docs/explanation/original-design.md), but counts every frame.
+/// Runs the real overlay classes in virtual time, and counts every frame. It is named after the simulator in
+/// docs/explanation/original-design.md.
 /// </summary>
 public sealed class GossipSimulator
 {

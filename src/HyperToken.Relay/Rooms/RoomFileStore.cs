@@ -47,6 +47,7 @@ internal sealed class RoomFileStore(string path, RoomList rooms, RoomSnapshots s
             log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", path, exception.Message);
         }
 
+        // Turns on change tracking only now, so that the restored rooms do not count as unsaved.
         rooms.UnsavedCodes = [];
     }
 
@@ -57,10 +58,12 @@ internal sealed class RoomFileStore(string path, RoomList rooms, RoomSnapshots s
             return;
 
         var unsaved = rooms.UnsavedCodes!;
-        unsaved.UnionWith(_saving.GetAwaiter().GetResult());
+        var failedLastTime = _saving.GetAwaiter().GetResult();
+        unsaved.UnionWith(failedLastTime);
         if (unsaved.Count == 0)
             return;
 
+        // With no limit on the size of a part, a snapshot has exactly one. A null copy deletes the room's file.
         var copies = unsaved.Select(code =>
             (code, rooms.Find(code) is { IsRetained: true } room ? RoomSnapshots.Of(room, int.MaxValue, now).Single() : null)).ToArray();
         unsaved.Clear();

@@ -33,7 +33,7 @@ internal sealed class RoomSession : IRoomClientOutput
     private LocalConnection? _connection;
     private Task _lastSubmitted = Task.CompletedTask;
     private TaskCompletionSource? _reentered;
-    private TaskCompletionSource? _caughtUp;
+    private TaskCompletionSource? _handlerCaughtUp;
     private int _waitingEvents;
 
     public RoomSession(ServerRoom room, HyperTokenPeer peer, RoomJoinOptions joinOptions, RoomOptions options)
@@ -73,7 +73,8 @@ internal sealed class RoomSession : IRoomClientOutput
                 operation(_client, _clock);
 
             // Do not wait for a reconnection while the handler is behind: reconnecting waits for the handler, so that could deadlock.
-            submitted = _client.IsInRoom || _caughtUp is not null ? _lastSubmitted : (_reentered ??= NewSignal()).Task;
+            var isHandlerBehind = _handlerCaughtUp is not null;
+            submitted = _client.IsInRoom || isHandlerBehind ? _lastSubmitted : (_reentered ??= NewSignal()).Task;
         }
 
         await Task.WhenAny(submitted, _ended.Task).ConfigureAwait(false);
@@ -166,8 +167,9 @@ internal sealed class RoomSession : IRoomClientOutput
             if (_waitingEvents < MaxWaitingEvents)
                 return Task.CompletedTask;
 
+            // The handler may itself be waiting in SubmitAsync for the reconnection, and would then never catch up.
             Release(ref _reentered);
-            return (_caughtUp = NewSignal()).Task;
+            return (_handlerCaughtUp = NewSignal()).Task;
         }
     }
 
@@ -191,7 +193,7 @@ internal sealed class RoomSession : IRoomClientOutput
             lock (_lock)
             {
                 if (--_waitingEvents <= MaxWaitingEvents / 2)
-                    Release(ref _caughtUp);
+                    Release(ref _handlerCaughtUp);
             }
         }
     }
@@ -209,7 +211,7 @@ internal sealed class RoomSession : IRoomClientOutput
 
             _connection?.Close(isGraceful: true);
             _events.Writer.Complete();
-            Release(ref _caughtUp);
+            Release(ref _handlerCaughtUp);
         }
     }
 }

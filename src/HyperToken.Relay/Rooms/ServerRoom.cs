@@ -11,6 +11,7 @@ namespace HyperToken.Relay.Rooms;
 public sealed class ServerRoom : IAsyncDisposable
 {
     private const int MaxPayloadBytes = 5 << 20;
+    private const string DeletedValue = "";
 
     private readonly RoomSession _session;
     private readonly JsonSerializerOptions _json;
@@ -57,7 +58,7 @@ public sealed class ServerRoom : IAsyncDisposable
     public Task SetAsync<T>(string key, T value) => WriteAsync(key, JsonSerializer.Serialize(value, _json));
 
     /// <summary>Deletes a key of the state.</summary>
-    public Task DeleteAsync(string key) => WriteAsync(key, "");
+    public Task DeleteAsync(string key) => WriteAsync(key, DeletedValue);
 
     /// <summary>
     /// Sends a message to all other clients in the room, once and in order. The task completes when the relay has the message and can

@@ -14,7 +14,7 @@ namespace HyperToken.Relay;
 /// </summary>
 internal sealed class RunningRequests
 {
-    /// <summary>The rest of the host's shutdown time-out is for closing the links gracefully.</summary>
+    /// <summary>The share of the host's shutdown time-out spent waiting for requests. The rest is for closing the links.</summary>
     private const double ShareOfTimeout = 0.9;
 
     private static readonly ConditionalWeakTable<IHostApplicationLifetime, RunningRequests> OfHost = [];

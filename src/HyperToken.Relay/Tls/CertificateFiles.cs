@@ -25,7 +25,7 @@ internal sealed class CertificateFiles : IDisposable
     private DateTimeOffset _remindAt;
     private long _checkAt;
     private X509Certificate2? _replaced;
-    private CertificateDates? _lastDates;
+    private CertificateDates? _datesAtDisposal;
     private volatile SslServerAuthenticationOptions _options;
 
     /// <exception cref="IOException">A file cannot be read.</exception>
@@ -41,7 +41,7 @@ internal sealed class CertificateFiles : IDisposable
     /// <summary>The certificate that is served.</summary>
     public X509Certificate2 Certificate => _options.ServerCertificateContext!.TargetCertificate;
 
-    /// <summary>The TLS options for the next connection.</summary>
+    /// <summary>The TLS options for the next connection. Reading them reloads changed files, at most once a second.</summary>
     public SslServerAuthenticationOptions TlsOptions
     {
         get
@@ -64,11 +64,11 @@ internal sealed class CertificateFiles : IDisposable
     }
 
     /// <summary>Describes the certificate that the next connection gets.</summary>
-    /// <remarks>The peer may outlive its server, and then gets the last dates.</remarks>
+    /// <remarks>The peer may outlive its server, so after disposal this describes the last certificate that was served.</remarks>
     public CertificateDates Dates()
     {
         lock (_lock)
-            return _lastDates ?? DatesOf(TlsOptions.ServerCertificateContext!.TargetCertificate);
+            return _datesAtDisposal ?? DatesOf(TlsOptions.ServerCertificateContext!.TargetCertificate);
     }
 
     /// <summary>Warns, now and later, if clients would reject the certificate or if renewed files cannot be used.</summary>
@@ -99,7 +99,7 @@ internal sealed class CertificateFiles : IDisposable
     {
         lock (_lock)
         {
-            (_checkAt, _lastDates) = (long.MaxValue, _lastDates ?? DatesOf(Certificate));
+            (_checkAt, _datesAtDisposal) = (long.MaxValue, _datesAtDisposal ?? DatesOf(Certificate));
             _replaced?.Dispose();
             Certificate.Dispose();
         }
@@ -123,11 +123,11 @@ internal sealed class CertificateFiles : IDisposable
         Volatile.Write(ref _checkAt, Environment.TickCount64 + CheckIntervalMs);
         try
         {
-            var now = ReadAll();
-            if (now.AsSpan().SequenceEqual(_fileContent))
+            var content = ReadAll();
+            if (content.AsSpan().SequenceEqual(_fileContent))
                 return;
 
-            _fileContent = now;
+            _fileContent = content;
             var renewed = Load();
 
             // Running handshakes may still use the current certificate, so dispose only its predecessor.
@@ -168,7 +168,7 @@ internal sealed class CertificateFiles : IDisposable
     private (X509Certificate2 Certificate, X509Certificate2Collection Others) LoadPfx()
     {
         var all = PeerCertificate.LoadIntoAnyKeyStore(store =>
-            X509CertificateLoader.LoadPkcs12CollectionFromFile(_files.Path, null, store));
+            X509CertificateLoader.LoadPkcs12CollectionFromFile(_files.Path, password: null, store));
         return (
             all.FirstOrDefault(certificate => certificate.HasPrivateKey)
             ?? throw new CryptographicException("The file holds no private key."),

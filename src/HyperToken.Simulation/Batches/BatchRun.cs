@@ -38,10 +38,8 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
             if (end.IsCancellationRequested)
                 break;
 
-            all.Add(Start(
-                number,
-                NetworkFor(number, mayKeep: Reserved() + bytes + MemoryEstimate.OfNetwork(options) <= memoryBytes, end.Token),
-                end));
+            var hasMemoryToShare = Reserved() + bytes + MemoryEstimate.OfNetwork(options) <= memoryBytes;
+            all.Add(Start(number, TakeSharedNetwork(number, hasMemoryToShare, end.Token), end));
             running.Add((all[^1], bytes));
             PeakConcurrency = Math.Max(PeakConcurrency, running.Count);
         }
@@ -51,8 +49,8 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         long Reserved() => running.Sum(each => each.Bytes) + _networks.Keys.Sum(MemoryEstimate.OfNetwork);
     }
 
-    /// <summary>Returns the network that a run shares with others, or null if it builds its own.</summary>
-    private Lazy<SimulationRun>? NetworkFor(int number, bool mayKeep, CancellationToken stop)
+    /// <summary>Counts a run as started, and returns the network that it shares with others, or null if it builds its own.</summary>
+    private Lazy<SimulationRun>? TakeSharedNetwork(int number, bool hasMemoryToShare, CancellationToken stop)
     {
         var key = JoinedNetwork.KeyOf(runs[number]);
         var isLast = --_unstarted[key] == 0;
@@ -65,7 +63,9 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         }
 
         NetworksBuilt++;
-        return isLast || !mayKeep ? null : _networks[key] = new Lazy<SimulationRun>(() => Work(() => Build(number, stop)));
+        return isLast || !hasMemoryToShare
+            ? null
+            : _networks[key] = new Lazy<SimulationRun>(() => CountAsWorking(() => Build(number, stop)));
     }
 
     /// <param name="number">The index of the run.</param>
@@ -82,7 +82,7 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         {
             try
             {
-                return Work(Prepare(number, ref shared, end.Token).Measure);
+                return CountAsWorking(Prepare(number, ref shared, end.Token).Measure);
             }
             catch
             {
@@ -105,7 +105,7 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     {
         var joined = shared?.Value;
         shared = null;
-        return Work(() =>
+        return CountAsWorking(() =>
             joined is null ? Build(number, stop) : UseIdleCores(joined.CopyFor(runs[number], new ProgressOfRun(this, number), stop)));
     }
 
@@ -123,7 +123,7 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         return run;
     }
 
-    private T Work<T>(Func<T> work)
+    private T CountAsWorking<T>(Func<T> work)
     {
         Interlocked.Increment(ref _working);
         try
@@ -177,7 +177,7 @@ internal static class JoinedNetwork
         Undefended = run.Undefended,
         MaintenancePause = run.MaintenancePause,
         HostileKeepers = run.HostileKeepers,
-        // Claims affect joining only through the hostile keepers, whose ids lie next to their keys.
+        // Claims affect joining only through the hostile keepers, whose ids lie next to the claims' keys.
         Claims = run.HostileKeepers > 0 ? run.Claims : 0,
         Plan = run.EffectivePlan,
         ExplicitK = run.ExplicitK,

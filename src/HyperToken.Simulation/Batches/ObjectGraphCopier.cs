@@ -14,7 +14,7 @@ internal sealed class ObjectGraphCopier
 
     // The objects by number. Those that a copy replaces come first, and then the root.
     private readonly List<object> _originals = [];
-    private readonly int _root;
+    private readonly int _rootNumber;
     private readonly List<int> _cloned = [];
     private readonly List<(int Number, int Target)> _delegates = [];
 
@@ -27,15 +27,16 @@ internal sealed class ObjectGraphCopier
     /// <param name="replaced">Objects that are not copied, because each copy gets replacements for them.</param>
     public ObjectGraphCopier(object root, object[] replaced)
     {
-        _root = replaced.Length;
-        new GraphWalker(this, replaced).From(root);
+        _rootNumber = replaced.Length;
+        new GraphWalker(this, replaced).WalkFrom(root);
     }
 
     /// <summary>Returns a copy of the root. Several threads may call this at once.</summary>
     /// <param name="replacements">One replacement for each replaced object, in the same order.</param>
     public object Copy(object[] replacements)
     {
-        ArgumentOutOfRangeException.ThrowIfNotEqual(replacements.Length, _root);
+        // The root's number is also the count of the replaced objects, which precede it.
+        ArgumentOutOfRangeException.ThrowIfNotEqual(replacements.Length, _rootNumber);
         var copies = new object[_originals.Count];
         replacements.CopyTo(copies, 0);
         foreach (var number in _cloned)
@@ -47,7 +48,7 @@ internal sealed class ObjectGraphCopier
         foreach (var (number, visitAll) in _holders)
             visitAll(redirection, copies[number]);
 
-        return copies[_root];
+        return copies[_rootNumber];
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "MemberwiseClone")]
@@ -67,9 +68,9 @@ internal sealed class ObjectGraphCopier
                 Add(original);
         }
 
-        public void From(object root)
+        public void WalkFrom(object root)
         {
-            NumberOf(root);
+            GetOrAssignNumber(root);
             while (_open.TryPop(out var holder))
             {
                 _copier._holders.Add(holder);
@@ -77,14 +78,14 @@ internal sealed class ObjectGraphCopier
             }
         }
 
-        public void Visit(ref object? reference) => _copier._targets.Add(NumberOf(reference));
+        public void Visit(ref object? reference) => _copier._targets.Add(GetOrAssignNumber(reference));
 
-        private int NumberOf(object? original)
+        private int GetOrAssignNumber(object? original)
         {
             if (original is null or Array { Length: 0 })
                 return Shared;
             if (original is Delegate call)
-                return NumberOf(call);
+                return GetOrAssignNumber(call);
 
             var layout = ObjectLayout.Of(original.GetType());
             if (layout.IsImmutable)
@@ -100,9 +101,9 @@ internal sealed class ObjectGraphCopier
             return number;
         }
 
-        private int NumberOf(Delegate call)
+        private int GetOrAssignNumber(Delegate call)
         {
-            var target = NumberOf(call.Target);
+            var target = GetOrAssignNumber(call.Target);
             if (target == Shared)
                 return Shared;
 

@@ -30,7 +30,7 @@ internal sealed record ObjectLayout(bool IsImmutable, Action<IReferenceVisitor, 
     private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : type.GetFields(OwnFields).Concat(FieldsOf(type.BaseType));
 
-    /// <summary>Lists the references in a value, each as the fields that lead to it.</summary>
+    /// <summary>Lists the references in a value, each as a path of fields. A value that is itself a reference has one empty path.</summary>
     private static IEnumerable<FieldInfo[]> ReferencesIn(Type type) =>
         Immutable.Contains(type) || type.IsPrimitive || type.IsPointer ? []
         : type.IsValueType ? ReferencesInFieldsOf(type)

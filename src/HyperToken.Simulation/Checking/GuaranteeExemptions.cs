@@ -8,13 +8,15 @@ namespace HyperToken.Simulation.Checking;
 internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKind kind)
 {
     /// <summary>
-    /// A message counts as in flight at a crash if its publisher ended within this time after publishing it. A publisher that is replaced
-    /// so soon after its last response looks crashed rather than partitioned.
+    /// A message counts as in flight at a crash if its publisher ended within this time after publishing it. That includes a partition just
+    /// before the end, because other nodes cannot tell so short a silence from the crash.
     /// </summary>
     private static readonly TimeSpan CrashWindow = TimeSpan.FromSeconds(25);
 
     /// <summary>After an outage of this length, the cluster may have downed a node that is still running.</summary>
     private static readonly TimeSpan LongOutage = TimeSpan.FromSeconds(20);
+
+    /// <summary>The time within which a received message is assumed to be in the log file.</summary>
     private static readonly TimeSpan CommitTime = TimeSpan.FromSeconds(1);
 
     /// <summary>In a larger cluster, not every member keeps a named subscription's cursor.</summary>
@@ -73,9 +75,10 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         if (history.HasOutageBesidesJoining(next, Instant.Zero, at))
             return false;
 
-        var keepers = history.Processes.Count(keeper => keeper != last && keeper.IsHealthy(end + -history.SettleTime, at));
+        var healthyOthers = history.Processes.Count(keeper => keeper != last && keeper.IsHealthy(end + -history.SettleTime, at));
         var nodes = history.Processes.DistinctBy(process => process.Node).Count();
-        return keepers > Math.Max(0, nodes - MaxNodesThatAllKeepCursors) || history.IsOnlyRollingRestart(end, at, exceptNode: last.Node);
+        var nodesWithoutCursor = Math.Max(0, nodes - MaxNodesThatAllKeepCursors);
+        return healthyOthers > nodesWithoutCursor || history.IsOnlyRollingRestart(end, at, exceptNode: last.Node);
     }
 
     /// <summary>Whether an intact file holds the cursor of one of these runs.</summary>
@@ -87,6 +90,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     /// </summary>
     public Instant ExpectedSince(List<SubscriptionRun> runs)
     {
+        // A lineage is a series of consecutive runs. A start without a cursor ends it, unless a file holds a cursor of one of its runs.
         var (since, lineageStart) = (Instant.Zero, 0);
         foreach (var (_, at) in _freshStarts.Skip(1))
         {
@@ -115,9 +119,10 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         if (history.Processes.Exists(each => each.Outages.Exists(outage => MayHaveSplit(each, outage, earlierAt, at))))
             return Exemption.TwoHalves;
 
-        var isKept = history.Processes.Exists(keeper => keeper.IsHealthy(earlierAt + -history.SettleTime, at))
+        // No node has an empty name, so the check for a rolling restart covers all nodes.
+        var isCursorKept = history.Processes.Exists(keeper => keeper.IsHealthy(earlierAt + -history.SettleTime, at))
             || history.IsOnlyRollingRestart(earlierAt, at, exceptNode: "");
-        return isKept ? null : Exemption.LastSaveAway;
+        return isCursorKept ? null : Exemption.LastSaveAway;
     }
 
     /// <param name="message">A message that was lost without a gap.</param>
@@ -185,6 +190,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         && ((keeper == run.Process && kind == SubscriptionKind.Named)
             || (SharesCursors && history.HaveSyncedAfter(run.Process, keeper, run.StartedAt))));
 
+    /// <summary>Whether a witness outlived another process. A witness without a file must outlive it by a short margin.</summary>
     private bool SeesEndOf(ProcessHistory witness, ProcessHistory ended) =>
         witness != ended && witness.StartedAt < ended.EndedAt
         && witness.EndedAt > ended.EndedAt + (witness.File is null ? history.SettleTime / 10 : TimeSpan.Zero);

@@ -48,7 +48,7 @@ internal sealed class FileHistory
 /// <summary>A published message.</summary>
 /// <param name="publisher">The process that published it.</param>
 /// <param name="number">Its number among the messages of that process.</param>
-/// <param name="topic">Its topic, or empty for a broadcast of the peer.</param>
+/// <param name="topic">Its topic, or empty for a broadcast that was sent without the topics API.</param>
 /// <param name="at">The time of the publish call.</param>
 internal class MessageHistory(ProcessHistory publisher, ulong number, string topic, Instant at)
 {

@@ -25,7 +25,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// </summary>
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(6);
 
-    private readonly Queue<Instant> _recent = [];
+    private readonly Queue<Instant> _recentUnmarkedAt = [];
     private readonly Dictionary<MessageHistory, Receipt> _receipts = [];
     private readonly Dictionary<ProcessHistory, Instant> _firstReceiptOf = [];
     private readonly Dictionary<(ProcessHistory Subscriber, ProcessHistory Publisher), ulong> _latest = [];
@@ -66,7 +66,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public void OnStartedWithoutCursor(ProcessHistory process, Instant at, bool hasWarned)
     {
         var mustFind = _exemptions.MustFindCursor(_runs, process, at);
-        if (!_exemptions.OnStartedWithoutCursor(process, at) || _runs.Count == 0)
+        var isRestart = _exemptions.OnStartedWithoutCursor(process, at);
+        if (!isRestart || _runs.Count == 0)
             return;
 
         if (mustFind)
@@ -112,7 +113,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         LastProgressAt = at;
         _gaps.Add(gap);
         foreach (var message in history.Messages.Where(gap.Covers))
-            _ = _failedOrSlow.Add(message) | _setAside.Add(message);
+        {
+            _failedOrSlow.Add(message);
+            _setAside.Add(message);
+        }
     }
 
     public void OnGap(ProcessHistory process, ReportedGap gap, Instant at)
@@ -120,8 +124,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         LastProgressAt = at;
         var isRepeated = _gaps.Contains(gap);
         _gaps.Add(gap);
-        var named = isRepeated ? [] : Outstanding().Where(gap.Covers);
-        if (named.FirstOrDefault(message => _exemptions.IsFetchable(message, process, at)) is { } kept)
+        var givenUp = isRepeated ? [] : Outstanding().Where(gap.Covers);
+        if (givenUp.FirstOrDefault(message => _exemptions.IsFetchable(message, process, at)) is { } kept)
             history.RecordViolation(NoFalseGap, at, $"{name} on {process} gives up {kept}");
     }
 
@@ -160,8 +164,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         && (kind != SubscriptionKind.Plain || _exemptions.MustReachPlainSubscriber(message, _runs[0].Process)));
 
     /// <summary>
-    /// Removes the lost messages that gaps without sequence numbers account for. Such a gap covers as many messages as its count. Without a
-    /// count, it covers the messages that no node has retained, or all of them if there are gaps with counts too.
+    /// Removes the lost messages that gaps without sequence numbers account for. Gaps with counts cover all of them if the counts add up
+    /// to the losses without an exemption, and otherwise none. Gaps without counts cover those that are exempt or that no node has
+    /// retained. A mix of both kinds covers all.
     /// </summary>
     private (MessageHistory Message, Exemption? Excuse)[] ExceptUnnumberedGaps(
         ProcessHistory publisher, (MessageHistory Message, Exemption? Excuse)[] lost)
@@ -222,11 +227,11 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     {
         _needlessMarks = isMarked ? _needlessMarks + 1 : 0;
         if (!isMarked)
-            _recent.Enqueue(at);
-        while (_recent.TryPeek(out var oldest) && at - oldest > LeaseTime)
-            _recent.Dequeue();
+            _recentUnmarkedAt.Enqueue(at);
+        while (_recentUnmarkedAt.TryPeek(out var oldest) && at - oldest > LeaseTime)
+            _recentUnmarkedAt.Dequeue();
 
-        _peakMessagesPerLease = Math.Max(_peakMessagesPerLease, _recent.Count);
+        _peakMessagesPerLease = Math.Max(_peakMessagesPerLease, _recentUnmarkedAt.Count);
         var hasLatestCursor = !_exemptions.HasRestartedWithoutCursor && (process.File is null
             ? history.Processes.TrueForAll(each => each.File is null)
             : _runs.TrueForAll(run => run.Process.File == process.File));

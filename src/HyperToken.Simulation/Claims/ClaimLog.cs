@@ -11,7 +11,7 @@ namespace HyperToken.Simulation.Claims;
 
 /// <summary>
 /// Tracks the claims of a simulation and their outcomes. Workers may write concurrently, because each claim has one request at a time and
-/// each peer is notified once.
+/// each peer has its own entry for the notification of a contradiction.
 /// </summary>
 internal sealed class ClaimLog
 {
@@ -92,6 +92,8 @@ internal sealed class ClaimLog
     {
         var number = _numbers[result.Key];
         _peersQueried[number] = Math.Max(_peersQueried[number], result.PeersQueried);
+
+        // Both claims for a key have the same number, so a contradiction that no keeper accepted is recognized by its claim object.
         if (result is { Keepers: 0, Claims: [var refused] } && ReferenceEquals(refused, _contradictions.ElementAtOrDefault(number)))
         {
             _contradictions[number] = null;

@@ -12,7 +12,7 @@ namespace HyperToken.Simulation.Claims;
 /// </summary>
 internal sealed class ClaimPhase
 {
-    private const int PerSecond = 100;
+    private const int CommandsPerSecond = 100;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan NotificationTimeout = TimeSpan.FromMinutes(10);
     private readonly SimulationWorld _world;
@@ -85,7 +85,7 @@ internal sealed class ClaimPhase
             while (isEligible?.Invoke(number, chosen[number]) == false);
 
             _world.Commands.Add(chosen[number], at, command(number));
-            at += TimeSpan.FromMicroseconds(1_000_000 / PerSecond);
+            at += TimeSpan.FromMicroseconds(1_000_000 / CommandsPerSecond);
         }
 
         if (count > 0)

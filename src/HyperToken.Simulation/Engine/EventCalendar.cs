@@ -102,7 +102,7 @@ internal sealed class ChunkPool
     private static readonly int[] Capacities = [16, 256, EventChunk.MaxCapacity];
     private readonly Stack<EventChunk>[] _free = [.. Capacities.Select(_ => new Stack<EventChunk>())];
 
-    /// <summary>Returns an empty chunk that follows the last one of a window, or its first if that is null.</summary>
+    /// <summary>Returns an empty chunk to follow <paramref name="last"/>. Pass null for the first chunk of a window.</summary>
     public EventChunk TakeAfter(EventChunk? last)
     {
         var sizeClass = last is null ? 0 : Math.Min(SizeClassOf(last) + 1, Capacities.Length - 1);

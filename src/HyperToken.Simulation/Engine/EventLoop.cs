@@ -44,6 +44,7 @@ internal sealed class EventLoop
         {
             for (var isDone = isOver(); !isDone;)
             {
+                // Start over with another number of threads whenever this loop's share of the cores changes.
                 var threads = Threads;
                 if (threads == 1)
                     RunSingleThreaded(() => (isDone = isOver()) || Threads != threads);
@@ -83,7 +84,7 @@ internal sealed class EventLoop
     {
         var isDone = false;
         Exception? defect = null;
-        ExceptionDispatchInfo? interruption = null;
+        ExceptionDispatchInfo? conditionFailure = null;
         Prepare();
         using var barrier = new Barrier(count, _ =>
         {
@@ -103,7 +104,7 @@ internal sealed class EventLoop
         foreach (var thread in threads)
             thread.Join();
 
-        interruption?.Throw();
+        conditionFailure?.Throw();
         if (defect is not null)
             throw Defect(defect);
 
@@ -116,7 +117,7 @@ internal sealed class EventLoop
             }
             catch (Exception thrown)
             {
-                interruption = ExceptionDispatchInfo.Capture(thrown);
+                conditionFailure = ExceptionDispatchInfo.Capture(thrown);
                 return true;
             }
         }

@@ -9,7 +9,9 @@ internal sealed class WindowSorter
     private const int TimeBits = 32;
     private readonly List<EventChunk> _chunks = [];
     private ulong[] _keys = [];
-    private int[] _places = [];
+
+    // For each key, where its event is stored: the chunk's index * EventChunk.MaxCapacity + the index within that chunk.
+    private int[] _addresses = [];
 
     /// <summary>The window's events, to be filled before <see cref="Sort"/>.</summary>
     public List<EventChunk> Chunks => _chunks;
@@ -18,7 +20,7 @@ internal sealed class WindowSorter
     public int Count { get; private set; }
 
     /// <summary>Returns the event at a position in sorted order.</summary>
-    public ref readonly SimulatedEvent this[int position] => ref At(_places[position]);
+    public ref readonly SimulatedEvent this[int position] => ref At(_addresses[position]);
 
     /// <summary>Sorts the events.</summary>
     /// <param name="start">The first microsecond of the window.</param>
@@ -32,7 +34,7 @@ internal sealed class WindowSorter
         {
             var size = Math.Max(1024, Count + (Count / 2));
             _keys = new ulong[size];
-            _places = new int[size];
+            _addresses = new int[size];
         }
 
         var position = 0;
@@ -43,11 +45,11 @@ internal sealed class WindowSorter
             {
                 ref readonly var item = ref chunk[i];
                 _keys[position] = ((ulong)(uint)item.Receiver << TimeBits) | (uint)(item.Time.Micros - start);
-                _places[position] = (c * EventChunk.MaxCapacity) + i;
+                _addresses[position] = (c * EventChunk.MaxCapacity) + i;
             }
         }
 
-        _keys.AsSpan(0, Count).Sort(_places.AsSpan(0, Count));
+        _keys.AsSpan(0, Count).Sort(_addresses.AsSpan(0, Count));
         SortTies();
     }
 
@@ -61,7 +63,8 @@ internal sealed class WindowSorter
         Count = 0;
     }
 
-    private ref readonly SimulatedEvent At(int place) => ref _chunks[place / EventChunk.MaxCapacity][place % EventChunk.MaxCapacity];
+    private ref readonly SimulatedEvent At(int address) =>
+        ref _chunks[address / EventChunk.MaxCapacity][address % EventChunk.MaxCapacity];
 
     private void SortTies()
     {
@@ -72,7 +75,7 @@ internal sealed class WindowSorter
                 next++;
 
             if (next - first > 1)
-                _places.AsSpan(first, next - first).Sort(BySenderAndSequence);
+                _addresses.AsSpan(first, next - first).Sort(BySenderAndSequence);
 
             first = next - 1;
         }

@@ -63,7 +63,7 @@ internal sealed class Worker
 
     /// <summary>Wakes one of this worker's peers at a time.</summary>
     public void Wake(int peer, Instant at) =>
-        Post(new SimulatedEvent(at, peer, peer, 0, null));
+        Post(new SimulatedEvent(at, Receiver: peer, Sender: peer, Sequence: 0, Content: null));
 
     /// <summary>Counts a frame as sent (+1) or arrived (-1). Only payload and control frames of broadcasts count.</summary>
     public void CountInFlight(Frame frame, int change) =>

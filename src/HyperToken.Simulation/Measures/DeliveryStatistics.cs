@@ -24,6 +24,7 @@ internal sealed record DeliveryStatistics
 
     public required IReadOnlyDictionary<string, double> RateWithin { get; init; }
 
+    /// <summary>The number of expected deliveries that are missing although no partition separated the peer from the origin.</summary>
     public required long UnexplainedMisses { get; init; }
 
     /// <summary>The latencies of all but the large broadcasts.</summary>
@@ -35,15 +36,16 @@ internal sealed record DeliveryStatistics
 
     public static DeliveryStatistics Of(SimulationWorld world, SimulatedPeer[] alive)
     {
-        var numbers = Enumerable.Range(0, world.Options.Broadcasts).Where(world.Deliveries!.IsPublished).ToLookup(world.IsLarge);
-        var small = Count(world, alive, [.. numbers[false]]);
-        var large = Count(world, alive, [.. numbers[true]]);
+        var numbersByIsLarge =
+            Enumerable.Range(0, world.Options.Broadcasts).Where(world.Deliveries!.IsPublished).ToLookup(world.IsLarge);
+        var small = Count(world, alive, [.. numbersByIsLarge[false]]);
+        var large = Count(world, alive, [.. numbersByIsLarge[true]]);
         var expected = small.Expected + large.Expected;
         double RateWithin(int micros) =>
             expected == 0 ? 0 : ((double)CountUpTo(small.Latencies, micros) + CountUpTo(large.Latencies, micros)) / expected;
         return new DeliveryStatistics
         {
-            Broadcasts = numbers.Sum(group => group.Count()),
+            Broadcasts = numbersByIsLarge.Sum(group => group.Count()),
             Expected = expected,
             Rate = expected == 0 ? null : RateWithin(int.MaxValue),
             RateWithin = TimeLimits.ToDictionary(limit => limit.Name, limit => RateWithin(limit.Micros)),

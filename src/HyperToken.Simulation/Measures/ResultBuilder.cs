@@ -15,10 +15,12 @@ internal static class ResultBuilder
     public static SimulationResult Build(SimulationWorld world, TimeSpan wall, bool isPartial)
     {
         var options = world.Options;
-        var alive = world.Honest.ToArray();
+        var honest = world.Honest.ToArray();
         var traffic = world.TotalTraffic();
 
-        var deliveries = world.Deliveries is null ? null : DeliveryStatistics.Of(world, alive);
+        var deliveries = world.Deliveries is null ? null : DeliveryStatistics.Of(world, honest);
+
+        // "Per peer" means per expected delivery, that is, per receiving peer and broadcast.
         double? PerPeer(double count) => deliveries is { Expected: > 0 } ? count / deliveries.Expected : null;
         return new SimulationResult
         {
@@ -45,15 +47,15 @@ internal static class ResultBuilder
             PayloadBytesPerPeer = PerPeer(traffic.PayloadBytes),
             ControlBytesPerPeer = PerPeer(traffic.ControlBytes),
             DigestBytesPerPeer = PerPeer(traffic.DigestBytes),
-            ForwardLoad = deliveries is null ? null : Evenness.Of(alive.Select(peer => (long)peer.PayloadsSent)),
-            Connections = Spread(alive.Select(peer => peer.Local!.Peer.Neighbours.Linked.Count)),
-            Contacts = Spread(alive.Select(peer => peer.Local!.Peer.Neighbours.Table.Count)),
+            ForwardLoad = deliveries is null ? null : Evenness.Of(honest.Select(peer => (long)peer.PayloadsSent)),
+            Connections = Spread(honest.Select(peer => peer.Local!.Peer.Neighbours.Linked.Count)),
+            Contacts = Spread(honest.Select(peer => peer.Local!.Peer.Neighbours.Table.Count)),
             Hops = traffic.Deliveries == 0 ? null : new Hops((double)traffic.HopsSum / traffic.Deliveries, traffic.HopsMax),
             LatencyMs = deliveries?.Latencies,
             LatencyCdf = deliveries?.LatencyCdf,
             Lookups = world.Lookups?.Figures(),
             Claims = world.Claims?.Figures(world),
-            HostileContactsRate = HostileContacts(world, alive),
+            HostileContactsRate = HostileContactShare(world, honest),
             Roles = Topologies.HasRoles(options.Topology) ? RoleStatistics.Of(world) : null,
             Events = world.Events,
             LoopSeconds = world.Loop.Elapsed.TotalSeconds,
@@ -74,7 +76,7 @@ internal static class ResultBuilder
         };
     }
 
-    private static double? HostileContacts(SimulationWorld world, SimulatedPeer[] honest)
+    private static double? HostileContactShare(SimulationWorld world, SimulatedPeer[] honest)
     {
         if (world.Hostile is not { } hostile)
             return null;

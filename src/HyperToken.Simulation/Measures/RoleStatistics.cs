@@ -16,7 +16,7 @@ internal static class RoleStatistics
         var wanted = Math.Min(world.Settings.Supernode.SupernodesPerLeaf, supernodes.Count);
 
         // A leaf without any supernode counts as unattached, even if there is none to attach to.
-        var attached = leaves.Count(leaf => AttachedTo(leaf, supernodes) >= Math.Max(1, wanted));
+        var attached = leaves.Count(leaf => CountLiveSupernodesOf(leaf, supernodes) >= Math.Max(1, wanted));
         int[] loads = [.. supernodes.Values.Select(peer => RoleOf(peer).PrimaryLeaves.Count)];
         return new RoleFigures(
             supernodes.Count,
@@ -31,7 +31,7 @@ internal static class RoleStatistics
     public static double? SlowSupernodeShare(SimulationWorld world) =>
         world.Alive.Where(IsSupernode).Average(peer => (double?)(world.Links.HasSlowLine(peer.Index) ? 1 : 0));
 
-    private static int AttachedTo(SimulatedPeer leaf, Dictionary<PeerId, SimulatedPeer> supernodes) =>
+    private static int CountLiveSupernodesOf(SimulatedPeer leaf, Dictionary<PeerId, SimulatedPeer> supernodes) =>
         RoleOf(leaf).Supernodes.Count(contact => supernodes.ContainsKey(contact.Id));
 
     private static bool IsSupernode(SimulatedPeer peer) => RoleOf(peer).Role == PeerRole.Supernode;

@@ -62,15 +62,15 @@ internal sealed class Traffic
         if (frame is not BroadcastFrame broadcast)
             return;
 
-        PayloadsSent += ShareOf(broadcast);
+        PayloadsSent += PayloadsIn(broadcast);
         if (broadcast.Header.Plan == BroadcastPlan.Repair)
-            RepairsSent += ShareOf(broadcast);
+            RepairsSent += PayloadsIn(broadcast);
     }
 
     public void CountReceived(Frame frame)
     {
         if (frame is BroadcastFrame broadcast)
-            PayloadsReceived += ShareOf(broadcast);
+            PayloadsReceived += PayloadsIn(broadcast);
     }
 
     public void CountDelivered(int hops, bool isFirst)
@@ -104,7 +104,8 @@ internal sealed class Traffic
         DeliveredTwice += other.DeliveredTwice;
     }
 
-    private static double ShareOf(BroadcastFrame frame) =>
+    /// <summary>Returns a fraction for a chunk. A pack has no single body to open, and counts as its number of messages.</summary>
+    private static double PayloadsIn(BroadcastFrame frame) =>
         frame.Envelope.TryOpen(out var body) ? 1.0 / body.ChunkCount : frame.Envelope.Count;
 
     private static long Sum(long[] counts, FramePurpose purpose)

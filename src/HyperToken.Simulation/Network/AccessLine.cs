@@ -12,11 +12,11 @@ internal struct AccessLine
     private const int LargeFrameBytes = 8 << 10;
 
     private long _sendingUntil;
-    private long _smallUntil;
-    private long _largeMicros;
+    private long _sendingSmallUntil;
+    private long _lastLargeFrameMicros;
     private long _receivingUntil;
 
-    /// <summary>Returns the time at which the peer has received all of a frame.</summary>
+    /// <summary>Occupies the line, and returns the time at which the peer has received all of a frame.</summary>
     public Instant Receive(Instant arrival, Frame frame, long bandwidth)
     {
         _receivingUntil = Math.Max(arrival.Micros, _receivingUntil + MicrosOf(frame, bandwidth));
@@ -24,7 +24,7 @@ internal struct AccessLine
     }
 
     /// <summary>
-    /// Returns the departure time of a frame. With limited bandwidth, frames leave one after another. Small frames overtake queued large
+    /// Occupies the line, and returns the departure time of a frame. Frames leave one after another, but small frames overtake queued large
     /// ones, as they do on live links and in the fair queues of operating systems.
     /// </summary>
     public Instant Depart(Instant ready, Frame frame, long bandwidth)
@@ -36,14 +36,14 @@ internal struct AccessLine
         // A pack counts as small whatever its size, so that packs keep their order, as on live links.
         if (FrameCodec.LengthOf(frame) > LargeFrameBytes && frame is not BroadcastFrame { Envelope.IsPack: true })
         {
-            _largeMicros = micros;
+            _lastLargeFrameMicros = micros;
             return new Instant(_sendingUntil);
         }
 
         // A small frame waits for earlier small frames, or else for at most one large frame, whose transmission cannot be interrupted.
-        var start = _smallUntil > ready.Micros ? _smallUntil : ready.Micros + Math.Min(wait, _largeMicros);
-        _smallUntil = start + micros;
-        return new Instant(_smallUntil);
+        var start = _sendingSmallUntil > ready.Micros ? _sendingSmallUntil : ready.Micros + Math.Min(wait, _lastLargeFrameMicros);
+        _sendingSmallUntil = start + micros;
+        return new Instant(_sendingSmallUntil);
     }
 
     /// <summary>Returns the transmission time of a frame on the peer's line, in either direction.</summary>

@@ -49,7 +49,7 @@ internal sealed class LogNormalDistribution : ILatencyDistribution
 
 /// <summary>
 /// The distribution for a latency matrix. Peers are assigned to random regions, and links between the same two regions vary by up to 10 %
-/// in either direction. Without a <c>RegionMap</c>, each peer has its own row, and the values are used unchanged.
+/// up or down. Without a <c>RegionMap</c>, each peer has its own row, and the values are used unchanged.
 /// </summary>
 internal sealed class RegionDistribution : ILatencyDistribution
 {

@@ -16,7 +16,7 @@ internal sealed class LinkModel
     private readonly long? _bandwidth;
     private readonly long _bandwidthRange;
     private readonly ulong _slowBelow;
-    private readonly long _slowPercent;
+    private readonly long _slowLatencyPercent;
     private readonly SlowLineOptions? _slowLines;
     private readonly ulong _slowLineBelow;
     private readonly bool _isPerLink;
@@ -35,7 +35,7 @@ internal sealed class LinkModel
         _bandwidthRange = options.MaxBandwidth - options.Bandwidth ?? 0;
         _lossBelow = StatelessRandom.Threshold(options.Loss);
         _slowBelow = StatelessRandom.Threshold(options.SlowPeers?.Share ?? 0);
-        _slowPercent = (long)((options.SlowPeers?.Factor ?? 1) * 100);
+        _slowLatencyPercent = (long)((options.SlowPeers?.Factor ?? 1) * 100);
         _isPerLink = options.LatencyScope == LatencyScope.Link;
         _partition = options.Partition is null ? null : new Partition(options.Partition, options.Seed);
         _slowLines = options.SlowLines;
@@ -53,7 +53,7 @@ internal sealed class LinkModel
     }
 
     /// <summary>The shortest time that a frame can travel, in microseconds.</summary>
-    public long MinMicros => Math.Max(ShortestMicros, _isPerLink ? Jittered(_latency.MinMicros, 0) : _latency.MinMicros);
+    public long MinMicros => Math.Max(ShortestMicros, _isPerLink ? Jittered(_latency.MinMicros, bits: 0) : _latency.MinMicros);
 
     /// <summary>The peers' regions, or null without <see cref="SimulationOptions.Regions"/>.</summary>
     public RegionMap? Regions { get; }
@@ -97,6 +97,7 @@ internal sealed class LinkModel
         : _bandwidthRange == 0 ? _bandwidth
         : _bandwidth + StatelessRandom.Below(StatelessRandom.Bits(_bandwidthSeed, (ulong)peer, 0), _bandwidthRange + 1);
 
+    /// <summary>Whether a peer has the bandwidth of <see cref="SlowLineOptions"/>. This does not affect its latency.</summary>
     public bool HasSlowLine(int peer) => _slowLineBelow != 0 && StatelessRandom.Bits(_bandwidthSeed, (ulong)peer, 1) < _slowLineBelow;
 
     public bool CrossesRegions(int sender, int receiver) => Regions is { } regions && regions.Of(sender) != regions.Of(receiver);
@@ -113,13 +114,13 @@ internal sealed class LinkModel
                     sender, receiver, StatelessRandom.Bits(_linkSeed, Pair(Math.Min(sender, receiver), Math.Max(sender, receiver)), 0)),
                 frameBits)
             : _latency.SampleMicros(sender, receiver, frameBits);
-        if (_slowBelow != 0 && (IsSlow(sender) || IsSlow(receiver)))
-            micros = micros * _slowPercent / 100;
+        if (_slowBelow != 0 && (HasHighLatency(sender) || HasHighLatency(receiver)))
+            micros = micros * _slowLatencyPercent / 100;
 
         return Math.Max(ShortestMicros, micros);
     }
 
-    private bool IsSlow(int peer) => StatelessRandom.Bits(_slowSeed, (ulong)peer, 0) < _slowBelow;
+    private bool HasHighLatency(int peer) => StatelessRandom.Bits(_slowSeed, (ulong)peer, 0) < _slowBelow;
 
     /// <summary>Scales a latency to between 95 and 105 %.</summary>
     private static long Jittered(long micros, ulong bits) => micros * (9_500 + StatelessRandom.Below(bits, 1_001)) / 10_000;

@@ -21,9 +21,9 @@ internal sealed class Partition
     }
 
     /// <summary>Sets the time of the partition relative to the first broadcast, or to the start of the claim phase.</summary>
-    public void BeginAt(Instant firstBroadcast)
+    public void BeginAt(Instant phaseStart)
     {
-        _start = firstBroadcast + _options.Start;
+        _start = phaseStart + _options.Start;
         _end = _start + _options.Length;
     }
 
@@ -39,8 +39,8 @@ internal sealed class Partition
         if (at < _start || at >= _end)
             return true;
 
-        var isFromPart = IsCutOff(sender);
-        return isFromPart == IsCutOff(receiver) || (_options.IsOneWay && !isFromPart);
+        var isSenderCutOff = IsCutOff(sender);
+        return isSenderCutOff == IsCutOff(receiver) || (_options.IsOneWay && !isSenderCutOff);
     }
 
     /// <summary>Whether two peers are on opposite sides of the partition.</summary>

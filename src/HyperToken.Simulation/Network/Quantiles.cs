@@ -8,7 +8,7 @@ internal sealed class Quantiles
 {
     private const int Bits = 14;
 
-    // The ends are moved inwards by half a step, because the distributions extend to infinity.
+    // The cumulative probability of each table entry. 0 and 1 are moved inwards by half a step, because their quantiles may be infinite.
     private static readonly double[] Shares =
         [.. Enumerable.Range(0, (1 << Bits) + 1).Select(step => Math.Clamp(step, 0.5, (1 << Bits) - 0.5) / (1 << Bits))];
 

@@ -12,7 +12,7 @@ internal sealed class RemainingUptime
     private readonly long[] _ends = new long[1 << SessionBits];
 
     /// <summary>Prepares the distribution.</summary>
-    /// <param name="sessions">The distribution of whole sessions, at most 2^50 each.</param>
+    /// <param name="sessions">The distribution of session lengths. Each is at most 2^50, so that their sum cannot overflow.</param>
     public RemainingUptime(Quantiles sessions)
     {
         var end = 0L;

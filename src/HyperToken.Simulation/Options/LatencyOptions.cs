@@ -46,7 +46,7 @@ public sealed record RegionLatency(IReadOnlyList<string> Regions, IReadOnlyList<
 /// <summary>The scope of a random latency.</summary>
 public enum LatencyScope
 {
-    /// <summary>Each pair of peers has one latency. Individual frames vary by 5 % in either direction.</summary>
+    /// <summary>Each pair of peers has one latency. Individual frames vary from it by up to 5 %.</summary>
     Link = 0,
 
     /// <summary>Each frame has its own latency.</summary>

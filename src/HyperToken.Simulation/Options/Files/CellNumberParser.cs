@@ -19,12 +19,14 @@ internal sealed partial class CellNumberParser
         {
             Rows++;
             foreach (var column in columns)
-                DetectDecimalMark(NumberOf(row[column]), row.Line);
+                DetectDecimalMark(WithoutUnit(row[column]), row.Line);
         }
 
         foreach (var (mark, (number, line)) in _firstAmbiguous.Where(each => !_decimalMarks.Contains(each.Key)))
         {
             var (found, whole) = ($"has '{number}' in line {line}", Without(mark, number));
+
+            // Only exactly three digits after the mark are ambiguous, so suggest 1.2 for 1.200, and 1.2340 for 1.234.
             var remedy = $"write {whole} or {(number.EndsWith('0') ? number.TrimEnd('0').TrimEnd(mark) : $"{number}0")}";
             if (IsThousandsSeparator(mark))
                 _warnings.Add(file.Warning($"{found}, which is read as {whole}, as other numbers have another decimal mark; {remedy}"));
@@ -41,7 +43,7 @@ internal sealed partial class CellNumberParser
     public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Parses a time before the table's decimal mark is known. An ambiguous mark counts as a decimal mark.</summary>
-    public static double? GuessTime(string cell, TimeSpan unit) => Parse(NumberOf(cell)) * FactorOf(cell, unit);
+    public static double? GuessTime(string cell, TimeSpan unit) => Parse(WithoutUnit(cell)) * FactorOf(cell, unit);
 
     /// <summary>Parses a cell. Returns null if it is not a number.</summary>
     public double? Read(string cell) =>
@@ -51,7 +53,7 @@ internal sealed partial class CellNumberParser
     /// Returns a time in <paramref name="unit"/>, which is also the default for a cell without a unit. Returns null if the cell is not a
     /// time.
     /// </summary>
-    public double? ReadTime(string cell, TimeSpan unit) => Read(NumberOf(cell)) * FactorOf(cell, unit);
+    public double? ReadTime(string cell, TimeSpan unit) => Read(WithoutUnit(cell)) * FactorOf(cell, unit);
 
     private static int UnitLength(string cell)
     {
@@ -62,7 +64,7 @@ internal sealed partial class CellNumberParser
         return length;
     }
 
-    private static string NumberOf(string cell) => cell[..^UnitLength(cell)].TrimEnd();
+    private static string WithoutUnit(string cell) => cell[..^UnitLength(cell)].TrimEnd();
 
     private static double? FactorOf(string cell, TimeSpan unit) =>
         UnitLength(cell) is > 0 and var length ? Units.ParseDuration($"1{cell[^length..]}") / unit : 1;
@@ -100,6 +102,7 @@ internal sealed partial class CellNumberParser
     [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$")]
     private static partial Regex AmbiguousNumber();
 
+    /// <summary>Matches a number with thousands separators, such as <c>1,234.5</c> or <c>1 234 567</c>.</summary>
     [GeneratedRegex(@"^[1-9][0-9]{0,2}(?<mark>[.,'\u2019\p{Zs}])[0-9]{3}(\k<mark>[0-9]{3})*((?!\k<mark>)[.,][0-9]+)?$")]
     private static partial Regex Grouped();
 }

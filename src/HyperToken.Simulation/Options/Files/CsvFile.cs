@@ -20,7 +20,7 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
 
     public long Bytes { get; private init; }
 
-    /// <summary>The hash of the content, so that records of files with different content are unequal.</summary>
+    /// <summary>The hash of the content, so that two instances for the same path are unequal if the file has changed.</summary>
     public string Hash { get; private init; } = "";
 
     /// <summary>Returns the result of <paramref name="read"/>, or a cached result for the same content if one is still in use.</summary>
@@ -53,6 +53,7 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
     {
         foreach (var (index, line) in AllLines().Index())
         {
+            // A NUL character shows a wrong encoding. Passing just that character selects the message for it.
             if (line.Contains('\0', StringComparison.Ordinal))
                 throw Error(UserTextFile.EncodingProblemOf("\0")!.TrimEnd('.'));
 

@@ -11,10 +11,10 @@ internal static class FileWarnings
     public static IEnumerable<string> Of(SimulationOptions options) =>
     [
         .. (options.Latency as MeasuredLatency)?.Warnings ?? [],
-        .. options.ChurnTrace is { } trace ? trace.Warnings.Concat(OfIdleTrace(trace, options)) : [],
+        .. options.ChurnTrace is { } trace ? trace.Warnings.Concat(IfNoAbsenceFallsIntoRun(trace, options)) : [],
     ];
 
-    private static IEnumerable<string> OfIdleTrace(ChurnTrace trace, SimulationOptions options)
+    private static IEnumerable<string> IfNoAbsenceFallsIntoRun(ChurnTrace trace, SimulationOptions options)
     {
         if (trace.FirstLeave is not { } first)
             return [$"{trace.Path} lists no absence."];

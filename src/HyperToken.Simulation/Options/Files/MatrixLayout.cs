@@ -15,7 +15,9 @@ internal static class MatrixLayout
     /// <summary>Whether a cell is a placeholder for a missing value.</summary>
     public static bool IsBlank(string cell) => Blanks.Contains(cell);
 
-    public static bool IsFirstRow(string[] cells, string[] next) => ColumnOf(next, NamesIn(cells)) >= 0 || HasOnlyRoundTrips(cells);
+    /// <summary>Whether a line is not a title: it lists the next row's name as a column, or it holds only round trips.</summary>
+    public static bool IsFirstRow(string[] cells, string[] next) =>
+        IndexOfRowName(next, NamesIn(cells)) >= 0 || HasOnlyRoundTrips(cells);
 
     /// <summary>Returns the names in the first row, or null if that row holds round trips, and whether the decision is uncertain.</summary>
     public static (string[]? Names, bool IsInDoubt) Of(string[] first, string[] second)
@@ -23,7 +25,7 @@ internal static class MatrixLayout
         var names = NamesIn(first);
         if (!HasOnlyRoundTrips(first))
             return (names, false);
-        if (ColumnOf(second, names) is not (>= 0 and var column))
+        if (IndexOfRowName(second, names) is not (>= 0 and var column))
             return (null, false);
 
         // A name can look like a placeholder: NA also means North America.
@@ -34,9 +36,9 @@ internal static class MatrixLayout
         var (corner, diagonal) = (RoundTripIn(first[0]), RoundTripIn(second.ElementAtOrDefault(column + 1) ?? ""));
         var isLikeDiagonal = (corner is null, corner is 0) == (diagonal is null, diagonal is 0);
         if (!isLikeDiagonal || AreConsecutive(names, from: 0) || AreConsecutive(names, from: 1))
-            return (names, corner is not null);
+            return (names, IsInDoubt: corner is not null);
 
-        // With names, the top left cell is usually empty, and never N/A.
+        // Distinct whole numbers may be ids that serve as names, unless the top left cell holds a number or a word such as N/A.
         var mayBeIds = corner is null && !first[0].Any(char.IsLetter)
             && names.All(name => name.All(char.IsAsciiDigit)) && names.Distinct().Count() == names.Length;
         return mayBeIds ? (names, true) : (null, false);
@@ -45,7 +47,7 @@ internal static class MatrixLayout
     /// <summary>Returns the column names up to the first empty one. Later columns hold notes.</summary>
     private static string[] NamesIn(string[] first) => [.. first.Skip(1).TakeWhile(name => name.Length > 0)];
 
-    private static int ColumnOf(string[] row, string[] names) =>
+    private static int IndexOfRowName(string[] row, string[] names) =>
         row is [var name, ..] ? Array.FindIndex(names, each => each.Equals(name, StringComparison.OrdinalIgnoreCase)) : -1;
 
     private static double? RoundTripIn(string cell) =>

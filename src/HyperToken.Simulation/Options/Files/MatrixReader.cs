@@ -78,7 +78,7 @@ internal sealed class MatrixReader
         {
             var place = places[row[0]].ToArray() switch
             {
-                [] => throw Unknown(row, names),
+                [] => throw UnknownNameError(row, names),
                 [var only] => only,
                 var several when several.Contains(index) => index,
                 _ => throw _file.Error($"names '{row[0]}' twice, so its rows need the order of its columns; see line {row.Line}"),
@@ -91,7 +91,7 @@ internal sealed class MatrixReader
         }
     }
 
-    private SimulationOptionsException Unknown(CsvRow row, string[] names)
+    private SimulationOptionsException UnknownNameError(CsvRow row, string[] names)
     {
         // Composed and decomposed accents look the same, and the program runs without the Unicode tables that would normalize them.
         var hasAccents = (row[0] + string.Concat(names)).Select(char.GetUnicodeCategory).Contains(UnicodeCategory.NonSpacingMark);

@@ -9,8 +9,8 @@ internal static class ChurnText
 
     public static ChurnOptions? Read(string text) => text.Split(',') switch
     {
-        [var session] => Read(NumberText.ReadSeconds(session), UsualDowntime, 1),
-        [var session, var downtime] => Read(NumberText.ReadSeconds(session), NumberText.ReadSeconds(downtime), 1),
+        [var session] => Read(NumberText.ReadSeconds(session), UsualDowntime, shape: 1),
+        [var session, var downtime] => Read(NumberText.ReadSeconds(session), NumberText.ReadSeconds(downtime), shape: 1),
         [var session, var downtime, var shape] =>
             Read(NumberText.ReadSeconds(session), NumberText.ReadSeconds(downtime), NumberText.Read(shape)),
         _ => null,
@@ -97,7 +97,7 @@ internal static class HostileText
     public const string Allowed =
         "P[@CONDUCT] with P 0 to 0.9 and CONDUCT one or more of drop, delay, claim, lie and crowd, joined by +; or none";
     private static readonly NumberRange Shares = new(0, 0.9);
-    private static readonly HostileConduct Usual = new HostileOptions(0).Conduct;
+    private static readonly HostileConduct DefaultConduct = new HostileOptions(Share: 0).Conduct;
 
     public static HostileOptions? Read(string text) => text.Split('@') switch
     {
@@ -109,10 +109,10 @@ internal static class HostileText
 
     public static string Write(HostileOptions hostile) =>
         NumberText.Write(hostile.Share)
-        + (hostile.Conduct == Usual ? "" : $"@{string.Join('+', Parts(hostile.Conduct).Select(EnumText.Write))}");
+        + (hostile.Conduct == DefaultConduct ? "" : $"@{string.Join('+', Parts(hostile.Conduct).Select(EnumText.Write))}");
 
     public static bool IsAllowed(HostileOptions hostile) =>
-        Shares.Contains(hostile.Share) && hostile.Conduct != 0 && (hostile.Conduct & ~(Usual | HostileConduct.Crowd)) == 0;
+        Shares.Contains(hostile.Share) && hostile.Conduct != 0 && (hostile.Conduct & ~(DefaultConduct | HostileConduct.Crowd)) == 0;
 
     private static IEnumerable<HostileConduct> Parts(HostileConduct conduct) =>
         Enum.GetValues<HostileConduct>().Where(part => conduct.HasFlag(part));

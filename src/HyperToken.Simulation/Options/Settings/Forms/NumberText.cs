@@ -77,6 +77,7 @@ internal static class EnumText
     public static IEnumerable<string> Names<TEnum>(Func<TEnum, bool>? isSupported)
         where TEnum : struct, Enum => Enum.GetValues<TEnum>().Where(value => isSupported?.Invoke(value) != false).Select(Write);
 
+    /// <summary>Returns the words that follow the setting's name in an error, or null if the value is defined and supported.</summary>
     public static string? ProblemOf<TEnum>(TEnum value, string text, Func<TEnum, bool>? isSupported)
         where TEnum : struct, Enum
     {

@@ -21,7 +21,7 @@ internal static class ClaimSettings
             "claimTime",
             "Time between making the claims and searching for them, in s; --churn applies during this time",
             NumberRange.Seconds,
-            "0",
+            defaultDescription: "0",
             o => o.ClaimTime == TimeSpan.Zero ? null : o.ClaimTime,
             (o, time) => o with { ClaimTime = time ?? TimeSpan.Zero }),
         make.Whole(
