@@ -89,7 +89,7 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
         memory.Drop();
         _tags?.ReloadClearTimestamps();
         CacheMetrics.Drops.Add(1, new KeyValuePair<string, object?>("cache", options.CacheName));
-        if (_warnings.Allows(out var count))
+        if (_warnings.TryAcquire(out var count))
         {
             log.LogWarning(
                 failure, "Cache {Cache} has dropped its local entries, because {Cause} (drop {Count})", options.CacheName, cause, count);

@@ -12,7 +12,7 @@ internal sealed class WarningLimit(TimeProvider clock)
 
     /// <summary>Counts an event, and returns whether a warning about it may be logged.</summary>
     /// <param name="count">The number of events so far, including this one.</param>
-    public bool Allows(out long count)
+    public bool TryAcquire(out long count)
     {
         lock (_lock)
         {

@@ -26,7 +26,7 @@ internal sealed class AllowListSerializer : Akka.Serialization.Serializer
         _hyperion = new Serializer(SerializerOptions.Default
             .WithPreserveObjectReferences(false)
             .WithTypeFilter(allowed)
-            .WithPackageNameOverrides([name => StableNameWriter.CurrentNameOf(name, names)])
+            .WithPackageNameOverrides([name => StableNameWriter.ClrNameOf(name, names)])
             .WithSerializerFactory([new WriterFactory(allowed, names, system), new ReaderFactory(system)]));
     }
 

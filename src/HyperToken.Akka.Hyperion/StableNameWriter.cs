@@ -31,7 +31,7 @@ internal sealed partial class StableNameWriter(Type type, string name, ValueSeri
     }
 
     /// <summary>Returns the .NET name for a name that Hyperion has read. The allow-list then checks the result.</summary>
-    public static string CurrentNameOf(string name, StableNames names)
+    public static string ClrNameOf(string name, StableNames names)
     {
         var plain = name.Replace(",%core%", "", StringComparison.Ordinal);
         return names.ToClrName(plain) is var clrName && clrName != plain ? clrName : name;

@@ -8,7 +8,8 @@ public sealed class IdleGarbageCollectorTests
     public void The_collector_should_never_run_under_load_and_back_off_while_idle()
     {
         var (collector, total) = (new IdleGarbageCollector(), 0L);
-        int[] LooksThatCollect(long bytesEach) => [.. Enumerable.Range(1, 20).Where(_ => collector.IsDue(total += bytesEach))];
+        int[] LooksThatCollect(long bytesEach) =>
+            [.. Enumerable.Range(1, 20).Where(_ => collector.TryTakeDueCollection(total += bytesEach))];
 
         Assert.Equal([1, 3, 7, 15], LooksThatCollect(100_000));
         Assert.Empty(LooksThatCollect(50_000_000));

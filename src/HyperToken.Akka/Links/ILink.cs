@@ -51,7 +51,7 @@ internal interface ILink : IPeerConnection
     /// Returns whether the publisher may continue. If not, registers <paramref name="onCapacity"/>, which the link calls when it has
     /// capacity again or closes.
     /// </summary>
-    bool HasCapacity(Action onCapacity);
+    bool CheckCapacityOrRegister(Action onCapacity);
 
     /// <summary>Updates <see cref="LastUsed"/>.</summary>
     void MarkUsed(Instant now);

@@ -166,14 +166,14 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             Volatile.Write(ref _remote, contact);
     }
 
-    public bool HasCapacity(Action onCapacity)
+    public bool CheckCapacityOrRegister(Action onCapacity)
     {
-        if (_queue.HasCapacity())
+        if (_queue.CheckCapacityOrRegister())
             return true;
 
         // Check again: the link may have freed capacity or closed before the callback was set.
         Interlocked.Exchange(ref _onCapacity, onCapacity);
-        return !IsOpen || _queue.HasCapacity();
+        return !IsOpen || _queue.CheckCapacityOrRegister();
     }
 
     public void MarkUsed(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
@@ -319,7 +319,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
                 return;
             }
         }
-        while (_queue.ShouldKeepWriting());
+        while (_queue.TryStayAwake());
     }
 
     private void SignalCapacity() => Interlocked.Exchange(ref _onCapacity, null)?.Invoke();

@@ -108,7 +108,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             case Revoke revoke:
                 _streams.FirstOrDefault(stream => stream.Uses(revoke.Channel))?.Close(LinkCloseReason.Normal);
                 break;
-            case Introduce { Address: var address } when _dialled.IsInBackoff(address, _clock.Now):
+            case Introduce { Address: var address } when _dialled.UpdateAndCheckBackoff(address, _clock.Now):
                 Sender.Tell(new Status.Failure(new DialException($"{address} has closed the last links at once, so dialling pauses.")));
                 break;
             case Introduce introduce:

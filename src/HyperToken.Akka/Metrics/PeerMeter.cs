@@ -70,7 +70,7 @@ internal static class PeerMeter
     /// <summary>Returns one <see cref="HostHealth"/> for each peer, the newest if the peer is registered twice.</summary>
     private static IEnumerable<(string Peer, HostHealth Host)> Hosts() =>
         from metrics in _peers.OrderByDescending(each => each.ReportRequestedAt).DistinctBy(each => each.Peer)
-        let report = metrics.LastReport()
+        let report = metrics.GetReportAndRefreshIfStale()
         where report is not null
         select (metrics.Name, new HostHealth(metrics.Peer, report));
 }

@@ -71,7 +71,7 @@ public sealed class PeerMetrics : IDisposable
     public void Dispose() => PeerMeter.Remove(this);
 
     /// <summary>Returns the latest report, or null if the peer did not answer. Does not wait for the refresh.</summary>
-    internal PeerReport? LastReport()
+    internal PeerReport? GetReportAndRefreshIfStale()
     {
         lock (_lock)
         {

@@ -53,7 +53,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _blueprint = blueprint;
         var memory = blueprint.Memory;
         memory.RecordStart(blueprint.Clock.Now);
-        _rejoin = RejoinContacts.Of(memory);
+        _rejoin = RejoinContacts.PrepareRestart(memory);
         _peer = new PeerComponent(
             memory.Self,
             blueprint.Settings.Peer with { Strategy = Strategy },

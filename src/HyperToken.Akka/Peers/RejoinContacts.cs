@@ -13,7 +13,7 @@ internal sealed record RejoinContacts(IReadOnlyList<Contact>? Contacts)
     /// Returns the bootstrap peers, or the closest contacts if there are none. A peer with a role restarts as a leaf, which has no routing
     /// table. In that case this method clears the saved role and table, and puts the known supernodes first.
     /// </summary>
-    public static RejoinContacts Of(PeerMemory memory)
+    public static RejoinContacts PrepareRestart(PeerMemory memory)
     {
         if (memory.Seeds is not { } seeds)
             return new RejoinContacts(Contacts: null);

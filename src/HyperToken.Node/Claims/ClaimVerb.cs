@@ -67,7 +67,7 @@ internal static class ClaimVerb
             var (error, claimKey, claimed) =
                 (parsed.InvocationConfiguration.Error, parsed.GetValue(key)!, Encoding.UTF8.GetBytes(parsed.GetValue(value)!));
             var expiresAt = UntilOption.TryParse(parsed.GetValue(until), DateTimeOffset.UtcNow)!.Value;
-            var run = options.Read(parsed);
+            var run = options.PrepareRun(parsed);
             using var author = PeerSetup.OpenKeys(parsed.GetValue(keyFile), warning => error.WriteLine($"hypertoken: {warning}"));
             using var signals = new StopSignals(cancellation);
             return await run.RunAsync(

@@ -32,7 +32,7 @@ internal static class FindVerb
         command.SetAction(async (parsed, cancellation) =>
         {
             var claimKey = parsed.GetValue(key)!;
-            var run = options.Read(parsed);
+            var run = options.PrepareRun(parsed);
             using var signals = new StopSignals(cancellation);
             return await run.RunAsync(
                 command.Name, claimKey, new EnteredKey(claimKey, parsed.InvocationConfiguration.Error).FindAsync, signals.Token);

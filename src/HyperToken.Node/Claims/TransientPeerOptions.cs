@@ -37,7 +37,7 @@ internal sealed class TransientPeerOptions
     /// <summary>Prepares the run that the command line asks for.</summary>
     /// <exception cref="UsageException">A file cannot be used.</exception>
     /// <exception cref="HyperTokenConfigurationException">A setting is wrong.</exception>
-    public ClaimsRun Read(ParseResult parsed)
+    public ClaimsRun PrepareRun(ParseResult parsed)
     {
         var config = ConfigurationFactory.ParseString(SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret)))
             .WithFallback(UpSettings.MergeConfig(parsed.GetValue(_config), strategy: null, links: null, k: null, alpha: null, ttl: null));

@@ -27,13 +27,13 @@ internal sealed class IdleGarbageCollector
         await using var stopping = stop.Register(timer.Dispose);
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
-            if (collector.IsDue(GC.GetTotalAllocatedBytes()))
+            if (collector.TryTakeDueCollection(GC.GetTotalAllocatedBytes()))
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
     }
 
     /// <summary>Records one check. If a collection is due, schedules the next one and returns true: the caller then collects.</summary>
-    public bool IsDue(long totalAllocated)
+    public bool TryTakeDueCollection(long totalAllocated)
     {
         var isIdle = totalAllocated - _allocated < IdleBytes;
         _allocated = totalAllocated;

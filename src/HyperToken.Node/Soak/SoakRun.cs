@@ -96,7 +96,7 @@ internal sealed class SoakRun
             if (now >= nextSampleAt)
             {
                 nextSampleAt += _duration / Samples;
-                _samples.Add(SoakSample.Of(await network.InspectAsync(stop)));
+                _samples.Add(SoakSample.CollectGarbageAndMeasure(await network.InspectAsync(stop)));
             }
 
             await window.PublishAsync(network.RandomPeer(), $"line {line}", network.LivePeers, stop);

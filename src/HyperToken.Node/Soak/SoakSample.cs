@@ -15,7 +15,7 @@ internal sealed record SoakSample(double HeapMiB, double ProcessMiB, int Handles
 {
     private const double MiB = 1 << 20;
 
-    public static SoakSample Of(IReadOnlyCollection<PeerReport> reports)
+    public static SoakSample CollectGarbageAndMeasure(IReadOnlyCollection<PeerReport> reports)
     {
         using var process = Process.GetCurrentProcess();
         return new SoakSample(

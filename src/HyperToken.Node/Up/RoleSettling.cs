@@ -27,7 +27,7 @@ internal sealed class RoleSettling
     /// <summary>Records whether a peer has switched strategy since the last poll, and returns whether the roles have settled.</summary>
     /// <param name="reports">All live peers.</param>
     /// <param name="elapsed">The time since the wait began.</param>
-    public bool IsSettled(IReadOnlyCollection<PeerReport> reports, TimeSpan elapsed)
+    public bool RecordAndCheckSettled(IReadOnlyCollection<PeerReport> reports, TimeSpan elapsed)
     {
         // A peer reports Auto only until it has chosen its first strategy.
         var strategies = reports.Select(report => report.Strategy).Distinct().ToList();

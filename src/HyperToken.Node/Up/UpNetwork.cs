@@ -94,7 +94,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     {
         var start = Stopwatch.GetTimestamp();
         var settling = new RoleSettling(_settings.HyperToken.Peer);
-        while (!settling.IsSettled(await InspectAsync(stop), Stopwatch.GetElapsedTime(start)))
+        while (!settling.RecordAndCheckSettled(await InspectAsync(stop), Stopwatch.GetElapsedTime(start)))
         {
             if (Stopwatch.GetElapsedTime(start) > RoleSettling.SettleTimeout)
                 return false;

@@ -45,7 +45,7 @@ internal sealed class Forwarder(
     {
         if (turn.Neighbours.Role is not { } role
             || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0)
-            || !memory.MayForward(held))
+            || !memory.TryPrepareForward(held))
             return 0;
 
         var sentTo = LeafService.SendToLeaves(held, role, origin, from, turn);
@@ -62,7 +62,7 @@ internal sealed class Forwarder(
             return;
         else if (header.TimeToLive == 0)
             counters.Expired += held.Count;
-        else if (memory.MayForward(held))
+        else if (memory.TryPrepareForward(held))
             Gossip(held, header.Next(), body.Origin, from, turn);
     }
 

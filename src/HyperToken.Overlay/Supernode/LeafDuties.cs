@@ -223,7 +223,7 @@ internal sealed class LeafDuties(
     /// Gives up the routing table some time after stepping down. Until then, supernodes that do not know of the change may
     /// still rely on it.
     /// </summary>
-    public void LeaveMesh(Turn turn)
+    public void LeaveMeshIfDue(Turn turn)
     {
         if (_leavingMeshSince is not { } since || turn.Now < since + (2 * settings.HeartbeatInterval))
             return;

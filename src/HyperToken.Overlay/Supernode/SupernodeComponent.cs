@@ -310,7 +310,7 @@ public sealed class SupernodeComponent
         if (Role != PeerRole.Leaf)
             return;
 
-        _leaf.LeaveMesh(turn);
+        _leaf.LeaveMeshIfDue(turn);
         if (turn.Now >= _linksStayUntil)
             _leaf.CloseStrayLinks(turn.Output);
     }

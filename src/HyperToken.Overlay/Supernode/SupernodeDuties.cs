@@ -135,7 +135,7 @@ internal sealed class SupernodeDuties(
             return false;
 
         var isSurplus = _stepDown.ShouldStepDown(census, -shortage, own.Score, turn.Now, random);
-        var isTooSlow = _stepDown.IsTooSlow(own, directory.Fresh.Select(known => known.Score), turn.Now);
+        var isTooSlow = _stepDown.UpdateAndCheckTooSlow(own, directory.Fresh.Select(known => known.Score), turn.Now);
         return (isSurplus || isTooSlow) && directory.Count > 0;
     }
 

@@ -191,7 +191,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         }
 
         Traffic.Sample(now);
-        if (KeepAlive.ShouldPing(now))
+        if (KeepAlive.TryStartPing(now))
             Send(default, Opcode.Ping, Urgency.Certain);
         else if (KeepAlive.HasTimedOut(now))
             Abort(CloseReason.Silent);

@@ -20,7 +20,7 @@ internal sealed class ClientKeepAlive
 
     /// <summary>Applies the activity since the last call, and marks a ping as pending if one is due.</summary>
     /// <returns>Whether the caller must send that ping now.</returns>
-    public bool ShouldPing(Instant now)
+    public bool TryStartPing(Instant now)
     {
         var reads = Volatile.Read(ref _reads);
         if (reads != _readsSeen)

@@ -28,7 +28,7 @@ internal sealed record RelayInstrument(
             InstrumentKind.UpDownCounter,
             "hypertoken.relay.client.path",
             Client,
-            "Clients with hypertoken.js that reach others, by their best path.",
+            "Clients with hypertoken.js, by their most direct path to another client.",
             relay => PathsOf(relay.Report.Paths)),
         new(
             InstrumentKind.Gauge,
@@ -100,7 +100,7 @@ internal sealed record RelayInstrument(
             counters => counters.AwayDropped),
         Of("hypertoken.relay.room.forbidden", "Requests and messages of clients that the application does not allow.",
             counters => counters.Forbidden),
-        Of("hypertoken.relay.room.over_limit", "Requests for rooms, changes of 'me', writes and signals that exceeded a limit for rooms.",
+        Of("hypertoken.relay.room.over_limit", "Joins, profile changes, state writes and WebRTC signals that exceeded a room limit.",
             counters => counters.OverLimit),
         Of("hypertoken.relay.room.repeated", "Duplicate broadcasts that were dropped after their senders had changed relays.",
             counters => counters.PostsRepeated),

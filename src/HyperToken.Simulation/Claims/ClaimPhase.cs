@@ -36,7 +36,7 @@ internal sealed class ClaimPhase
             hostile.AreLying = true;
 
         var partition = _world.Links.Partition;
-        partition?.BeginAt(_world.Loop.Now);
+        partition?.ScheduleRelativeTo(_world.Loop.Now);
         _log.HealedAt = partition?.HealsAt ?? Instant.Zero;
         if (partition is not null)
             RunFor(options.Partition!.Start + TimeSpan.FromSeconds(1));

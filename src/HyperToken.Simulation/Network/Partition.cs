@@ -21,7 +21,7 @@ internal sealed class Partition
     }
 
     /// <summary>Sets the time of the partition relative to the first broadcast, or to the start of the claim phase.</summary>
-    public void BeginAt(Instant phaseStart)
+    public void ScheduleRelativeTo(Instant phaseStart)
     {
         _start = phaseStart + _options.Start;
         _end = _start + _options.Length;

@@ -192,7 +192,7 @@ internal sealed class SimulationRun
         var (earliestEnd, latestEnd) = (start + times.EarliestEnd, start + times.LatestEnd);
         (FirstBroadcastAt, LatestEnd) = (start, latestEnd);
         _world.Deliveries = new DeliveryLog(_options.Peers, _options.Broadcasts);
-        _world.Links.Partition?.BeginAt(start);
+        _world.Links.Partition?.ScheduleRelativeTo(start);
         if (_options is { EffectiveCrashShare: > 0, CrashBefore: false })
             ScheduleCrashes(start);
 

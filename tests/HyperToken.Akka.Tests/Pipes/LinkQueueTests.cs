@@ -92,7 +92,7 @@ public sealed class LinkQueueTests
             _queue.Add(Payload(i, 400));
 
         Assert.Equal([0, 1, 2], Numbers(_queue.Take()));
-        Assert.True(_queue.ShouldKeepWriting());
+        Assert.True(_queue.TryStayAwake());
         Assert.Equal([3, 4, 5], Numbers(_queue.Take()));
         Assert.Equal([6, 7], Numbers(_queue.Take()));
         Assert.Equal(0, _queue.Frames + _queue.Bytes);
@@ -104,9 +104,9 @@ public sealed class LinkQueueTests
         Assert.Equal(LinkQueue.AddResult.Queued, _queue.Add(Payload(1)));
         _queue.Take();
         Assert.Equal(LinkQueue.AddResult.Queued, _queue.Add(Payload(2)));
-        Assert.True(_queue.ShouldKeepWriting());
+        Assert.True(_queue.TryStayAwake());
         _queue.Take();
-        Assert.False(_queue.ShouldKeepWriting());
+        Assert.False(_queue.TryStayAwake());
         Assert.Equal(LinkQueue.AddResult.Wake, _queue.Add(Payload(3)));
         Assert.Equal(LinkQueue.AddResult.Queued, _queue.Add(Payload(4)));
     }
@@ -120,7 +120,7 @@ public sealed class LinkQueueTests
         Assert.False(_queue.Complete(LinkCloseReason.DuplicateLink));
         Assert.Equal(LinkQueue.AddResult.Closed, _queue.Add(Control(9)));
         Assert.Null(_queue.Take().CloseReason);
-        Assert.True(_queue.ShouldKeepWriting());
+        Assert.True(_queue.TryStayAwake());
         var last = _queue.Take();
         Assert.Equal([3], Numbers(last));
         Assert.Equal(LinkCloseReason.DuplicateLink, last.CloseReason);
@@ -136,7 +136,7 @@ public sealed class LinkQueueTests
         Assert.Equal([1, 3], _dropped.Select(Number));
         Assert.Equal(0, _queue.Frames + _queue.Bytes);
         Assert.Equal(LinkQueue.AddResult.Closed, _queue.Add(Payload(4)));
-        Assert.False(_queue.ShouldKeepWriting());
+        Assert.False(_queue.TryStayAwake());
     }
 
     [Fact]
@@ -144,15 +144,15 @@ public sealed class LinkQueueTests
     {
         for (byte i = 0; i < 3; i++)
         {
-            Assert.True(_queue.HasCapacity());
+            Assert.True(_queue.CheckCapacityOrRegister());
             _queue.Add(Payload(i, 1000));
         }
 
-        Assert.False(_queue.HasCapacity());
+        Assert.False(_queue.CheckCapacityOrRegister());
         _queue.Add(Payload(3, 1000));
         Assert.False(_queue.Take().FreesCapacity);
         Assert.True(_queue.Take().FreesCapacity);
-        Assert.True(_queue.HasCapacity());
+        Assert.True(_queue.CheckCapacityOrRegister());
         Assert.False(_queue.Take().FreesCapacity);
     }
 

@@ -50,7 +50,7 @@ internal sealed class FakeLink(int number) : ILink
         return IsOpen;
     }
 
-    public bool HasCapacity(Action onRoom)
+    public bool CheckCapacityOrRegister(Action onRoom)
     {
         lock (_lock)
         {

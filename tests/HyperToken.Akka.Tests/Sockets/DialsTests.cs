@@ -24,10 +24,10 @@ public sealed class DialsTests
     {
         Assert.Equal(
             [Dials.Verdict.Begin, Dials.Verdict.Begin, Dials.Verdict.Wait, Dials.Verdict.Refuse], [Add(1), Add(2), Add(3), Add(4)]);
-        Assert.Null(_dials.Next());
+        Assert.Null(_dials.TakeNext());
         _dials.CompleteDial(Peer(1), isReached: true, Instant.Zero);
-        Assert.Equal(Peer(3).Id, _dials.Next()!.Id);
-        Assert.Null(_dials.Next());
+        Assert.Equal(Peer(3).Id, _dials.TakeNext()!.Id);
+        Assert.Null(_dials.TakeNext());
     }
 
     [Fact]

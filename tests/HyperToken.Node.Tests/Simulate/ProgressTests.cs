@@ -12,12 +12,14 @@ public sealed class ProgressTests
         var text = new ProgressText();
 
         Assert.Equal(
-            "run 2 of 3, 1000 peers kademlia: building, 0.1 M events, 0.05 M/s", text.Of(At(2, SimulationPhase.Building, null, 2)));
+            "run 2 of 3, 1000 peers kademlia: building, 0.1 M events, 0.05 M/s",
+            text.UpdateAndFormat(At(2, SimulationPhase.Building, null, 2)));
         Assert.Equal(
-            "run 2 of 3, 1000 peers kademlia: broadcasts 0 %, 0.2 M events, 0.05 M/s", text.Of(At(2, SimulationPhase.Broadcasting, 0, 4)));
+            "run 2 of 3, 1000 peers kademlia: broadcasts 0 %, 0.2 M events, 0.05 M/s",
+            text.UpdateAndFormat(At(2, SimulationPhase.Broadcasting, 0, 4)));
         Assert.Equal(
             "run 2 of 3, 1000 peers kademlia: broadcasts 25 %, 0.5 M events, 0.05 M/s, 18 s left",
-            text.Of(At(2, SimulationPhase.Broadcasting, 0.25, 10)));
+            text.UpdateAndFormat(At(2, SimulationPhase.Broadcasting, 0.25, 10)));
     }
 
     [Fact]
@@ -25,9 +27,9 @@ public sealed class ProgressTests
     {
         var text = new ProgressText();
 
-        Assert.DoesNotContain("left", text.Of(At(1, SimulationPhase.Broadcasting, 0.5, 4)));
-        Assert.DoesNotContain("left", text.Of(At(1, SimulationPhase.Broadcasting, 0.6, 4.5)));
-        Assert.EndsWith(", 3 s left", text.Of(At(1, SimulationPhase.Broadcasting, 0.75, 7)));
+        Assert.DoesNotContain("left", text.UpdateAndFormat(At(1, SimulationPhase.Broadcasting, 0.5, 4)));
+        Assert.DoesNotContain("left", text.UpdateAndFormat(At(1, SimulationPhase.Broadcasting, 0.6, 4.5)));
+        Assert.EndsWith(", 3 s left", text.UpdateAndFormat(At(1, SimulationPhase.Broadcasting, 0.75, 7)));
     }
 
     [Fact]
@@ -35,7 +37,7 @@ public sealed class ProgressTests
     {
         var only = At(1, SimulationPhase.LookingUp, 1, 3) with { Runs = 1 };
 
-        Assert.Equal("1000 peers kademlia: lookups 100 %, 0.2 M events, 0.05 M/s", new ProgressText().Of(only));
+        Assert.Equal("1000 peers kademlia: lookups 100 %, 0.2 M events, 0.05 M/s", new ProgressText().UpdateAndFormat(only));
     }
 
     [Fact]

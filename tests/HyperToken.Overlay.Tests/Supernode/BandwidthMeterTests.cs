@@ -54,8 +54,8 @@ public sealed class BandwidthMeterTests
         var own = new OwnRole(new Contact(PeerId.Derive(1, 0))) { Score = 0.73f, HasSlowUplink = true };
         float[] others = [1, ofMost, ofMost, 0.73f, 0];
 
-        Assert.False(rule.IsTooSlow(own, others, _now));
-        Assert.Equal(goes, rule.IsTooSlow(own, others, _now + settings.GracePeriod));
+        Assert.False(rule.UpdateAndCheckTooSlow(own, others, _now));
+        Assert.Equal(goes, rule.UpdateAndCheckTooSlow(own, others, _now + settings.GracePeriod));
     }
 
     private double? Run(int seconds, Func<int, (int Rate, int Queued)> ofLink)

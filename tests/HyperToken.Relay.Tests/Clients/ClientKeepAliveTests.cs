@@ -12,9 +12,9 @@ public sealed class ClientKeepAliveTests
     [Fact]
     public void A_silent_client_should_be_pinged_once_and_time_out_without_a_response()
     {
-        Assert.False(_pulse.ShouldPing(Start + 0.9 * Interval));
-        Assert.True(_pulse.ShouldPing(Start + Interval));
-        Assert.False(_pulse.ShouldPing(Start + 1.5 * Interval));
+        Assert.False(_pulse.TryStartPing(Start + 0.9 * Interval));
+        Assert.True(_pulse.TryStartPing(Start + Interval));
+        Assert.False(_pulse.TryStartPing(Start + 1.5 * Interval));
         Assert.False(_pulse.HasTimedOut(Start + 1.9 * Interval));
         Assert.True(_pulse.HasTimedOut(Start + 2 * Interval));
     }
@@ -24,9 +24,9 @@ public sealed class ClientKeepAliveTests
     {
         for (var asked = Start + Interval; asked < Start + 10 * Interval; asked += 1.5 * Interval)
         {
-            Assert.True(_pulse.ShouldPing(asked));
+            Assert.True(_pulse.TryStartPing(asked));
             _pulse.RecordActivity();
-            Assert.False(_pulse.ShouldPing(asked + 0.5 * Interval));
+            Assert.False(_pulse.TryStartPing(asked + 0.5 * Interval));
             Assert.False(_pulse.HasTimedOut(asked + 1.4 * Interval));
         }
     }

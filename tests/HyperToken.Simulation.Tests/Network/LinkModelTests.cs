@@ -98,7 +98,7 @@ public sealed class LinkModelTests
     {
         var options = Options with { Loss = 0.5, Partition = new PartitionOptions(0.5, TimeSpan.Zero, TimeSpan.FromHours(1)) };
         var model = new LinkModel(options);
-        model.Partition!.BeginAt(Instant.Zero);
+        model.Partition!.ScheduleRelativeTo(Instant.Zero);
         model.EndFaults();
         Assert.All(Enumerable.Range(0, 1_000), i => Assert.True(model.TryTransmit(i % 30, 30 + (i % 7), (uint)i, new Instant(1), out _)));
     }

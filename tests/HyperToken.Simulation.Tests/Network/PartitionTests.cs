@@ -55,7 +55,7 @@ public sealed class PartitionTests
     {
         var partition = new Partition(Options, 3);
         Assert.All(Enumerable.Range(0, Peers), i => Assert.True(partition.Passes(0, i, During)));
-        partition.BeginAt(Begin);
+        partition.ScheduleRelativeTo(Begin);
         partition.End();
         Assert.All(Enumerable.Range(0, Peers), i => Assert.True(partition.Passes(0, i, During)));
     }
@@ -77,7 +77,7 @@ public sealed class PartitionTests
     private static Partition Started(PartitionOptions options)
     {
         var partition = new Partition(options, 3);
-        partition.BeginAt(Begin);
+        partition.ScheduleRelativeTo(Begin);
         return partition;
     }
 

@@ -27,7 +27,7 @@ public sealed class BrokenLinkTests
             Partition = new PartitionOptions(0.5, TimeSpan.Zero, TimeSpan.FromHours(1)),
         };
         var world = new SimulationWorld(options);
-        world.Links.Partition!.BeginAt(Instant.Zero);
+        world.Links.Partition!.ScheduleRelativeTo(Instant.Zero);
         Assert.False(world.Links.Partition.Passes(0, 1, Instant.Zero));
         world.Commands.Add(0, Instant.Zero, new PeerCommand.Join([]));
         world.Commands.Add(1, Instant.Zero, new PeerCommand.Join([world.Contacts[0]]));
@@ -95,7 +95,7 @@ public sealed class BrokenLinkTests
         var options = Fault.Quiet with { Broadcasts = 0, Partition = new PartitionOptions(0.5, TimeSpan.Zero, cutFor) };
         var run = new SimulationRun(options, null, default);
         run.Run();
-        run.World.Links.Partition!.BeginAt(run.World.Loop.Now);
+        run.World.Links.Partition!.ScheduleRelativeTo(run.World.Loop.Now);
         return run;
     }
 }

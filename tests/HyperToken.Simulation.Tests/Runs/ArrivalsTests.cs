@@ -54,7 +54,7 @@ public sealed class ArrivalsTests
         var options = Options with { Partition = new PartitionOptions(0.5, TimeSpan.Zero, TimeSpan.FromSeconds(seconds)) };
         var world = Started(options);
         var (partition, now) = (world.Links.Partition!, world.Loop.Now);
-        partition.BeginAt(now);
+        partition.ScheduleRelativeTo(now);
         Publish(world, 0);
         for (var peer = 1; peer < Options.Peers; peer++)
         {

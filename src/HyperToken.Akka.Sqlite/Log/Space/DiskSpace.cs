@@ -68,7 +68,7 @@ internal sealed class DiskSpace
 
     /// <summary>Whether a lack of space explains a failure. SQLite reports an exceeded quota as an I/O error.</summary>
     public bool IsCauseOf(SqliteException failure) =>
-        failure.SqliteErrorCode is SQLITE_FULL or SQLITE_IOERR && !FileSpace.CanGrow(_walPath, MinWalBytes);
+        failure.SqliteErrorCode is SQLITE_FULL or SQLITE_IOERR && !FileSpace.ProbeFreeSpace(_walPath, MinWalBytes);
 
     /// <summary>Runs a checkpoint, so that the next commit has the whole -wal file. Throws if a reader prevents that.</summary>
     public void RewindWal()

@@ -16,7 +16,7 @@ internal static class FileSpace
     }
 
     /// <summary>Extends a file by the given number of bytes, and truncates it again. Returns whether there was enough space.</summary>
-    public static bool CanGrow(string path, long bytes)
+    public static bool ProbeFreeSpace(string path, long bytes)
     {
         using var file = Open(path);
         var length = file.Length;

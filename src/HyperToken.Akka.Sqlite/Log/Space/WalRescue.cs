@@ -37,7 +37,7 @@ internal static class WalRescue
             Truncate(wal, committed);
         }
 
-        if (!FileSpace.CanGrow(walPath, (PagesPerStep + 1) * pageBytes))
+        if (!FileSpace.ProbeFreeSpace(walPath, (PagesPerStep + 1) * pageBytes))
             return false;
 
         File.Move(walPath, RescuePathOf(path));

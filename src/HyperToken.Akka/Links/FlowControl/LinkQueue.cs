@@ -138,7 +138,7 @@ internal sealed class LinkQueue
     /// Returns whether a publisher may continue. If not, records that it waits, so that a later batch signals the free capacity with
     /// <see cref="Batch.FreesCapacity"/>.
     /// </summary>
-    public bool HasCapacity()
+    public bool CheckCapacityOrRegister()
     {
         lock (_lock)
         {
@@ -176,7 +176,7 @@ internal sealed class LinkQueue
     }
 
     /// <summary>Called after each batch. Returns true if there is more to write; otherwise the writer sleeps until it is woken.</summary>
-    public bool ShouldKeepWriting()
+    public bool TryStayAwake()
     {
         lock (_lock)
             return _isAwake = !_isClosed && (_closeReason is not null || _control.Count + Payloads > 0);

@@ -107,7 +107,7 @@ internal sealed class InProcessLink : ILink
         _remote.Peer.Tell(new PeerActor.FrameArrived(_other, frame), ActorRefs.NoSender);
     }
 
-    public bool HasCapacity(Action onCapacity)
+    public bool CheckCapacityOrRegister(Action onCapacity)
     {
         if (!IsAtHighWatermark)
             return true;

@@ -59,7 +59,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
     public IReadOnlyList<Frame?>? CompleteDial(Contact contact, bool isReached, Instant now)
     {
         var frames = dials.CompleteDial(contact, isReached, now);
-        while (dials.Next() is { } next)
+        while (dials.TakeNext() is { } next)
             Begin(next);
 
         return frames;

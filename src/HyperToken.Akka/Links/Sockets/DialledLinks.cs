@@ -40,7 +40,7 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
     /// Reports the closed links to an address, then returns whether short-lived links have put it in back-off. For a caller that does not
     /// know the peer's id.
     /// </summary>
-    public bool IsInBackoff(string address, Instant now)
+    public bool UpdateAndCheckBackoff(string address, Instant now)
     {
         foreach (var (peer, _) in _latest.Where(each => each.Value.Address == address).ToArray())
             ReportIfClosed(peer, now);

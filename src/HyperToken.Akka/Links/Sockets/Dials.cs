@@ -127,7 +127,7 @@ internal sealed class Dials
     }
 
     /// <summary>Dequeues a contact and counts its dial as running. Returns null if none waits, or too many dials are running.</summary>
-    public Contact? Next()
+    public Contact? TakeNext()
     {
         if (_dialling >= _maxDialling || !_waiting.TryDequeue(out var contact))
             return null;

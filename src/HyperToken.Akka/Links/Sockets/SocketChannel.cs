@@ -78,7 +78,7 @@ internal abstract class SocketChannel : IByteChannel
     protected virtual Task EndSendingAsync(CancellationToken stop) => Task.CompletedTask;
 
     /// <summary>Closes the connection, after both directions have ended.</summary>
-    protected abstract void Release();
+    protected abstract void DisposeConnection();
 
     /// <summary>Whether an exception only means that the connection has ended.</summary>
     protected virtual bool IsConnectionLost(Exception failure) =>
@@ -99,7 +99,7 @@ internal abstract class SocketChannel : IByteChannel
         finally
         {
             await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Release();
+            DisposeConnection();
         }
     }
 

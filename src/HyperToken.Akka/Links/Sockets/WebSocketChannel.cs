@@ -36,7 +36,7 @@ internal sealed class WebSocketChannel : SocketChannel, IByteChannel
     protected override Task EndSendingAsync(CancellationToken stop) =>
         _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop);
 
-    protected override void Release() => _socket.Dispose();
+    protected override void DisposeConnection() => _socket.Dispose();
 
     protected override bool IsConnectionLost(Exception failure) => failure is WebSocketException || base.IsConnectionLost(failure);
 }

@@ -54,7 +54,7 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
 
     protected override Task FlushAsync(CancellationToken stop) => _stream.FlushAsync(stop);
 
-    protected override void Release() => _stream.Dispose();
+    protected override void DisposeConnection() => _stream.Dispose();
 
     protected override bool IsConnectionLost(Exception failure) => failure is AuthenticationException || base.IsConnectionLost(failure);
 }

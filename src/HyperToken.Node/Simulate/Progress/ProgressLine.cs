@@ -8,7 +8,7 @@ internal sealed class ProgressLine(TextWriter terminal, Func<int> width) : IRunP
     private const string EraseToEndOfLine = "\u001b[K";
     private readonly ProgressText _text = new();
 
-    public void Report(SimulationBatchProgress value) => Show(_text.Of(value));
+    public void Report(SimulationBatchProgress value) => Show(_text.UpdateAndFormat(value));
 
     public void Report(SearchProgress value) => Show(value.ToString());
 

@@ -13,7 +13,7 @@ internal sealed class ProgressText
     private (int Run, SimulationPhase Phase) _phase;
     private (TimeSpan Elapsed, double Done) _start;
 
-    public string Of(SimulationBatchProgress batch)
+    public string UpdateAndFormat(SimulationBatchProgress batch)
     {
         var (run, runs, options, progress) = batch;
         if (_phase != (run, progress.Phase))

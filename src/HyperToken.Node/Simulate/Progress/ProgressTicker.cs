@@ -18,7 +18,7 @@ internal sealed class ProgressTicker(TextWriter error) : IRunProgress
             _next = Interval;
         }
 
-        Show(_text.Of(value), value.Progress.Elapsed);
+        Show(_text.UpdateAndFormat(value), value.Progress.Elapsed);
     }
 
     public void Report(SearchProgress value) => Show(value.ToString(), value.Elapsed);

@@ -178,7 +178,7 @@ internal sealed class RepairExchange : IPeerFeature
             if (!wanted.AnyIn(message))
                 continue;
 
-            if (_budget.TryConsume(from.Id, message.Length) && _memory.MayForward(message))
+            if (_budget.TryConsume(from.Id, message.Length) && _memory.TryPrepareForward(message))
             {
                 _counters.Served += message.Count;
                 _counters.PayloadsSent += message.Count;

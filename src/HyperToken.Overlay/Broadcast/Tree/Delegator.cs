@@ -71,7 +71,7 @@ internal sealed class Delegator(
     {
         foreach (ref readonly var entry in turn.Neighbours.Table.BucketOf(subtree.Point))
         {
-            if (!subtree.Contains(entry.Contact.Id) || !memory.MayForward(held))
+            if (!subtree.Contains(entry.Contact.Id) || !memory.TryPrepareForward(held))
                 continue;
 
             var message = TreeMessage.GetOrCreate(held, header);
@@ -88,7 +88,7 @@ internal sealed class Delegator(
     private (int Entered, HopHeader Header) EnterOtherRegions(HeldMessage held, in HopHeader header, ServeMode mode, Turn turn)
     {
         var regions = RegionSplit.Of(turn.Neighbours, timeouts, held.RequiredPlans);
-        if (regions.Length == 0 || !memory.MayForward(held))
+        if (regions.Length == 0 || !memory.TryPrepareForward(held))
             return (0, header);
 
         var message = TreeMessage.GetOrCreate(held, header);
@@ -116,7 +116,7 @@ internal sealed class Delegator(
         split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), filter);
         if (held.IsChunk)
             split.PutLargestFirst();
-        if (!split.Parts.IsEmpty && !memory.MayForward(held))
+        if (!split.Parts.IsEmpty && !memory.TryPrepareForward(held))
             split.Clear();
 
         // A delegate without a region passes a message on without its scope (the regions to reach). A subtree may then hold peers of other

@@ -57,7 +57,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// Adds this node's copies to a search and starts its time-outs, once the keepers are known. Returns true if the subscription has
     /// enough responses to begin, with or without a cursor.
     /// </summary>
-    public bool MayBegin(CursorSearch search)
+    public bool TrySettleSearch(CursorSearch search)
     {
         if (!partners.HaveListedStreams || (search.KeepersKnownSince == Instant.Never && !kept.TryAddCopiesTo(search)))
             return false;

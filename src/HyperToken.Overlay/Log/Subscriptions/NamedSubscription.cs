@@ -106,7 +106,7 @@ internal sealed class NamedSubscription
         _needsAnotherTurn = false;
         if (_running is null || _running.Writer.NextDeadline <= _context.Now)
             _keepers.Ask(_search);
-        if (_running is null && _keepers.MayBegin(_search))
+        if (_running is null && _keepers.TrySettleSearch(_search))
             _running = Begin(_search.TakeNewest());
 
         while (_running is not null && _search.HasFound && !HasEnded)

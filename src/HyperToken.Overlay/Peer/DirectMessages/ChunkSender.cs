@@ -149,7 +149,7 @@ internal sealed class ChunkSender : IPeerFeature
             && _messages.Where(message => message.IsReady(turn.Now)).MinBy(message => message.InFlight) is { } next)
         {
             // Each attempt has its own id: intermediate peers may still have the previous attempt in flight, and would refuse its id.
-            var (chunk, attempt) = next.Next(turn.Now);
+            var (chunk, attempt) = next.TakeNextChunk(turn.Now);
             chunk = chunk with { Sequence = _nextChunk++ };
             _attempts.Add(chunk.Id, attempt);
             _routes.Send(chunk, turn);

@@ -49,7 +49,7 @@ internal sealed class LargeMessage
     public bool IsReady(Instant now) => _waiting.Count > 0 && InFlight < _window.Size && ResumesAt <= now;
 
     /// <summary>Dequeues the next chunk, counts it as in flight, and returns it with the attempt to deliver it.</summary>
-    public (EnvelopeBody Chunk, Attempt Attempt) Next(Instant now)
+    public (EnvelopeBody Chunk, Attempt Attempt) TakeNextChunk(Instant now)
     {
         var index = _waiting.Dequeue();
         InFlight++;

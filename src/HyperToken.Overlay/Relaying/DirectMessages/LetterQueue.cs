@@ -52,7 +52,7 @@ internal sealed class LetterQueue
     /// <summary>Puts the next batch in flight. Null if there is none, a batch is in flight, or the relay is unknown.</summary>
     /// <param name="sequence">The sequence number of the new batch.</param>
     /// <param name="now">The current time.</param>
-    public Letters? Next(ulong sequence, Instant now)
+    public Letters? StartNextBatch(ulong sequence, Instant now)
     {
         if (_inFlight is not null || Relay is null || IsEmpty)
             return null;

@@ -116,7 +116,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
     {
         // Sequence numbers are based on the clock. If a relay reused them after a crash, receivers would drop its batches as duplicates.
         var sequence = Math.Max(_sequence + 1, (ulong)turn.Now.Micros);
-        if (letters.Next(sequence, turn.Now) is not { } next)
+        if (letters.StartNextBatch(sequence, turn.Now) is not { } next)
             return;
 
         _sequence = sequence;

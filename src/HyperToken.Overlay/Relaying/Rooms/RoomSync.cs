@@ -52,7 +52,7 @@ internal sealed class RoomSync(
             queue.Schedule(silent);
 
         queue.Source = null;
-        if (queue.Next() is not var (relay, offers))
+        if (queue.TakeNext() is not var (relay, offers))
             return;
 
         // Base the number on the clock, so that a restarted relay does not reuse numbers.

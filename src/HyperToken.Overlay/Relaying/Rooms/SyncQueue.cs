@@ -42,7 +42,7 @@ internal sealed class SyncQueue
     }
 
     /// <summary>Takes the next relay to ask, if there is one.</summary>
-    public (RemoteRelay Relay, bool Offers)? Next() =>
+    public (RemoteRelay Relay, bool Offers)? TakeNext() =>
         _pending.Count > 0 && _pending.Keys.FirstOrDefault(IsReady) is { } relay && _pending.Remove(relay, out var offers)
             ? (relay, offers)
             : null;

@@ -40,7 +40,7 @@ internal sealed class StepDownRule
     /// <param name="own">This peer.</param>
     /// <param name="otherScores">The scores of other supernodes, 0 where unknown.</param>
     /// <param name="now">The current time.</param>
-    public bool IsTooSlow(OwnRole own, IEnumerable<float> otherScores, Instant now)
+    public bool UpdateAndCheckTooSlow(OwnRole own, IEnumerable<float> otherScores, Instant now)
     {
         _slowSince = own.HasSlowUplink ? _slowSince ?? now : null;
         return now - _slowSince >= _settings.GracePeriod

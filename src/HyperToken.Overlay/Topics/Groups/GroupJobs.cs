@@ -72,14 +72,14 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// <summary>Revokes all messages, because the subscription has ended.</summary>
     public void Close()
     {
-        foreach (var job in _byDelivery.Values.Where(each => !each.IsFinished).ToArray())
+        foreach (var job in _byDelivery.Values.Where(each => !each.HasEnded).ToArray())
             End(job);
     }
 
     /// <summary>Records the outcome of a job that a member has stopped working on.</summary>
     public void OnOutcome(GroupJob job, Listener member, Outcome outcome)
     {
-        if (job.IsFinished)
+        if (job.HasEnded)
             return;
 
         job.IsPossibleDuplicate |= outcome.Kind is not (OutcomeKind.Returned or OutcomeKind.Unreadable);
@@ -99,7 +99,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// <summary>Removes an ended job once no member holds it.</summary>
     public void Release(GroupJob job)
     {
-        if (job is { IsFinished: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.DeliveryNumber) == job)
+        if (job is { HasEnded: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.DeliveryNumber) == job)
             _byDelivery.Remove(job.Delivered.DeliveryNumber);
     }
 
@@ -172,7 +172,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
 
     private void End(GroupJob job)
     {
-        job.IsFinished = true;
+        job.HasEnded = true;
         _queue.Finish(job);
         assigner.RevokeAll(job);
         Release(job);
@@ -205,7 +205,7 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
     /// Whether the group's subscription needs no outcome any more. A parked job is <see cref="JobState.Finished"/> for the queue, but has
     /// not ended, because a late confirmation counts.
     /// </summary>
-    public bool IsFinished { get; set; }
+    public bool HasEnded { get; set; }
 }
 
 /// <summary>A dispatcher's view of one member.</summary>

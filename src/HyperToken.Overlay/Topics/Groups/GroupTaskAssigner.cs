@@ -82,7 +82,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         }
 
         var (outcome, wasAssigned) = (TaskResultCodec.OutcomeOf(result), assignment.State != AssignmentState.Revoked);
-        if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked && !job.IsFinished)
+        if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked && !job.HasEnded)
             SetRevoked(assignment);
         else
             Remove(assignment);
@@ -130,7 +130,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     private void Advance(Assignment assignment)
     {
         var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, UpdateDueAt(assignment));
-        if (assignment.State == AssignmentState.Open && (job.IsFinished || node.IsGone || node.IsSilent || context.Now >= dueAt))
+        if (assignment.State == AssignmentState.Open && (job.HasEnded || node.IsGone || node.IsSilent || context.Now >= dueAt))
         {
             assignment.State = AssignmentState.Revoking;
             if (!node.IsGone)
@@ -141,11 +141,11 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         {
             SetRevoked(assignment);
             var late = new Outcome(OutcomeKind.Failed) { Cause = $"A member on {node.Name} has not confirmed it in time." };
-            if (!job.IsFinished)
+            if (!job.HasEnded)
                 job.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
         }
 
-        if (assignment.State == AssignmentState.Revoked && (job.IsFinished || node.IsGone))
+        if (assignment.State == AssignmentState.Revoked && (job.HasEnded || node.IsGone))
             Remove(assignment);
         else if (assignment.State != AssignmentState.Revoked)
             ScheduleCheck(assignment.State == AssignmentState.Open ? dueAt : assignment.LeaseUntil);

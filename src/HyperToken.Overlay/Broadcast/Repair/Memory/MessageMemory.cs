@@ -222,7 +222,7 @@ public sealed class MessageMemory
     }
 
     /// <summary>Verifies or creates a kept message's signature if that was postponed. Returns false if the message is forged.</summary>
-    internal bool MayForward(HeldMessage held)
+    internal bool TryPrepareForward(HeldMessage held)
     {
         if (held.Form == MessageForm.Unchecked)
         {
