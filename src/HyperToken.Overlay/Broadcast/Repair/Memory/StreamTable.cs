@@ -92,16 +92,15 @@ internal sealed class StreamTable(RepairSettings settings)
                 Gaps -= _records[position].Received.GapCount;
         }
 
-        _records.AsSpan(kept, Count - kept).Clear();
+        var evicted = Count - kept;
+        _records.AsSpan(kept, evicted).Clear();
         Count = kept;
-        if (Count < _records.Length - (_records.Length / 4))
-            RebuildIndex();
-        else if (Count < settings.MaxStreams)
+        if (!IsFull && Count >= _records.Length - (_records.Length / 4))
             Grow();
-        else
-            return false;
+        else if (evicted > 0)
+            RebuildIndex();
 
-        return true;
+        return !IsFull;
     }
 
     private void Grow()
