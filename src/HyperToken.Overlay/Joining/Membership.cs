@@ -149,7 +149,7 @@ internal sealed class Membership
                 _changesSinceRefresh++;
                 _hasLostContacts |= signal is ContactEvicted;
                 break;
-            case ContactOverNetworkLimit:
+            case ContactOverSubnetLimit:
                 _lookups.Counters.ContactsCrowded++;
                 break;
             case NeighboursWanted:

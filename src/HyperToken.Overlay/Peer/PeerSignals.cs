@@ -54,7 +54,7 @@ public sealed record ContactAdded(Contact Contact) : PeerSignal;
 public sealed record ContactEvicted(Contact Contact) : PeerSignal;
 
 /// <summary>A live contact was refused, because the routing table has enough contacts of the same IP network.</summary>
-internal sealed record ContactOverNetworkLimit(Contact Contact) : PeerSignal;
+internal sealed record ContactOverSubnetLimit(Contact Contact) : PeerSignal;
 
 /// <summary>A contact's score (<see cref="Broadcast.NeighbourScores"/>) has fallen below the threshold, so it should be replaced.</summary>
 internal sealed record ContactDistrusted(Contact Contact) : PeerSignal;

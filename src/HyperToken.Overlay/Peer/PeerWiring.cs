@@ -20,7 +20,7 @@ public static class PeerWiring
         // The routing table feeds the peer, and through it broadcasts, answers and further lookups.
         SnapshotPublished => PeerPart.Peer | PeerPart.Role,
         TableSettled or TableRestarted or ProbesFinished or BucketStale => PeerPart.Peer,
-        ContactReturned or ContactOverNetworkLimit => PeerPart.Peer,
+        ContactReturned or ContactOverSubnetLimit => PeerPart.Peer,
         ContactAdded or ContactEvicted => PeerPart.Peer | PeerPart.Application,
 
         LookupRequested or QueryAnswered => PeerPart.Lookups,
@@ -50,6 +50,8 @@ public static class PeerWiring
         RoleChanged => PeerPart.Application,
 
         JoinCompleted => PeerPart.Peer | PeerPart.Role | PeerPart.Application,
+
+        // In PartReceived and PartsGivenUp, a part is a chunk of a large broadcast.
         MaintenanceCompleted or SendCompleted or ReachKnown or BroadcastProgressed or PartReceived or PartsGivenUp or LocateCompleted =>
             PeerPart.Application,
         ClaimCompleted or ClaimConflict => PeerPart.Application,

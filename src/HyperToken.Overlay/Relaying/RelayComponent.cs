@@ -257,7 +257,7 @@ public sealed class RelayComponent
         Synchronize(turn);
     }
 
-    /// <summary>Passes on what the application of this relay's own peer has broadcast.</summary>
+    /// <summary>Delivers an application broadcast from this relay's own peer to the relay's lobby clients.</summary>
     /// <param name="self">The peer.</param>
     /// <param name="type">The kind of message.</param>
     /// <param name="payload">The content.</param>

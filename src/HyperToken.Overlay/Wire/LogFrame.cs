@@ -68,6 +68,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
                 Cursor: { Created: >= 0, Version: <= long.MaxValue },
                 DelayMillis: >= 0 and < long.MaxValue / TimeSpan.TicksPerMillisecond
             }),
+
+        // An operator's request to retry or skip a subscription's failed messages.
         { Steer: { } steer } => IsValid(steer.Name),
         _ => true,
     };

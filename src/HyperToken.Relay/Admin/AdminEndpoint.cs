@@ -170,7 +170,8 @@ public sealed class AdminEndpoint : IDisposable
         var isWithinRateLimit = _limits.TryTakeToken(query);
         if (!isWithinRateLimit)
             throw new AdminException(
-                StatusCodes.Status429TooManyRequests, $"'{name}' is asked more than {_settings.LookupsPerSecond} times a second");
+                StatusCodes.Status429TooManyRequests,
+                $"'{name}' was refused: queries that ask other peers share a limit of {_settings.LookupsPerSecond} a second");
 
         var answer = query is SubscriptionsQuery subscriptions && SubscriptionVerb.Find(ArgumentIn(http)) is { } verb
             ? subscriptions.RunAsync(SubscriptionCommand.Of(verb, key => http.Request.Query[key].ToString()), http.RequestAborted)

@@ -94,7 +94,7 @@ public sealed class SimulationSettingTests
 
         Assert.Equal(tried.Order(), SimulationSettings.All.Select(setting => setting.Name).Order());
 
-        // K and Alpha only write ChosenK and ChosenAlpha, which are counted.
+        // K and Alpha only write ExplicitK and ExplicitAlpha, which are counted.
         var options = typeof(SimulationOptions).GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(property => property is { CanWrite: true, Name: not (nameof(SimulationOptions.K) or nameof(SimulationOptions.Alpha)) });
         Assert.Equal(options.Count(), SimulationSettings.All.Count);

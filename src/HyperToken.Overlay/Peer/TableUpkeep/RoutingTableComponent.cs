@@ -231,7 +231,7 @@ public sealed class RoutingTableComponent
                     _probes.Ping(oldest.Contact, now, output);
                 break;
             case SeenOutcome.Crowded:
-                output.Signal(new ContactOverNetworkLimit(contact));
+                output.Signal(new ContactOverSubnetLimit(contact));
                 break;
         }
     }
