@@ -11,7 +11,8 @@ namespace HyperToken.Relay.Clients;
 /// <param name="Relays">How many other relays its network has.</param>
 /// <param name="RemoteClients">How many clients the other relays have.</param>
 /// <param name="Counters">
-/// The relay's counters since its start, by instrument name. A counter with reasons has one entry per reason.
+/// The relay's counters since its start. A key is the instrument's name without <c>hypertoken.relay.</c>, followed by its reason if it has
+/// one, in camel case: <c>clientClosedTooSlow</c>.
 /// </param>
 public sealed record RelayView(string Id, int Clients, int Relays, int RemoteClients, IReadOnlyDictionary<string, long> Counters)
 {

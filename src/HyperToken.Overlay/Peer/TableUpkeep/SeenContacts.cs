@@ -6,8 +6,8 @@ namespace HyperToken.Overlay.Peer;
 
 /// <summary>
 /// Collects the senders of valid frames, so that a busy link costs the routing table one signal in five seconds instead of one per frame.
-/// Suspects are reported immediately, and so are new contacts unless their bucket is full. If there are very many, only a sample is
-/// reported.
+/// A suspect, whose last exchange failed, is reported as alive at once. So is a new contact, unless its bucket is full. Of very many
+/// senders, only a sample is reported.
 /// </summary>
 internal sealed class SeenContacts
 {
