@@ -52,7 +52,7 @@ public sealed record SupernodeSettings
     /// <summary>The number of subtrees into which a supernode divides the other supernodes for a broadcast, 1 to 255.</summary>
     public int MeshFanOut { get; init; } = 24;
 
-    /// <summary>The number of supernodes to aim for in any network, at least 1; see <see cref="SupernodeTarget"/>.</summary>
+    /// <summary>The minimum number of supernodes, at least 1. Larger networks aim for more; see <see cref="SupernodeTarget"/>.</summary>
     public int MinSupernodes { get; init; } = 5;
 
     /// <summary>The number of peers per supernode in a large network, at least 1; see <see cref="SupernodeTarget"/>.</summary>

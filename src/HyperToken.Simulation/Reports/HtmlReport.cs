@@ -43,6 +43,8 @@ public sealed record HtmlReport(string? Title, string Command, string Version)
         // List the settings that differ from their defaults, and always the latency.
         var listed = settings.Where(each => !Unlisted.Contains(each.Setting.Name)
             && (each.Setting.Name == "latency" || !each.Values.SequenceEqual([each.Setting.Get(new SimulationOptions())])));
+        var definitions = listed.Select(each =>
+            $"<dt>{each.Setting.OptionName} {HtmlEncode(ListOf(each.Values))}</dt><dd>{HtmlEncode(each.Setting.Description)}</dd>");
         string[] warnings =
         [
             .. broken.Select(limit => $"Broken limit: {limit}"),
@@ -62,7 +64,7 @@ public sealed record HtmlReport(string? Title, string Command, string Version)
             <h1>{question}</h1>
             <p>{HtmlEncode(Title is null ? "" : $"{Title.TrimEnd('.')}. ")}Simulated peers ran HyperToken's own protocol code in virtual time, with these options:</p>
             <dl>
-            {string.Join('\n', listed.Select(each => $"<dt>{each.Setting.OptionName} {HtmlEncode(ListOf(each.Values))}</dt><dd>{HtmlEncode(each.Setting.Description)}</dd>"))}
+            {string.Join('\n', definitions)}
             </dl>
             <h2>Results</h2>
             {string.Concat(warnings.Select(warning => $"<p><strong>{HtmlEncode(warning)}</strong></p>"))}

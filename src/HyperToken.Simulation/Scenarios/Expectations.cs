@@ -64,9 +64,9 @@ public enum LimitKind
 }
 
 /// <summary>
-/// Requires the runs of one case to do about as well as those of another one in networks of the same size and build. It
-/// compares the average copies, payloads and control frames sent, and the 99th percentile of the latency over the deliveries of
-/// all runs.
+/// Requires the runs of one case to do about as well as those of another with the same peers, topology, plan and way of building the
+/// network. It compares the average copies, payloads and control frames sent, and the 99th percentile of the latency over the deliveries
+/// of all runs.
 /// </summary>
 /// <param name="Case">The name of the other case.</param>
 /// <param name="Share">The relative amount by which a figure may exceed the other one, at least 0.</param>

@@ -44,8 +44,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         var shown = content[..Math.Min(content.Length, MaxShownBytes)];
 
         // A broadcast without a topic is wrapped in a blank topic message, so that the response has one format.
-        var payload = (message ?? new TopicMessage(Topic: "", SerializerId: 0, Manifest: "", content, Sender: ""))
-            with { Content = shown };
+        var wrapped = message ?? new TopicMessage(Topic: "", SerializerId: 0, Manifest: "", content, Sender: "");
+        var payload = wrapped with { Content = shown };
         return new FailedMessage
         {
             Id = failure.Id,

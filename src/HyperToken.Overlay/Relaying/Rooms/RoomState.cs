@@ -47,9 +47,11 @@ internal sealed class RoomState
     /// <summary>All entries as one message. Members that enter share it until the next change.</summary>
     public ServerMessage Snapshot => _snapshot ??= RoomNotices.StateSnapshot(_entries.Values);
 
-    /// <summary>Returns a stamp above the given one, and near the date. A random fraction breaks ties between writers.</summary>
-    public static double StampAfter(double stamp, DateTimeOffset date, ulong random) =>
-        Math.Max(date.ToUnixTimeMilliseconds(), Math.Floor(stamp) + 1) + (random % 1024 / 1024.0);
+    /// <summary>
+    /// Returns the time in Unix milliseconds, raised if necessary above the given stamp. A random fraction breaks ties between writers.
+    /// </summary>
+    public static double StampAfter(double stamp, DateTimeOffset now, ulong random) =>
+        Math.Max(now.ToUnixTimeMilliseconds(), Math.Floor(stamp) + 1) + (random % 1024 / 1024.0);
 
     /// <summary>Whether a stamp or a member's rank (its time of joining) is a plausible time, or not far above the highest known.</summary>
     public static bool IsPlausible(double stamp, double highest) => stamp > 0 && stamp <= Math.Max(MaxPlausibleTime, highest + (1 << 20));
