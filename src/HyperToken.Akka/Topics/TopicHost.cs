@@ -101,6 +101,7 @@ internal sealed class TopicHost : ComponentHost
 
         if (signal is SendAdmitted request)
         {
+            _context.IsStopping = true;
             Advance(now);
             Signal(new Answer(request.Caller, null));
         }
@@ -230,7 +231,7 @@ internal sealed class TopicHost : ComponentHost
             Peer.Tell(new PeerRequests.Send(send.To, TopicMessage.MessageType, send.Packet.ToByteArray()), ActorRefs.Nobody);
     }
 
-    /// <summary>Answered when all admitted objects have been sent.</summary>
+    /// <summary>The last request before the peer stops. Answered when all admitted objects have been sent.</summary>
     internal sealed record SendAdmitted : TopicRequest;
 
     /// <summary>Adds a subscriber, and sends an acknowledgement before the subscriber gets its first object.</summary>

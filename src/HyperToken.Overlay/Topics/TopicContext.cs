@@ -20,6 +20,9 @@ internal sealed record TopicContext(Contact Contact, TopicNode Self, PeerSetting
 
     public TopicCounters Counters { get; } = new();
 
+    /// <summary>Whether the peer is about to stop, so that sessions must not hold items back for batching.</summary>
+    public bool IsStopping { get; set; }
+
     /// <summary>The retention limits of broadcasts. They also apply to selective topics, which go only to nodes with subscribers.</summary>
     public RepairSettings RepairSettings => PeerSettings.Broadcast.Repair;
 

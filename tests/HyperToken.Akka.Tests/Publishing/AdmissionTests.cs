@@ -33,6 +33,8 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
         await listener.SubscribeAsync(topic, TestActor);
         await UntilAdmittedAsync(() => publisher.PublishAsync(topic, "first"));
 
+        // Disposing waits for nothing, so the publisher must know of the subscription by then.
+        await ExpectMsgAsync("first", WaitTimeout);
         await publisher.PublishAsync(topic, "last");
         await publisher.Peer.DisposeAsync();
 

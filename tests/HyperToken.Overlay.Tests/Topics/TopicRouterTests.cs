@@ -66,6 +66,27 @@ public sealed class TopicRouterTests
     }
 
     [Fact]
+    public void A_node_that_stops_should_send_the_messages_that_it_held_back_for_batching()
+    {
+        var network = new RouterNetwork { MaxLatencyMs = 2 };
+        var nodes = network.Start(2);
+        Array.ForEach(nodes, node => node.Register(Topic, "tea"));
+        network.Run(1);
+        network.Queueing = TimeSpan.FromMilliseconds(100);
+        for (var i = 0; i < 10; i++, network.Run(0.05))
+            nodes[1].Publish("tea", "late");
+
+        nodes[0].Publish("tea", "first");
+        var before = nodes[0].Segments;
+        nodes[0].Publish("tea", "last");
+        Assert.Equal(before, nodes[0].Segments);
+
+        nodes[0].Do(_ => nodes[0].Context.IsStopping = true);
+
+        Assert.Equal(before + 1, nodes[0].Segments);
+    }
+
+    [Fact]
     public void A_sync_should_end_when_all_nodes_know_the_subscription_and_not_wait_for_a_silent_one()
     {
         var network = new RouterNetwork();

@@ -84,6 +84,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// <summary>The time at which items held back for batching must be sent, or null if there are none.</summary>
     public Instant? BatchDeadline =>
         _unsent.Count is > 0 and < BatchThreshold && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt
+        && !context.IsStopping
             ? _pacer.NextSegmentAt
             : null;
 

@@ -174,7 +174,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>Sends the items added since the last call, and the items whose batching delay is over.</summary>
     public void Flush()
     {
-        while (_batching.TryPeek(out var node, out var until) && until <= context.Now)
+        while (_batching.TryPeek(out var node, out var until) && (until <= context.Now || context.IsStopping))
         {
             _batching.Dequeue().IsBatching = false;
             _touched.Add(node);
