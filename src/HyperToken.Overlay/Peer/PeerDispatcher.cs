@@ -58,7 +58,7 @@ internal sealed class PeerDispatcher(
 
         _counters.FramesReceived++;
         _timeouts.MarkAlive(from);
-        _seenContacts.OnFrame(from, frame, isServer: Self.Mode == ContactMode.Server, turn);
+        _seenContacts.OnFrame(from, frame, hasRoutingTable: Self.Mode == ContactMode.Server, turn);
         return verdict;
     }
 

@@ -3,7 +3,8 @@ using HyperToken.Overlay.Broadcast.Packs;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// The limits for delayed acknowledgements. In a cluster they wait for other frames, because one sent alone costs as much as a message.
+/// The limits for delayed acknowledgements. In a cluster, an acknowledgement waits to travel with other frames, because sending it alone
+/// costs as much as sending a message.
 /// </summary>
 internal static class AckPolicy
 {

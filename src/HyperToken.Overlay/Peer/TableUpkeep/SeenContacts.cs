@@ -37,12 +37,12 @@ internal sealed class SeenContacts
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>Records the sender of a valid frame, unless this peer is a leaf, which has no routing table.</summary>
-    public void OnFrame(Contact from, Frame frame, bool isServer, Turn turn)
+    public void OnFrame(Contact from, Frame frame, bool hasRoutingTable, Turn turn)
     {
         // The sender is leaving the routing tables, so it must not be added to one because of this frame.
         if (frame is GoodbyeFrame or AnnounceFrame { Role: not PeerRole.Supernode })
             Forget(from.Id);
-        else if (isServer)
+        else if (hasRoutingTable)
             Record(from, turn);
     }
 
