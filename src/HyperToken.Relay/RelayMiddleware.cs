@@ -81,9 +81,13 @@ public static class RelayMiddleware
         private static Task RefuseAsync(HttpContext context) =>
             PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "No peer runs here yet.");
 
-        private Task<ClientRelay> StartRelayAsync(HyperTokenPeer peer, ClientSettings given) =>
-            ClientRelay.StartAsync(
-                peer, given with { Relay = given.Relay with { Address = RelayAddress.Of(given.Relay, peer.Contact, path) } });
+        /// <summary>Invalid settings fail the task, so that every client's request reports the cause.</summary>
+        private async Task<ClientRelay> StartRelayAsync(HyperTokenPeer peer, Config config)
+        {
+            var given = settings(config);
+            var relay = given.Relay with { Address = RelayAddress.Of(given.Relay, peer.Contact, path) };
+            return await ClientRelay.StartAsync(peer, given with { Relay = relay }).ConfigureAwait(false);
+        }
 
         private (OverlayEndpoint? Overlay, Task<ClientRelay>? Relay) EnsureStarted()
         {
@@ -94,7 +98,7 @@ public static class RelayMiddleware
                     var system = services.GetRequiredService<ActorSystem>();
                     _peer = HyperTokenExtension.For(system).FindPeer();
                     _overlay = _peer is null ? null : new OverlayEndpoint(_peer, settings: null);
-                    _relay = _peer is null ? null : StartRelayAsync(_peer, settings(system.Settings.Config));
+                    _relay = _peer is null ? null : StartRelayAsync(_peer, system.Settings.Config);
                 }
 
                 return (_overlay, _relay);
