@@ -10,7 +10,7 @@ internal sealed class HeartbeatTimeout
     private const int MaxTimedOut = 4;
 
     private readonly AdaptiveTimeout _timeout;
-    private readonly Queue<(PeerId Id, Instant AskedAt)> _timedOut = new();
+    private readonly OrderedDictionary<PeerId, Instant> _timedOutRequests = [];
 
     /// <param name="min">The shortest time-out.</param>
     /// <param name="max">The longest time-out.</param>
@@ -22,10 +22,9 @@ internal sealed class HeartbeatTimeout
     /// <summary>Remembers a supernode that was given up, in case it answers after all.</summary>
     public void OnTimedOut(PeerId id, Instant? requestedAt)
     {
-        if (_timedOut.Count == MaxTimedOut)
-            _timedOut.Dequeue();
-
-        _timedOut.Enqueue((id, requestedAt ?? Instant.Zero));
+        _timedOutRequests[id] = requestedAt ?? Instant.Zero;
+        if (_timedOutRequests.Count > MaxTimedOut)
+            _timedOutRequests.RemoveAt(0);
     }
 
     /// <summary>Records a response.</summary>
@@ -34,18 +33,11 @@ internal sealed class HeartbeatTimeout
     /// <param name="now">The current time.</param>
     public void OnResponse(PeerId id, Instant? requestedAt, Instant now)
     {
-        if ((requestedAt ?? TimedOutRequestTime(id)) is { } since)
+        // Count a timed-out request only once, because a supernode also sends this frame unasked, when it steps down.
+        if (_timedOutRequests.Remove(id, out var timedOutRequestAt))
+            requestedAt ??= timedOutRequestAt;
+
+        if (requestedAt is { } since)
             _timeout.RecordResponse(now - since);
-    }
-
-    private Instant? TimedOutRequestTime(PeerId id)
-    {
-        foreach (var (known, requestedAt) in _timedOut)
-        {
-            if (known == id)
-                return requestedAt;
-        }
-
-        return null;
     }
 }
