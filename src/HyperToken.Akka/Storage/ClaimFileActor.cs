@@ -11,7 +11,10 @@ namespace HyperToken.Storage;
 /// time. Only the latest state of each key is queued for the next batch, so the backlog is bounded by the peers' claims plus a limited
 /// number of removals.
 /// </summary>
-internal sealed class ClaimFileActor(IClaimDatabase database, string path, ClaimFileState state) : UntypedActor, IWithTimers
+/// <remarks>The pending changes are part of the actor's <see cref="Props"/>, so they survive its restart.</remarks>
+internal sealed class ClaimFileActor(
+    IClaimDatabase database, string path, ClaimFileState state, Dictionary<(PeerId Peer, PeerId Key), KeyClaims> pending)
+    : UntypedActor, IWithTimers
 {
     /// <summary>The maximum number of keys in a batch.</summary>
     public const int MaxBatch = 1000;
@@ -24,7 +27,6 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<(PeerId Peer, PeerId Key), KeyClaims> _pending = [];
     private readonly Queue<(PeerId Peer, IActorRef Asker)> _readers = [];
     private Job? _job;
     private bool _isDroppingRemovals;
@@ -32,7 +34,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(IClaimDatabase database, string path, ClaimFileState state) =>
-        Akka.Actor.Props.Create<ClaimFileActor>(database, path, state)
+        Akka.Actor.Props.Create<ClaimFileActor>(database, path, state, new Dictionary<(PeerId, PeerId), KeyClaims>())
             .WithDeploy(Deploy.Local)
             .WithDispatcher(HyperTokenSettings.Dispatcher);
 
@@ -53,7 +55,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
                 Fail(failed);
                 break;
             case Done or Failed or Retry:
-                // Either the retry timer, or the result of a job from before this actor restarted. That job's keys are written again.
+                // Either a retry is due, or this is the result of a job from before this actor restarted. Its keys are pending again.
                 break;
             default:
                 Unhandled(message);
@@ -67,8 +69,8 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     /// <summary>Keeps the file open, and passes the pending writes and reads to the restarted actor.</summary>
     protected override void PreRestart(Exception reason, object message)
     {
-        foreach (var key in Unwritten())
-            Self.Tell(key);
+        RequeueCurrentBatch();
+        Self.Tell(Retry.Instance);
         foreach (var (peer, asker) in _readers)
             Self.Tell(new Read(peer), asker);
 
@@ -78,7 +80,8 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     /// <summary>Writes the pending changes. The peers have already left.</summary>
     protected override void PostStop()
     {
-        var rest = Unwritten();
+        RequeueCurrentBatch();
+        KeyClaims[] rest = [.. pending.Values];
         try
         {
             using (database)
@@ -93,9 +96,9 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     private void Add(KeyClaims changed)
     {
         var name = (changed.Peer, changed.Key);
-        if (changed.Claims.Count > 0 || _pending.Count < MaxPendingForRemoval || _pending.ContainsKey(name))
+        if (changed.Claims.Count > 0 || pending.Count < MaxPendingForRemoval || pending.ContainsKey(name))
         {
-            _pending[name] = changed;
+            pending[name] = changed;
         }
         else if (!_isDroppingRemovals)
         {
@@ -104,22 +107,27 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         }
     }
 
-    private KeyClaims[] Unwritten() => [.. (_job?.Keys ?? []).Where(key => !_pending.ContainsKey((key.Peer, key.Key))), .. _pending.Values];
+    /// <summary>Makes the keys of the current batch pending again, except those that have changed since.</summary>
+    private void RequeueCurrentBatch()
+    {
+        foreach (var key in _job?.Keys ?? [])
+            pending.TryAdd((key.Peer, key.Key), key);
+    }
 
     private void StartNext()
     {
         // A peer may restart right after stopping, so write its pending changes before reading its claims.
         if (_readers.TryDequeue(out var next))
-            Start(new Job([.. _pending.Values.Where(key => key.Peer == next.Peer)], next.Peer, next.Asker));
-        else if (_pending.Count > 0 && !Timers.IsTimerActive(Retry.Instance))
-            Start(new Job([.. _pending.Values.Take(MaxBatch)], peerToLoad: null, ActorRefs.Nobody));
+            Start(new Job([.. pending.Values.Where(key => key.Peer == next.Peer)], next.Peer, next.Asker));
+        else if (pending.Count > 0 && !Timers.IsTimerActive(Retry.Instance))
+            Start(new Job([.. pending.Values.Take(MaxBatch)], peerToLoad: null, ActorRefs.Nobody));
     }
 
     private void Start(Job job)
     {
         _job = job;
         foreach (var key in job.Keys)
-            _pending.Remove((key.Peer, key.Key));
+            pending.Remove((key.Peer, key.Key));
 
         Task.Run(() => Run(job)).PipeTo(Self, failure: cause => new Failed(job, cause));
     }
@@ -162,9 +170,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
                 RetryDelay.TotalSeconds,
                 cause.Message);
 
-        foreach (var key in job.Keys)
-            _pending.TryAdd((key.Peer, key.Key), key);
-
+        RequeueCurrentBatch();
         job.Asker.Tell(new Status.Failure(new ClaimFileException($"The file of claims {path} cannot be used: {cause.Message}", cause)));
         (_job, state.Failure) = (null, cause.Message);
         state.FailureCount++;

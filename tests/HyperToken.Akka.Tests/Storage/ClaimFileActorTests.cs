@@ -85,6 +85,30 @@ public sealed class ClaimFileActorTests : LiveTestKit
         Assert.True(_disk.IsClosed);
     }
 
+    [Fact]
+    public async Task A_restart_should_keep_pending_changes_without_overwriting_newer_ones()
+    {
+        _file.Tell(Keeps("a", 1));
+        var interrupted = _disk.Take();
+
+        // While the actor is suspended, all three messages queue up, so the last one is in the mailbox during the restart.
+        var file = (IInternalActorRef)_file;
+        file.Suspend();
+        _file.Tell(Keeps("b", 1));
+        _file.Tell(Keeps("crash") with { Claims = null! });
+        _file.Tell(Keeps("a", 1, 2));
+        file.Resume();
+
+        var first = _disk.Take();
+        var read = _file.Ask<Claim[]>(new ClaimFileActor.Read(Peer), WaitTimeout);
+        interrupted.Succeed();
+        first.Succeed();
+        Assert.Equal(
+            new Dictionary<PeerId, int> { [Claim.KeyOf("a")] = 2, [Claim.KeyOf("b")] = 1 },
+            first.Keys.ToDictionary(key => key.Key, key => key.Claims.Count));
+        Assert.Empty(await read);
+    }
+
     private static KeyClaims Keeps(string key, params byte[] values) => new(
         Peer,
         Claim.KeyOf(key),
