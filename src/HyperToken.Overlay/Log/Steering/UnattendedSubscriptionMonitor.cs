@@ -9,7 +9,9 @@ namespace HyperToken.Overlay.Log;
 internal sealed class UnattendedSubscriptionMonitor(
     LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, LogPartners partners)
 {
+    /// <summary>The newest backlogs come first, so that subscriptions abandoned long ago cannot hide a new outage.</summary>
     private const int MaxReported = 64;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private Instant _nextCheckAt;
