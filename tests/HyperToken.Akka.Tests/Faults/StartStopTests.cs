@@ -20,6 +20,7 @@ public sealed class StartStopTests : LiveTestKit
     private const long Slack = 4 << 20;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_thousand_peers_started_and_stopped_ten_times_should_leave_no_memory_thread_or_timer()
     {
         var observers = new List<WeakReference>();

@@ -33,6 +33,7 @@ public sealed class SavedTableTests
     [InlineData(Matrix, "sep=,\n# Pings\n,0,1\n0,,80\n1,80,")]
     [InlineData(Trace, "peer,leaves,returns\n1,1200,1500\n2,5,6")]
     [InlineData(Trace, "peer,leaves,returns\n1,20,25", "--claims=1", "--claim-time=30")]
+    [Trait("Category", "Slow")]
     public async Task A_clear_table_should_get_no_warning(string option, string table, params string[] more)
     {
         using var file = new TemporaryFile(table);

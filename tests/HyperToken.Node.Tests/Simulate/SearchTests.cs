@@ -171,6 +171,7 @@ public sealed class SearchTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_search_itself_is_run_unless_replaced()
     {
         using var output = new CapturedText();

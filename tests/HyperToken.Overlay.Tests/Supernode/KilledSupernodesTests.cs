@@ -17,6 +17,7 @@ public sealed class KilledSupernodesTests
     [Theory]
     [InlineData(35)]
     [InlineData(45)]
+    [Trait("Category", "Slow")]
     public void Every_leaf_should_get_every_message_within_seconds(ulong seed)
     {
         var network = new VirtualNetwork(Settings, seed);

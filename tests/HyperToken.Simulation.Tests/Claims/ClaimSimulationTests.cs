@@ -58,6 +58,7 @@ public sealed class ClaimSimulationTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Claims_outlive_the_departure_of_all_their_first_keepers()
     {
         var claims = Run(Quiet with

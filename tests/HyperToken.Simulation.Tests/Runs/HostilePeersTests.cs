@@ -25,6 +25,7 @@ public sealed class HostilePeersTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Several_paths_should_find_those_whom_liars_hide()
     {
         var (defended, undefended) = Run(

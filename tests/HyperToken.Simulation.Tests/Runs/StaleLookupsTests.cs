@@ -15,6 +15,7 @@ public sealed class StaleLookupsTests
         Assert.InRange(new GossipSimulator(Stale with { Loss = 0.05 }).Run().Lookups!.Recall, 0.97, 1);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Peers_that_have_seen_failures_should_look_up_faster_unless_k_and_alpha_are_set()
     {
         var many = Stale with { Peers = 1_000, Build = NetworkBuild.Warm, Lookups = 6_000 };

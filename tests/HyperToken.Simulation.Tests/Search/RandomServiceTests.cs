@@ -7,6 +7,7 @@ namespace HyperToken.Simulation.Tests.Search;
 public sealed class RandomServiceTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Services_keep_every_invariant_through_marks_gaps_and_large_messages()
     {
         SimulatedService[] services = [.. Enumerable.Range(101, 25).Select(Run)];
