@@ -5,7 +5,8 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// The settings of broadcasts. Simulations use the defaults here; running peers have theirs in <c>reference.conf</c>.
+/// The settings of broadcasts.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 public sealed record BroadcastSettings
 {

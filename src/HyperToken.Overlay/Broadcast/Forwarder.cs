@@ -29,7 +29,7 @@ internal sealed class Forwarder(
     /// its sender takes care of retries. If <see cref="CannotServeSubtrees"/> holds, this method also sends a refusal, so that the
     /// sender can choose another peer at once.
     /// </summary>
-    public static bool AcceptOrDecline(Contact from, in HopHeader header, Turn turn)
+    public static bool TryAcceptSubtree(Contact from, in HopHeader header, Turn turn)
     {
         if (!UsesTree(header.Plan) || (turn.Neighbours.IsLeaf && header.Height == 0))
             return false;
@@ -56,7 +56,7 @@ internal sealed class Forwarder(
 
     public void Forward(HeldMessage held, in HopHeader header, EnvelopeBody body, Contact from, Turn turn)
     {
-        if (AcceptOrDecline(from, header, turn))
+        if (TryAcceptSubtree(from, header, turn))
             Serve(held, body, from, header, turn);
         else if (UsesTree(header.Plan))
             return;

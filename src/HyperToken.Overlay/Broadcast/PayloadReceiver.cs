@@ -151,7 +151,7 @@ internal sealed class PayloadReceiver(
     {
         counters.PayloadsReceived += count;
         counters.Duplicates += count;
-        if (!Forwarder.AcceptOrDecline(from, header, turn))
+        if (!Forwarder.TryAcceptSubtree(from, header, turn))
             return ReceiveOutcome.Duplicate;
 
         if (kept is null)
@@ -179,7 +179,7 @@ internal sealed class PayloadReceiver(
     private ReceiveOutcome RefuseTooLong(Contact from, BroadcastFrame frame, EnvelopeBody message, Turn turn)
     {
         memory.MarkReceived(frame.Envelope.Stream, message, turn.Now);
-        if (Forwarder.AcceptOrDecline(from, frame.Header, turn))
+        if (Forwarder.TryAcceptSubtree(from, frame.Header, turn))
             tree.AcknowledgeOnly(from, frame.Header, turn);
 
         return Refuse(count: 1, isSendersFault: message.Origin == from.Id && SignatureChecks.IsToBlame(from));

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Kademlia;
 
 /// <summary>
-/// The parameters of a routing table and its lookups. Simulations use the defaults here; running peers have theirs in
-/// <c>reference.conf</c>.
+/// The parameters of a routing table and its lookups.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 /// <param name="K">The size of a bucket and of a lookup's result: 1 to 255, 20 by default.</param>
 /// <param name="Alpha">The number of queries that a lookup keeps in flight: 1 to 32, 3 by default.</param>

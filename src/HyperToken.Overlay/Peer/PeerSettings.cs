@@ -10,7 +10,8 @@ using HyperToken.Overlay.Supernode;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// The settings of a peer. Simulations use the defaults here; running peers have theirs in <c>reference.conf</c>.
+/// The settings of a peer.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 public sealed record PeerSettings
 {

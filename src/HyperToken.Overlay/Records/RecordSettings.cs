@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Records;
 
 /// <summary>
-/// The limits on records stored for other peers. Simulations use the defaults here; running peers have theirs in
-/// <c>reference.conf</c>.
+/// The limits on records stored for other peers.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 public sealed record RecordSettings
 {

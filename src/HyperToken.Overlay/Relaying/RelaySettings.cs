@@ -3,7 +3,8 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The settings of a relay's logic. Simulations use the defaults here; running peers have theirs in <c>reference.conf</c>.
+/// The settings of a relay's logic.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 public sealed record RelaySettings
 {

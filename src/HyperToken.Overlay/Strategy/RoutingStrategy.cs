@@ -40,8 +40,8 @@ public sealed record StrategyThresholds(int Supernode = 50, int Kademlia = 100)
 }
 
 /// <summary>
-/// The settings of a peer on <see cref="RoutingStrategy.Auto"/>. Simulations use the defaults here; running peers have theirs in
-/// <c>reference.conf</c>.
+/// The settings of a peer on <see cref="RoutingStrategy.Auto"/>.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 public sealed record AutoSettings
 {

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// The settings for supernodes and their leaves. Simulations use the defaults here; running peers have theirs in
-/// <c>reference.conf</c>.
+/// The settings for supernodes and their leaves.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 public sealed record SupernodeSettings
 {

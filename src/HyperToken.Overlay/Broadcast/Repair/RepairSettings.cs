@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// The settings of duplicate detection and repair. Simulations use the defaults here; running peers have theirs in
-/// <c>reference.conf</c>.
+/// The settings of duplicate detection and repair.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 public sealed record RepairSettings
 {

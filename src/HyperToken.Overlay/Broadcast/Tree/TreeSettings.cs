@@ -1,7 +1,8 @@
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// The settings of the tree plan. Simulations use the defaults here; running peers have theirs in <c>reference.conf</c>.
+/// The settings of the tree plan.
+/// Simulations start from the defaults here and apply their options. Live peers take their defaults from <c>reference.conf</c>.
 /// </summary>
 public sealed record TreeSettings
 {
@@ -48,7 +49,7 @@ public sealed record TreeSettings
     /// </summary>
     public double PeersPerCheck { get; init; } = 128;
 
-    /// <summary>The time from the acknowledgement to the check. Until then the delegate may still be at work.</summary>
+    /// <summary>The minimum time from the acknowledgement to the check. A slower delegate gets more time to finish.</summary>
     internal TimeSpan CheckAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Has no effect. It remains for compatibility.</summary>

@@ -12,8 +12,8 @@ internal sealed class BroadcastReceiver
     private static readonly TimeSpan OrderTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// How long a node counts as new: longer than it needs to join, and to fetch what it has missed meanwhile. A new node begins each
-    /// publisher's messages with the first that it receives.
+    /// How long a node counts as new: longer than it needs to join, and to fetch what it has missed meanwhile. For a publisher first
+    /// seen in this period, ordered delivery drops messages older than the first one delivered.
     /// </summary>
     private static readonly TimeSpan StartupPeriod = TimeSpan.FromSeconds(30);
 

@@ -325,7 +325,8 @@ internal static class FaultSettings
             "P[@CONDUCT]",
             "Share of the peers that are hostile; CONDUCT selects their behaviour, as in 0.2@drop+lie: drop discards broadcasts, "
                 + "delay forwards them 5 s late, claim acknowledges them without forwarding, lie returns only hostile peers in lookups, "
-                + "and crowd puts all hostile peers in one subnet. Without CONDUCT, all but crowd apply",
+                + "and crowd puts all hostile peers in one subnet. Without CONDUCT, each hostile peer lies, "
+                + "and is assigned one of drop, delay and claim at random",
             HostileText.Allowed,
             o => o.Hostile,
             (o, hostile) => o with { Hostile = hostile },
