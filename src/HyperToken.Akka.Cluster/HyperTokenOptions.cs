@@ -26,12 +26,21 @@ public sealed class HyperTokenOptions
     /// <summary>The log file, which needs the package HyperToken.Akka.Sqlite (<c>hypertoken.log.path</c>).</summary>
     public string? LogPath { get; set; }
 
-    /// <summary>How long the log file keeps a message (<c>hypertoken.log.keep-for</c>).</summary>
+    /// <summary>
+    /// How long the log file keeps a message (<c>hypertoken.log.keep-for</c>), unless the file reaches <c>hypertoken.log.keep-bytes</c>
+    /// first. Without a log file, the limits of <c>hypertoken.broadcast.repair</c> apply.
+    /// </summary>
     public TimeSpan? KeepFor { get; set; }
 
-    /// <summary>How many unconfirmed messages a subscription may have (<c>hypertoken.log.max-unconfirmed</c>).</summary>
+    /// <summary>
+    /// How many messages a named subscription or a whole group may receive, counted from its oldest unconfirmed one
+    /// (<c>hypertoken.log.max-unconfirmed</c>). If it is set, a message that keeps failing eventually blocks later ones.
+    /// </summary>
     public int? MaxUnconfirmed { get; set; }
 
-    /// <summary>How long a subscriber has to confirm a message (<c>hypertoken.log.confirm-timeout</c>).</summary>
+    /// <summary>
+    /// How long a named subscription or a group has to confirm a message before it is redelivered (<c>hypertoken.log.confirm-timeout</c>).
+    /// A subscription's own <c>Timeout</c> overrides it.
+    /// </summary>
     public TimeSpan? ConfirmTimeout { get; set; }
 }

@@ -5,14 +5,21 @@ namespace HyperToken.Discovery;
 /// </summary>
 public sealed record DiscoveryOptions
 {
-    /// <summary>The shared secret that a node needs to look up or register instances: at least 16 characters.</summary>
+    /// <summary>
+    /// The shared secret that a node needs to look up or register instances: at least 16 characters. If none is configured,
+    /// <c>hypertoken.network-secret</c> is used.
+    /// </summary>
     public string? Secret { get; init; }
 
-    /// <summary>The IP address and port at which other peers connect to this one, such as <c>10.0.0.5:4100</c>.</summary>
+    /// <summary>
+    /// The IP address and port on which discovery's own peer listens, such as <c>10.0.0.5:4100</c>. Without this, <see cref="Seeds"/> and
+    /// <see cref="ContactsPath"/>, discovery uses the application's peer.
+    /// </summary>
     public string? Listen { get; init; }
 
     /// <summary>
-    /// The address that the peer advertises, if it differs from the listening address: <c>ws://host:port/overlay</c> or <c>wss://…</c>.
+    /// The address that the peer advertises, if it differs from the listening address: <c>ws://host:port/overlay</c> or <c>wss://…</c>. It
+    /// has no effect unless the peer listens.
     /// </summary>
     public string? Address { get; init; }
 
@@ -32,7 +39,9 @@ public sealed record BootstrapOptions
     /// <summary>The name under which the nodes of the cluster find each other. By default, that of the actor system.</summary>
     public string? Service { get; init; }
 
-    /// <summary>The minimum number of nodes required to form a new cluster; by default 2. Set it to more than half of all nodes.</summary>
+    /// <summary>
+    /// The minimum number of nodes required to form a new cluster: 1 to 32, by default 2. Set it to more than half of all nodes.
+    /// </summary>
     public int? RequiredNodes { get; init; }
 
     /// <summary>How long the set of nodes must stay unchanged before they form a new cluster; by default 5 seconds.</summary>

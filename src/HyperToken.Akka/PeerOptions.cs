@@ -9,7 +9,10 @@ namespace HyperToken;
 /// <summary>The options for starting a peer. Every option has a default.</summary>
 public sealed record PeerOptions
 {
-    /// <summary>The peer's id. By default, the id of a new key.</summary>
+    /// <summary>
+    /// The id of a peer without a key; by default, a new one. A peer with <see cref="Keys"/> or an <see cref="Address"/> has the id of its
+    /// key, and fails to start with any other.
+    /// </summary>
     public PeerId? Id { get; init; }
 
     /// <summary>

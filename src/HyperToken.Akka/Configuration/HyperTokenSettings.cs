@@ -46,7 +46,8 @@ public sealed record HyperTokenSettings
     public required string SupernodePreset { get; init; }
 
     /// <summary>
-    /// The maximum number of open links, excluding those between leaves and supernodes: 8 to 10,000 (<c>hypertoken.max-links</c>).
+    /// The maximum number of open links, excluding those between leaves and supernodes: 8 to 10,000 (<c>hypertoken.max-links</c>). Beyond
+    /// it, the peer closes its least useful links.
     /// </summary>
     public required int MaxLinks { get; init; }
 
@@ -72,7 +73,10 @@ public sealed record HyperTokenSettings
     /// </summary>
     public string? ClaimsFile { get; init; }
 
-    /// <summary>How long a call of the application waits for its peer's actor (<c>hypertoken.ask-timeout</c>).</summary>
+    /// <summary>
+    /// How long a call of the application waits for its peer's actor (<c>hypertoken.ask-timeout</c>). The time allowed for delivering a
+    /// direct message is added to it.
+    /// </summary>
     public required TimeSpan AskTimeout { get; init; }
 
     /// <summary>The log file and named subscriptions (<c>hypertoken.log</c>).</summary>

@@ -27,7 +27,7 @@ public sealed record LinkSettings
     /// <summary>The approximate number of bytes written between flushes.</summary>
     public required int BatchBytes { get; init; }
 
-    /// <summary>The number of bytes that a pipe buffers before its writer waits.</summary>
+    /// <summary>The size of the buffer between a link and its connection, in bytes. The writer waits while it is full.</summary>
     public required int PipeBytes { get; init; }
 
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.IsInClosedCluster"/>
@@ -40,8 +40,8 @@ public sealed record LinkSettings
     public required int InFlightBytes { get; init; }
 
     /// <summary>
-    /// A link over a byte stream closes after being idle for this long, or up to a quarter longer; see
-    /// <see cref="Overlay.Peer.IdleLinks"/>.
+    /// A link over a byte stream closes after being idle for this long, or up to a quarter longer. Links between leaves and supernodes stay
+    /// open, as do those of the naive strategy.
     /// </summary>
     public required TimeSpan IdleTimeout { get; init; }
 

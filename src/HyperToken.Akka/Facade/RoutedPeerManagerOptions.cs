@@ -5,7 +5,8 @@ namespace HyperToken;
 
 /// <summary>
 /// The options of a <see cref="RoutedPeerManager"/>. They override the actor system's configuration: the strategy always, and each group of
-/// settings as a whole if it is given. Everything else comes from the configuration. The defaults of both are the same.
+/// settings as a whole if it is given. Everything else comes from the configuration. The defaults of both are the same, except that the
+/// strategy is auto here and kademlia there.
 /// </summary>
 public sealed record RoutedPeerManagerOptions
 {

@@ -27,20 +27,21 @@ public sealed record SubscriptionOptions<T>
 
     /// <summary>
     /// The maximum number of messages that are being handled or unconfirmed at once, 1 to 1,024. With the default of 1 and no
-    /// <see cref="OrderBy"/>, later messages wait while a failed one is retried, except in a group.
+    /// <see cref="OrderBy"/>, later messages wait while a failed one is retried, except in a group. A loop still takes one message at a
+    /// time.
     /// </summary>
     public int Concurrency { get; init; } = 1;
 
     /// <summary>
-    /// The number of failed attempts after which a message is parked. By default, a named subscription or a group redelivers it
-    /// indefinitely, and any other subscription drops it after three attempts.
+    /// The number of failed attempts after which a named subscription or a group parks a message (sets it aside for an operator); by
+    /// default there is no limit. Any other subscription drops the message instead, by default after three attempts.
     /// </summary>
     public int? MaxAttempts { get; init; }
 
     /// <summary>The delay after the first failure, by default one second. It doubles with each further failure.</summary>
     public TimeSpan Backoff { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The maximum delay between attempts, by default one minute.</summary>
+    /// <summary>The limit up to which <see cref="Backoff"/> doubles, by default one minute. It does not shorten the first delay.</summary>
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
@@ -50,7 +51,8 @@ public sealed record SubscriptionOptions<T>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>
-    /// The buffer capacity of a subscription without a name, a group or a start. Further objects are dropped and reported as a gap.
+    /// The number of messages that a subscription without a name, a group or a start buffers. Further ones are dropped and reported as a
+    /// gap.
     /// </summary>
     public int BufferSize { get; init; } = 10_000;
 

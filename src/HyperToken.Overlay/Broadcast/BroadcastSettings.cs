@@ -18,7 +18,7 @@ public sealed record BroadcastSettings
     /// </summary>
     public int FanOut { get; init; } = 20;
 
-    /// <summary>The maximum number of hops of a broadcast: 1 to 255, 10 by default.</summary>
+    /// <summary>The maximum number of hops of a broadcast: 1 to 255, 10 by default. The tree and supernode plans ignore it.</summary>
     public int TimeToLive { get; init; } = 10;
 
     /// <summary>The tree plan.</summary>
@@ -49,8 +49,8 @@ public sealed record BroadcastSettings
     public int MaxWholeBytes { get; init; } = 32 << 10;
 
     /// <summary>
-    /// The maximum length of a payload that fits into one frame, 1 MiB by default. Peers of version 0.1 do not support chunks, so longer
-    /// messages do not reach them.
+    /// The maximum length of a payload that fits into one frame, 1 MiB by default. Live peers derive it from <c>hypertoken.max-frame</c>.
+    /// Peers of version 0.1 do not support chunks, so longer messages do not reach them.
     /// </summary>
     public int MaxFramePayloadBytes { get; init; } = 1 << 20;
 
@@ -81,15 +81,17 @@ public sealed record PublishSettings
     /// </summary>
     private static readonly PublishCapacity MinReceiverBacklog = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
 
-    /// <summary>The number of this peer's messages that may wait for the links, 0 to 1,000,000. Further ones are refused as busy.</summary>
+    /// <summary>
+    /// The number of this peer's messages that may wait to be published, 0 to 1,000,000. Further ones are refused as busy.
+    /// </summary>
     public int MaxWaiting { get; init; } = 1024;
 
     /// <summary>The time that a message of this peer may wait before it is refused as busy, above zero.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The number of this peer's messages that may be in flight without being fully acknowledged, at least 1. By default it is 1,024, and
-    /// 16,384 in an Akka cluster.
+    /// The maximum number of this peer's messages that are not yet fully acknowledged, at least 1. Further ones wait, and do so earlier
+    /// while acknowledgements are late. By default it is 1,024, and 16,384 in an Akka cluster.
     /// </summary>
     public int MaxUnacknowledged
     {

@@ -20,7 +20,8 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     public int K { get; init => (field, AdaptsK) = (value, false); } = K;
 
     /// <summary>
-    /// The number of queries that a lookup keeps in flight: 1 to 32, 3 by default. An explicit value does not adapt to failures.
+    /// The number of queries that a lookup keeps in flight: 1 to 32, 3 by default. Near its target, a lookup may query all K closest peers
+    /// at once. An explicit value does not adapt to failures.
     /// </summary>
     public int Alpha { get; init => (field, AdaptsAlpha) = (value, false); } = Alpha;
 
@@ -30,7 +31,7 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// <summary>Whether lookups keep more than <see cref="Alpha"/> queries in flight while queries fail.</summary>
     internal bool AdaptsAlpha { get; private init; }
 
-    /// <summary>The size of a bucket's replacement cache, 0 to 255.</summary>
+    /// <summary>The number of new contacts that may wait for a place in a full bucket, 0 to 255.</summary>
     public int ReplacementCacheSize { get; init; } = 8;
 
     /// <summary>The number of evicted contacts to keep and ping again later, 0 to 1,000.</summary>
@@ -41,10 +42,16 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// </summary>
     public int MaxFailures { get; init; } = 3;
 
-    /// <summary>The time after which an unanswered query frees its slot for another. A late response still counts.</summary>
+    /// <summary>
+    /// The time after which a lookup with an unanswered query asks another peer. A late response still counts. If all contacts respond
+    /// quickly, a lookup may wait only half as long.
+    /// </summary>
     public TimeSpan QueryTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The time after which an unanswered query has failed. It must not be below <see cref="QueryTimeout"/>.</summary>
+    /// <summary>
+    /// The time after which an unanswered query has failed. It must not be below <see cref="QueryTimeout"/>. If all contacts respond
+    /// quickly, a lookup may go on without the response after a quarter of this time.
+    /// </summary>
     public TimeSpan QueryGiveUp { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -54,15 +61,18 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     public int MaxQueries { get; init; } = 400;
 
     /// <summary>
-    /// The number of paths that a lookup follows to their end, so that hostile peers cannot capture the lookup. With 1 it queries only the
-    /// closest contacts.
+    /// The number of paths (chains of peers in which each names the next) that a lookup follows to their end, so that hostile peers cannot
+    /// capture it. With 1 it queries only the closest contacts. Lookups of fewer than K contacts follow at most 2.
     /// </summary>
     public int Paths { get; init; } = 3;
 
     /// <summary>The number of paths for lookups of fewer than K contacts, such as refreshes.</summary>
     internal int NarrowPaths => Math.Min(Paths, 2);
 
-    /// <summary>The maximum number of contacts of one network (IPv4: /24, IPv6: /48) in a bucket, at least 1.</summary>
+    /// <summary>
+    /// The maximum number of contacts of one network (IPv4: /24, IPv6: /48, or a domain) in a bucket and its replacement cache, at least 1.
+    /// Private addresses and the peer's own network are exempt, also from <see cref="MaxPerNetwork"/>.
+    /// </summary>
     public int MaxPerNetworkInBucket { get; init; } = 2;
 
     /// <summary>The maximum number of contacts of one network in the table, at least 1. Further ones enter only empty buckets.</summary>
@@ -77,7 +87,9 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// <summary>A contact seen within this time is not pinged when a newcomer finds its bucket full.</summary>
     public TimeSpan FreshFor { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The interval at which one evicted contact and one contact that was not seen recently are pinged.</summary>
+    /// <summary>
+    /// The interval at which one evicted contact and one contact not seen within <see cref="FreshFor"/> are pinged. Leaves skip this.
+    /// </summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>

@@ -13,7 +13,7 @@ internal sealed record LogSettings
 
     public string NodeName { get; init; } = "";
 
-    /// <summary>The user's limit on a subscription's unconfirmed messages, or null if none is set.</summary>
+    /// <summary>The user's limit on a subscription's messages, counted from its oldest unconfirmed one; null if none is set.</summary>
     public int? MaxUnconfirmed { get; init; }
 
     /// <summary>The maximum number of unconfirmed messages of a subscriber that is an actor or an Akka stream.</summary>

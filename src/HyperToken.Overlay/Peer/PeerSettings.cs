@@ -36,10 +36,10 @@ public sealed record PeerSettings
     /// <summary>The claims that this peer stores as a keeper.</summary>
     public ClaimSettings Claims { get; init; } = new();
 
-    /// <summary>Whether messages are signed. Peers inside one process have no keys, and sign nothing.</summary>
+    /// <summary>Whether messages are signed, and whether unsigned ones are accepted. A peer without a key signs nothing.</summary>
     public SignaturePolicy Signatures { get; init; } = SignaturePolicy.On;
 
-    /// <summary>The number of lookups that joining and maintenance run in parallel, 1 to 64.</summary>
+    /// <summary>The number of lookups that joining runs in parallel, 1 to 64. Periodic maintenance runs one at a time.</summary>
     public int RefreshParallelism { get; init; } = 4;
 
     /// <summary>

@@ -18,7 +18,10 @@ public sealed record RecordSettings
     /// <summary>The maximum length of a record in bytes, 1 to <see cref="SignedRecord.MaxLength"/>.</summary>
     public int MaxRecordBytes { get; init; } = SignedRecord.MaxLength;
 
-    /// <summary>The maximum time to live: above zero, at most <see cref="SignedRecord.MaxTimeToLive"/>.</summary>
+    /// <summary>
+    /// The maximum time to live: above zero, at most <see cref="SignedRecord.MaxTimeToLive"/>. Records with a longer one are refused.
+    /// Leaves always use that maximum, so a lower value refuses all their records.
+    /// </summary>
     public TimeSpan MaxTimeToLive { get; init; } = SignedRecord.MaxTimeToLive;
 
     /// <summary>Whether unsigned records are accepted. Use this only for networks inside one process, whose peers have no keys.</summary>

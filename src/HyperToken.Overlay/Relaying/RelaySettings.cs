@@ -47,7 +47,10 @@ public sealed record RelaySettings
     /// <summary>The time within which a client may resume its session after a lost connection. Zero disables resumption.</summary>
     public TimeSpan ResumeLimit { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>This relay's address for clients, which other relays advertise to their clients. Empty if there is none.</summary>
+    /// <summary>
+    /// This relay's address for clients, which other relays advertise to their clients. If it is empty, HyperToken.Relay derives it from
+    /// the peer's address.
+    /// </summary>
     public string Address { get; init; } = "";
 
     /// <summary>The servers by which clients with <c>hypertoken.js</c> reach each other directly.</summary>

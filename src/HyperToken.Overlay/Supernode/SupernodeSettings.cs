@@ -15,8 +15,8 @@ public sealed record SupernodeSettings
     public SupernodeMinima Minima { get; init; } = new();
 
     /// <summary>
-    /// The minimum score for becoming a supernode, 0 to 1. A supernode that falls below it may step down after the grace
-    /// period.
+    /// The minimum score for becoming a supernode, 0 to 1, except in an election (<see cref="ElectionDelay"/>). A supernode that falls
+    /// below it may step down after <see cref="GracePeriod"/>, if the network has a supernode to spare.
     /// </summary>
     public double MinScore { get; init; } = 0.7;
 

@@ -20,11 +20,14 @@ public sealed record ClientSettings
     /// <summary>How many clients may be connected at once, 1 or more. Further clients are refused with 503.</summary>
     public int MaxClients { get; init; } = 10_000;
 
-    /// <summary>How many clients may be connected at once from one IP address, 1 or more. Further clients are refused with 429.</summary>
+    /// <summary>
+    /// How many clients may be connected at once from one IP address (IPv6: one /64), 1 or more. Further clients are refused with 429.
+    /// </summary>
     public int MaxClientsPerAddress { get; init; } = 1000;
 
     /// <summary>
-    /// The origins of the web pages that may connect, such as <c>https://app.example</c>. An empty list allows every origin.
+    /// The origins of the web pages that may connect, such as <c>https://app.example</c>. An empty list allows every origin. Clients that
+    /// send no <c>Origin</c> header, as most programs do, are not checked.
     /// </summary>
     public IReadOnlyList<string> AllowedOrigins { get; init; } = [];
 
@@ -51,7 +54,10 @@ public sealed record ClientSettings
     /// <summary>The folder in which the relay stores state that outlives its room, so that it survives restarts; null for none.</summary>
     public string? RoomFolder { get; init; }
 
-    /// <summary>The longest message of a client, in bytes, 1 or more. A longer one closes the client's connection with 1009.</summary>
+    /// <summary>
+    /// The longest message of a client, in bytes, 1 or more. A longer one closes the client's connection with 1009. To reach clients of
+    /// other relays, a message must also fit into <see cref="RelaySettings.MaxPayloadBytes"/>.
+    /// </summary>
     public int MaxMessageBytes { get; init; } = 16 << 20;
 
     /// <summary>The rate limit for each client's messages; null if there is no limit.</summary>

@@ -13,7 +13,9 @@ public sealed record OverlayListenerSettings
     /// <summary>How many connections may be open at once, 1 or more. Further peers are refused with 503.</summary>
     public int MaxConnections { get; init; } = 1024;
 
-    /// <summary>How many connections may be open at once from one IP address, 1 or more. Further peers are refused with 429.</summary>
+    /// <summary>
+    /// How many connections may be open at once from one IP address (IPv6: one /64), 1 or more. Further peers are refused with 429.
+    /// </summary>
     public int MaxConnectionsPerAddress { get; init; } = 64;
 
     /// <summary>How many handshakes may be in progress at once, 1 or more. Further peers are refused with 503.</summary>

@@ -7,7 +7,8 @@ namespace HyperToken.Relay.Rooms;
 public sealed record RoomOptions
 {
     /// <summary>
-    /// Whether the name is case-sensitive, like a page's <c>exactRoom</c>. Otherwise it is treated like a page's <c>room</c>.
+    /// Whether the name is case-sensitive and of any length, like a page's <c>exactRoom</c>. Otherwise it is a code, like a page's
+    /// <c>room</c>. The same text names different rooms in the two cases, so choose as the pages do.
     /// </summary>
     public bool IsExact { get; init; }
 
@@ -22,7 +23,10 @@ public sealed record RoomOptions
     /// <summary>Whether this member receives the member list. Otherwise it knows only the member count.</summary>
     public bool HasMemberList { get; init; } = true;
 
-    /// <summary>For how long the room's state outlives its last member.</summary>
+    /// <summary>
+    /// For how long the room's state outlives its last member; by default, not at all. The longest time that any member has requested
+    /// applies.
+    /// </summary>
     public TimeSpan KeepState { get; init; }
 
     /// <summary>Handles the events, one at a time. An exception is logged, and handling continues with the next event.</summary>

@@ -6,11 +6,15 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 public sealed record RepairSettings
 {
-    /// <summary>The time for which a message is kept so that it can be sent again: above zero, 120 s by default.</summary>
+    /// <summary>
+    /// The time for which a message is kept so that it can be sent again: above zero, 120 s by default. It also applies to the log in
+    /// memory and to selective topics, as do <see cref="MaxMessages"/> and <see cref="MaxBytes"/>.
+    /// </summary>
     public TimeSpan Window { get; init; } = TimeSpan.FromSeconds(120);
 
     /// <summary>
-    /// The maximum number of packs and single messages to keep, at least 1. Beyond it the oldest are removed early and counted.
+    /// The maximum number of packs and single messages to keep, at least 1. Beyond it the oldest are removed early and counted. While more
+    /// than 20,000 arrive per second, repair keeps at most 10,000.
     /// </summary>
     public int MaxMessages { get; init; } = 100_000;
 
@@ -27,8 +31,8 @@ public sealed record RepairSettings
     public TimeSpan Retention { get; init; } = TimeSpan.FromSeconds(240);
 
     /// <summary>
-    /// The maximum number of streams to remember, at least 1. Beyond it, messages of new streams are rejected and counted until
-    /// a known stream has been silent for the retention time.
+    /// The maximum number of streams (runs of publishers) to remember, at least 1. Beyond it, messages of new streams are rejected and
+    /// counted until a known stream has been silent for <see cref="Retention"/>.
     /// </summary>
     public int MaxStreams { get; init; } = 65_536;
 
@@ -44,7 +48,10 @@ public sealed record RepairSettings
     /// </summary>
     public int MaxGaps { get; init; } = 16_384;
 
-    /// <summary>The time for which a peer keeps sending digests after the last new message, 10 s by default.</summary>
+    /// <summary>
+    /// The time after the last new message for which a peer sends digests of its latest messages, 10 s by default. It is also how far back
+    /// these digests reach. Full digests continue afterwards.
+    /// </summary>
     public TimeSpan ActiveFor { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The average interval between digests during <see cref="ActiveFor"/>, 500 ms by default.</summary>
@@ -54,13 +61,13 @@ public sealed record RepairSettings
     public TimeSpan DigestAge { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The maximum number of messages in a digest of the latest messages, 1 to 1,024. In a busy network each message therefore appears in
-    /// fewer digests, and full digests cover the rest.
+    /// The maximum number of packs and single messages in a digest of the latest messages, 1 to 1,024. Full digests cover the rest.
     /// </summary>
     public int MaxLatestMessages { get; init; } = 128;
 
     /// <summary>
-    /// The average interval between digests of all kept messages, 15 s by default. It grows with the number of digests needed.
+    /// The average interval between full digests, which list all kept messages: 15 s by default. It grows with the number of kept messages,
+    /// and shrinks to an eighth while the latest ones exceed <see cref="MaxLatestMessages"/>.
     /// </summary>
     public TimeSpan WindowInterval { get; init; } = TimeSpan.FromSeconds(15);
 
@@ -69,12 +76,12 @@ public sealed record RepairSettings
     /// </summary>
     public TimeSpan ReturnInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The maximum number of messages in one digest, 1 to 1,024. Further ones follow in the next part.</summary>
+    /// <summary>The maximum number of packs and single messages in one part of a full digest, 1 to 1,024.</summary>
     public int MaxDigestMessages { get; init; } = 1024;
 
     /// <summary>
     /// The maximum number of messages requested from one neighbour at once, at least 1. In total, twice as many may be pending. If messages
-    /// travel in packs, both limits grow up to eightfold.
+    /// travel in packs, both limits grow up to eightfold. A request is also limited to about 1 MiB of messages.
     /// </summary>
     public int MaxFetchMessages { get; init; } = 256;
 

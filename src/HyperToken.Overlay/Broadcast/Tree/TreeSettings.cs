@@ -6,7 +6,10 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// </summary>
 public sealed record TreeSettings
 {
-    /// <summary>The number of subtrees that a peer divides its part of the id space into, each with one delegate: 1 to 255.</summary>
+    /// <summary>
+    /// The number of subtrees that a peer aims to divide its part of the id space into, each with one delegate: 1 to 255. The supernode
+    /// plan uses <c>SupernodeSettings.MeshFanOut</c> instead.
+    /// </summary>
     public int FanOut { get; init; } = 24;
 
     /// <summary>The number of random contacts in a subtree that are compared to find the nearest and least loaded: 1 to 255.</summary>
@@ -19,7 +22,7 @@ public sealed record TreeSettings
 
     /// <summary>
     /// The number of responsive contacts that each half needs for a subtree to be halved: 1 to 255. It applies only to subtrees in which
-    /// this peer may not know all peers.
+    /// this peer may not know all peers. Within a region, half as many suffice.
     /// </summary>
     public int MinPerHalf { get; init; } = 4;
 
@@ -45,7 +48,8 @@ public sealed record TreeSettings
 
     /// <summary>
     /// A subtree of this many peers or more is always checked after its delegate has acknowledged it, and a smaller one with a probability
-    /// in proportion. The check asks another peer of the subtree whether the message has arrived. 0 turns checks off.
+    /// in proportion. The check asks another peer of the subtree whether the message has arrived. 0 turns checks off. Chunks of large
+    /// messages are never checked.
     /// </summary>
     public double PeersPerCheck { get; init; } = 128;
 

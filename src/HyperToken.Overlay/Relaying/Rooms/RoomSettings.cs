@@ -17,11 +17,13 @@ public sealed record RoomSettings
 
     /// <summary>
     /// The maximum memory for the profiles and state of all rooms, in bytes. State that outlives its room's last member may use half of it.
-    /// Beyond the limit, pages and writes are refused.
+    /// Beyond the limit, pages and writes are refused. If several relays fill it concurrently, each may hold twice as much.
     /// </summary>
     public int MaxBytes { get; init; } = 256 << 20;
 
-    /// <summary>How many bytes of a room's recent broadcasts a relay retains for pages that reconnect.</summary>
+    /// <summary>
+    /// How many bytes of a room's recent broadcasts a relay retains for pages that reconnect. Each counts as its length plus 512 bytes.
+    /// </summary>
     public int HistoryBytes { get; init; } = 2 << 20;
 
     /// <summary>The limit for the histories of all rooms together, in bytes. The oldest broadcasts are evicted first.</summary>
