@@ -13,7 +13,7 @@ internal sealed class ClusterOptions
     private readonly Option<string?> _node = new("--cluster")
     {
         Description = "Run as an Akka cluster node at this address, which the other nodes must be able to reach. "
-            + "The peer discovers the peers of the other nodes automatically",
+            + "The peer discovers the peers of the other nodes automatically. Without --cluster-seed, the node forms a new cluster",
         HelpName = "HOST:PORT",
     };
 

@@ -11,8 +11,8 @@ internal sealed class AdminOptions
 {
     private readonly Option<string?> _listen = new("--admin")
     {
-        Description = "Address at which to answer 'hypertoken inspect' and Prometheus, as in 127.0.0.1:9100; port 0 picks a free one. "
-            + "Any address but loopback requires a token",
+        Description = "Address at which to answer Prometheus and the commands that inspect or manage this process, such as "
+            + "'hypertoken inspect', as in 127.0.0.1:9100; port 0 picks a free one. Any address but loopback requires --admin-token-file",
         HelpName = "HOST:PORT",
     };
 

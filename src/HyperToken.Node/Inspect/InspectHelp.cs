@@ -11,6 +11,7 @@ internal static class InspectHelp
           roles      its role and score; the supernodes of a leaf, the leaves of a supernode
           stats      all counters of the peer, and memory and garbage collection of the process
           log        how far each named subscription is behind, its failed messages, and the state of the log file
+          topics     the subscribers on all nodes; add a topic to see only its subscribers
           network    all peers of the network; 'hypertoken status' shows it as a table
           cluster    the members of its Akka cluster: status, roles, the leader, who is unreachable, and who has a peer
           relay      clients, other relays, and counters of messages and connections; only a relay answers it

@@ -39,7 +39,7 @@ internal static class LogCommand
             Description = $"The log file. Defaults to the environment variable {Variable}, then to the setting hypertoken.log.path",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var topic = new Option<string?>("--topic") { Description = "Print only the messages published to this topic", HelpName = "TOPIC" };
+        var topic = new Option<string?>("--topic") { Description = "Print only this topic's messages; no wildcards", HelpName = "TOPIC" };
         var follow = new Option<bool>("--follow") { Description = "Keep printing new messages until Ctrl-C" };
         var (since, config, json) =
             (SinceOption.Create("Print only the messages that arrived since this time"), CommonOptions.Config(), CommonOptions.Json());

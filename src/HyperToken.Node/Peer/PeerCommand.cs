@@ -19,7 +19,8 @@ internal sealed class PeerCommand
 
     private readonly Option<bool> _leaf = new("--leaf")
     {
-        Description = "Run as a leaf, which makes only outgoing connections, for example behind a firewall. Requires --join or --contacts",
+        Description = "Run as a leaf, which makes only outgoing connections, for example behind a firewall. "
+            + "Requires --join or --contacts, and always uses the hybrid strategy",
     };
     private readonly FileTransferOptions _files = new();
     private readonly SubscriptionOptions _subscription = new();

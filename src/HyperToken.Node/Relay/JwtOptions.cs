@@ -8,7 +8,7 @@ internal sealed class JwtOptions
     private readonly Option<string?> _keyFile = new(JwtKeyFile.Option)
     {
         Description = "Require clients to present a JWT that names their user and rooms. The file contains public keys in PEM, "
-            + "or HS256 secrets, one per line",
+            + "or HS256 secrets, one per line. Cannot be combined with client tokens",
         HelpName = "FILE",
     };
 

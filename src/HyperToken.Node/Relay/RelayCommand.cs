@@ -27,8 +27,8 @@ internal sealed class RelayCommand
         defaultLogLevel: "info");
     private readonly Option<string?> _rateLimit = new("--rate-limit")
     {
-        Description = "Maximum messages per second from one client, or 'off'. The relay disconnects a client that sends more [default: "
-            + "100, or relay.rate-limit of --config]",
+        Description = "Maximum messages per second from one client, or 'off'. The relay disconnects a client that sends more, unless "
+            + "relay.rate-limit.on-exceeded is drop [default: 100, or relay.rate-limit of --config]",
         HelpName = "N",
     };
 
@@ -57,7 +57,8 @@ internal sealed class RelayCommand
 
     private readonly Option<string?> _roomFolder = new("--room-folder")
     {
-        Description = "Folder in which room state persists across restarts, for rooms whose clients request it",
+        Description = "Folder in which room state persists across restarts, for rooms whose clients request it with keepState. "
+            + "Each relay needs its own",
         HelpName = "FOLDER",
     };
 

@@ -18,9 +18,9 @@ internal sealed class SubscriptionsCommand
     };
 
     private readonly Option<string?> _topic =
-        new("--topic") { Description = "Select only the subscriptions to this topic or pattern", HelpName = "TOPIC" };
+        new("--topic") { Description = "Select only the subscriptions to exactly this topic or pattern", HelpName = "TOPIC" };
     private readonly Option<string?> _node =
-        new("--node") { Description = "Select only the subscriptions on this node", HelpName = "NODE" };
+        new("--node") { Description = "Select only the subscriptions on NODE, as 'list' names it", HelpName = "NODE" };
     private readonly AdminRequestOptions _requestOptions = new();
 
     private SubscriptionsCommand()

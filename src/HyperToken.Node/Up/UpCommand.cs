@@ -24,13 +24,17 @@ internal sealed class UpCommand
     private readonly Option<int?> _k = NumberOption.Of(
         "--k",
         "Kademlia's k: the bucket size of the routing table and the number of results of a lookup. "
-        + "Also sets the fan-out of epidemic broadcasts",
+        + "With broadcast.plan = epidemic in --config, also the number of contacts that a broadcast is forwarded to",
         min: 1,
         max: 255);
     private readonly Option<int?> _alpha = NumberOption.Of(
-        "--alpha", "Kademlia's alpha: the number of concurrent queries in a lookup", min: 1, max: 32);
+        "--alpha", "Kademlia's alpha: the number of concurrent queries in a lookup until it has found the closest peers", min: 1, max: 32);
     private readonly Option<int?> _ttl = NumberOption.Of(
-        "--ttl", "Hop limit of epidemic broadcasts. Tree broadcasts, the default, always have a limit of 64", min: 1, max: 255);
+        "--ttl",
+        "Hop limit of broadcasts with the naive strategy, or with broadcast.plan = epidemic in --config. "
+        + "Tree broadcasts, the default, always have a limit of 64",
+        min: 1,
+        max: 255);
     private readonly Option<ulong> _seed = NumberOption.OfUInt64(
         "--seed",
         "Random seed. Runs with the same seed have the same peer ids and random choices, but not the same timing",

@@ -84,7 +84,7 @@ public sealed record SimulationOptions
     /// <summary>Whether the first frame to a peer without a link waits 1.5 round trips until the link is open.</summary>
     public bool DialCost { get; init; }
 
-    /// <summary>The maximum number of links per peer, 8 to 65,536, or null for no limit.</summary>
+    /// <summary>The maximum number of links per peer, 8 to 65,536, or null for no limit. Leaf-supernode links do not count.</summary>
     public int? MaxLinks { get; init; }
 
     /// <summary>The share of peers that crash without notice, 0 to 0.99.</summary>
@@ -156,7 +156,7 @@ public sealed record SimulationOptions
     /// </summary>
     public int Lookups { get; init; }
 
-    /// <summary>The share of routing table entries that are dead during the lookups, 0 to 0.99.</summary>
+    /// <summary>The share of peers that crash for good before the lookups, leaving dead routing table entries, 0 to 0.99.</summary>
     public double Stale { get; init; }
 
     /// <summary>
@@ -194,7 +194,7 @@ public sealed record SimulationOptions
     /// <summary>The user's <see cref="Alpha"/>, or null.</summary>
     internal int? ExplicitAlpha { get; init; }
 
-    /// <summary>The maximum number of hops of a broadcast, 1 to 255. The tree plan has its own limit.</summary>
+    /// <summary>The maximum number of hops of a broadcast, 1 to 255. The tree and supernode plans always allow 64.</summary>
     public int TimeToLive { get; init; } = 10;
 
     /// <summary>The random seed. It determines ids, links, losses and all other choices.</summary>

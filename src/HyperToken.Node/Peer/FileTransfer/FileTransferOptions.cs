@@ -9,7 +9,8 @@ internal sealed class FileTransferOptions
 {
     private readonly Option<string[]> _send = new("--send-file")
     {
-        Description = "Broadcast this file once the peer has joined; repeat the option to send several",
+        Description = "Broadcast this file once the peer has joined; repeat the option to send several. "
+            + "At most 16 MiB each, unless all peers raise broadcast.max-payload",
         HelpName = "FILE",
     };
 
@@ -22,7 +23,7 @@ internal sealed class FileTransferOptions
 
     private readonly Option<string?> _limit = new("--save-limit")
     {
-        Description = "Maximum total size of the files in --save-files, such as 10GB. "
+        Description = "Maximum total size of the files in --save-files, such as 10GB; a file that does not fit is not saved. "
             + "The peer always leaves 5 % of the disk or 1 GB free, whichever is less",
         HelpName = "SIZE",
     };

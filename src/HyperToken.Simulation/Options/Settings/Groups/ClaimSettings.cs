@@ -33,8 +33,8 @@ internal static class ClaimSettings
             (o, n) => o with { SecondClaims = (int)n }),
         make.Whole(
             "hostileKeepers",
-            "Number of hostile peers next to the key of each claim; they return only each other in lookups, pretend to store every "
-                + "claim, and return no claims",
+            "Number of hostile peers per claim, taken from --peers, with ids next to the claim's key; they return only each other in "
+                + "lookups, pretend to store every claim, and return no claims",
             new(0, MaxHostile),
             o => o.HostileKeepers,
             (o, n) => o with { HostileKeepers = (int)n }),

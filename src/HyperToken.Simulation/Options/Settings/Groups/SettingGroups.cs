@@ -25,7 +25,7 @@ internal static class NetworkSettings
             "build",
             "How the network is built: protocol joins every peer by lookups, and warm generates the routing tables directly, which "
                 + "is faster",
-            $"protocol up to {SimulationOptions.MaxPeersByProtocol} peers, warm above",
+            $"protocol up to {SimulationOptions.MaxPeersByProtocol} peers, warm above; always protocol with supernodes",
             o => o.Build,
             (o, build) => o with { Build = build }),
         make.Whole(
@@ -51,7 +51,7 @@ internal static class NetworkSettings
             (o, n) => o with { ExplicitK = (int?)n }),
         make.WholeOrDefault(
             "alpha",
-            "Number of queries that a Kademlia lookup keeps in flight",
+            "Number of queries that a Kademlia lookup keeps in flight until it has found the closest peers; after that, up to --k",
             new(1, 32),
             "3, and more while queries fail",
             o => o.ExplicitAlpha,
@@ -84,8 +84,8 @@ internal static class LinkSettings
         make.WholeOrNone(
             "regions",
             "N",
-            "Number of geographic regions; each peer is placed in a random region and knows it. If --latency is a matrix, the "
-                + "regions are its first N places",
+            "Number of geographic regions; each peer is placed in a random region and knows it. If --latency is 'regions' or a file, the "
+                + "regions are its first N rows; otherwise they do not affect latency",
             new(2, 64),
             o => o.Regions,
             (o, n) => o with { Regions = (int?)n }),
@@ -130,7 +130,7 @@ internal static class LinkSettings
         make.WholeOrNone(
             "maxLinks",
             "N",
-            "Maximum number of links per peer; none means unlimited",
+            "Maximum number of links per peer, not counting those between leaves and supernodes; none means unlimited",
             new(8, 65_536),
             o => o.MaxLinks,
             (o, n) => o with { MaxLinks = (int?)n }),
@@ -145,15 +145,16 @@ internal static class BroadcastSettings
         make.ChoiceOrDefault(
             "plan",
             "How broadcasts are forwarded: naive floods every link, epidemic gossips to --fan-out contacts, tree sends each peer "
-                + "one copy along a spanning tree, and supernode sends through the supernodes to their leaves",
+                + "one copy along a spanning tree, and supernode sends through the supernodes to their leaves. Only topology kademlia "
+                + "has a choice: tree or epidemic",
             $"naive on topology naive, {EnumText.Write(StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia))} on kademlia, supernode "
-            + "on supernode",
+            + "on supernode and hybrid",
             o => o.Plan,
             (o, plan) => o with { Plan = plan },
             plan => plan is BroadcastPlan.Naive or BroadcastPlan.Epidemic or BroadcastPlan.Tree or BroadcastPlan.Supernode),
         make.Whole(
             "broadcasts",
-            "Number of broadcasts, each from a random live peer",
+            "Number of broadcasts, each from a random live peer; hostile peers and peers chosen to crash publish nothing",
             new(0, 100_000),
             o => o.Broadcasts,
             (o, n) => o with { Broadcasts = (int)n }),
@@ -195,8 +196,12 @@ internal static class BroadcastSettings
             new(1, 255),
             o => o.FanOut,
             (o, n) => o with { FanOut = (int?)n }),
-        make.Whole("ttl", "Maximum number of hops of a broadcast; always 64 under the tree plan", new(1, 255), o => o.TimeToLive, (o, n) =>
-            o with { TimeToLive = (int)n }),
+        make.Whole(
+            "ttl",
+            "Maximum number of hops of a naive or epidemic broadcast; the tree and supernode plans always allow 64",
+            new(1, 255),
+            o => o.TimeToLive,
+            (o, n) => o with { TimeToLive = (int)n }),
     ];
 }
 
@@ -215,7 +220,8 @@ internal static class LookupSettings
         make.Number(
             "stale",
             "P",
-            "Share of routing table entries that are dead during the lookups; this share of the peers crashes beforehand",
+            "Share of the peers that crash before the lookups, which leaves dead entries in routing tables. They stay down for the "
+                + "rest of the run",
             NumberRange.ShareBelowOne,
             o => o.Stale,
             (o, share) => o with { Stale = share }),
@@ -264,7 +270,8 @@ internal static class FaultSettings
         make.Number(
             "holes",
             "P",
-            "Share of nearby contacts removed from every routing table; applies to the ten lowest used buckets, after the network is built",
+            "Share of the contacts removed from each routing table after the network is built; applies to ten buckets, starting at "
+                + "the one with the closest ids",
             NumberRange.ShareBelowOne,
             o => o.Holes,
             (o, share) => o with { Holes = share }),
@@ -272,7 +279,8 @@ internal static class FaultSettings
             "partition",
             "P@START+LENGTH[,oneway]",
             "Network partition: cuts off a share P of the peers for LENGTH ms, beginning START ms after the first broadcast; with "
-                + "oneway, only the frames from these peers are lost, and frames to them still arrive",
+                + "oneway, only the frames from these peers are lost, and frames to them still arrive. With --claims, it also happens "
+                + "once before, while the claims are made",
             PartitionText.Allowed,
             o => o.Partition,
             (o, partition) => o with { Partition = partition },
@@ -283,7 +291,8 @@ internal static class FaultSettings
             "churn",
             "SESSION[,DOWNTIME[,SHAPE]]",
             "Peers leave without notice and return with empty routing tables. SESSION is the mean uptime in s, DOWNTIME the mean "
-                + "downtime in s (60 if omitted), and SHAPE the Weibull shape of the uptimes (1 if omitted, which is exponential)",
+                + "downtime in s (60 if omitted), and SHAPE the Weibull shape of the uptimes (1 if omitted, which is exponential). "
+                + "Applies only during the broadcasts and --claim-time",
             ChurnText.Allowed,
             o => o.Churn,
             (o, churn) => o with { Churn = churn },
@@ -293,7 +302,8 @@ internal static class FaultSettings
         make.CustomOrNone(
             "churnTrace",
             "FILE",
-            "Replays churn from a CSV file: at the listed times, peers leave without notice and return with empty routing tables",
+            "Replays churn from a CSV file: at the listed times, peers leave without notice and return with empty routing tables. "
+                + "Times count from the first broadcast; with --claims, the trace also runs during --claim-time",
             ChurnTrace.Allowed,
             o => o.ChurnTrace,
             (o, trace) => o with { ChurnTrace = trace },
@@ -313,7 +323,7 @@ internal static class FaultSettings
         make.CustomOrNone(
             "slowLines",
             "P@BYTES",
-            "Limits the bandwidth of a share P of the peers to BYTES per second in each direction",
+            "Gives a share P of the peers a bandwidth of BYTES per second in each direction, instead of --bandwidth",
             SlowLinesText.Allowed,
             o => o.SlowLines,
             (o, slow) => o with { SlowLines = slow },
@@ -360,7 +370,7 @@ internal static class RunSettings
             "Maximum virtual time to simulate after the first broadcast, in s; the run ends earlier once everything is delivered "
                 + "and no broadcast frame is in flight",
             new(0.001, NumberRange.Seconds.Max),
-            "10 s after the last broadcast and the last crash",
+            "10 s after the last broadcast and the last crash, or 40 s after the crashes of --crash-supernodes and --crash-region",
             o => o.Duration,
             (o, duration) => o with { Duration = duration }),
     ];
