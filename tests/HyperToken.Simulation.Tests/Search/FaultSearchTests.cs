@@ -23,6 +23,11 @@ public sealed class FaultSearchTests
     public void A_random_seed_that_once_failed_keeps_every_invariant() =>
         Assert.Empty(new InvariantRun(RandomScenario.WithLightLoad(20113), default).Run());
 
+    /// <summary>In this network, frames are lost during a burst that raises the time-outs to several seconds.</summary>
+    [Fact]
+    public void A_lost_frame_to_a_busy_delegate_does_not_keep_its_subtree_open_for_minutes() =>
+        Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(425), default).Run());
+
     [Fact]
     public void A_seed_really_sends_packs_chunks_and_contradictions()
     {

@@ -19,9 +19,6 @@ internal sealed class SubtreeFailover
     private const int Tries = 3;
     private const int TriesIfAllPeersKnown = 7;
 
-    /// <summary>How often the deadline of a slow but live delegate is extended, each time for twice as long.</summary>
-    private const int MaxDeadlineExtensions = 4;
-
     /// <summary>The interval of liveness checks of a delegate that has yet to report how many peers it has reached.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
@@ -154,9 +151,8 @@ internal sealed class SubtreeFailover
     {
         switch (task.Phase)
         {
-            case SubtreePhase.Sent when IsSlowButAlive(task):
-                task.DeadlineExtensions++;
-                _timers.Set(task, turn.Now + ((1 << task.DeadlineExtensions) * _timeouts.Of(task.Delegate!, turn.Neighbours)));
+            case SubtreePhase.Sent when IsSlowButAlive(task) && task.CanExtendDeadline(turn.Now):
+                _timers.Set(task, task.ExtendDeadline(_timeouts.Of(task.Delegate!, turn.Neighbours), turn.Now));
                 break;
             case SubtreePhase.Sent when task.Message.Held.IsChunk
                 && _timeouts.ChunkDeadline(task.SentAt, task.Delegate!, turn.Neighbours) is var due && due > turn.Now:
@@ -191,9 +187,7 @@ internal sealed class SubtreeFailover
     /// other contacts would only add load.
     /// </summary>
     private bool IsSlowButAlive(SubtreeTask task) =>
-        _timeouts.AreResponsesLate
-        && task.DeadlineExtensions < MaxDeadlineExtensions
-        && _timeouts.FrameCountFrom(task.Delegate!) != task.FrameCountAtSend;
+        _timeouts.AreResponsesLate && _timeouts.FrameCountFrom(task.Delegate!) != task.FrameCountAtSend;
 
     /// <summary>
     /// Records a round trip. Also reports it to the routing table if the table's value is outdated, unless the acknowledgement may have

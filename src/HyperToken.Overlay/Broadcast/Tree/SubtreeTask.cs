@@ -10,6 +10,14 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// </summary>
 internal sealed class SubtreeTask
 {
+    /// <summary>How often the deadline of a slow but live delegate is extended, each time for twice as long.</summary>
+    private const int MaxDeadlineExtensions = 4;
+
+    /// <summary>
+    /// Extensions end this long after the payload was sent. It may have been lost, and must be sent again while it is still retained.
+    /// </summary>
+    private static readonly TimeSpan MaxExtendedWait = TimeSpan.FromSeconds(30);
+
     private readonly Contact _anchor;
     private readonly ushort _prefixLength;
 
@@ -79,6 +87,15 @@ internal sealed class SubtreeTask
     public uint Reached { get; set; }
 
     public bool IsOpen => Phase != SubtreePhase.Served;
+
+    public bool CanExtendDeadline(Instant now) => DeadlineExtensions < MaxDeadlineExtensions && now < SentAt + MaxExtendedWait;
+
+    /// <summary>Counts an extension, and returns the new deadline.</summary>
+    public Instant ExtendDeadline(TimeSpan timeout, Instant now)
+    {
+        DeadlineExtensions++;
+        return Instant.Min(now + ((1 << DeadlineExtensions) * timeout), SentAt + MaxExtendedWait);
+    }
 
     /// <summary>Whether a contact is among the peers that are to be reached.</summary>
     public bool Covers(Contact contact) => Subtree.Contains(contact.Id) && Scope.Includes(contact.Region);
