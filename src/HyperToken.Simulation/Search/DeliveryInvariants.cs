@@ -104,7 +104,7 @@ internal static class RepairInvariants
     /// The time that the two halves of a healed partition need to find each other and compare their messages, before these
     /// expire.
     /// </summary>
-    private static readonly TimeSpan TimeToReconcile = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan TimeToReconcile = TimeSpan.FromMinutes(1);
 
     /// <param name="world">The network, at rest.</param>
     /// <param name="healedAt">The time at which the partition healed, or time zero if there was none.</param>

@@ -28,6 +28,14 @@ public sealed class FaultSearchTests
     public void A_lost_frame_to_a_busy_delegate_does_not_keep_its_subtree_open_for_minutes() =>
         Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(425), default).Run());
 
+    /// <summary>Few of the peers that have a message survive here, so the last repair takes almost a minute.</summary>
+    [Fact]
+    public void Repair_gets_a_full_minute_after_a_partition() => Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(84), default).Run());
+
+    [Fact]
+    public void The_lookups_that_check_the_routing_tables_do_not_congest_slow_lines() =>
+        Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(90), default).Run());
+
     [Fact]
     public void A_seed_really_sends_packs_chunks_and_contradictions()
     {
