@@ -27,7 +27,6 @@ internal sealed class LocatePublisher
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan TimeToLive = SignedRecord.MaxTimeToLive;
     private readonly PeerId _self;
     private readonly KeyPair? _keys;
     private readonly RandomSource _random;
@@ -51,6 +50,9 @@ internal sealed class LocatePublisher
 
     /// <summary>The leaf's plans and capabilities.</summary>
     public PlanSet Plans { get; init; }
+
+    /// <summary>The lifetime of each record.</summary>
+    public TimeSpan TimeToLive { get; init; } = SignedRecord.MaxTimeToLive;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(_dueAt, _responseDeadline);

@@ -78,7 +78,13 @@ internal sealed class RecordExchange : IPeerFeature
     {
         _publishes = strategy == RoutingStrategy.Hybrid;
         if (_publishes)
-            _publisher ??= new LocatePublisher(_self, _incarnation, _keys, _random, _lookups, _counters) { Plans = Plans };
+        {
+            _publisher ??= new LocatePublisher(_self, _incarnation, _keys, _random, _lookups, _counters)
+            {
+                Plans = Plans,
+                TimeToLive = _settings.Records.MaxTimeToLive,
+            };
+        }
 
         OnRolePublished(role ?? RoleSnapshot.Unattached, now);
     }

@@ -20,7 +20,7 @@ public sealed record RecordSettings
 
     /// <summary>
     /// The maximum time to live: above zero, at most <see cref="SignedRecord.MaxTimeToLive"/>. Records with a longer one are refused.
-    /// Leaves always use that maximum, so a lower value refuses all their records.
+    /// A leaf publishes its own record with this time to live, so give all peers the same value.
     /// </summary>
     public TimeSpan MaxTimeToLive { get; init; } = SignedRecord.MaxTimeToLive;
 

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
@@ -81,6 +82,24 @@ public sealed class RecordExchangeTests
         peer.Handle(new RolePublished(new RoleSnapshot(PeerRole.Leaf, [Ids.Peer(1)], [], [])), default, _output);
         peer.Advance(Make.At(1), _output);
         Assert.Equal(lookups, _output.Take<LookupRequested>().Count);
+    }
+
+    [Fact]
+    public void A_leaf_should_publish_and_renew_its_record_within_the_configured_time_to_live()
+    {
+        var records = Settings.Records with { MaxTimeToLive = TimeSpan.FromSeconds(10) };
+        var leaf = new PeerComponent(Ids.Peer(0), Settings with { Records = records }, 1, new RandomSource(1));
+        leaf.Handle(new RolePublished(new RoleSnapshot(PeerRole.Leaf, [Ids.Peer(1)], [], [])), default, _output);
+        leaf.Advance(Make.At(1), _output);
+        var lookup = Assert.Single(_output.Take<LookupRequested>());
+        var result = new LookupResult(lookup.Target, [Ids.Peer(1)], 1, 1, 0, false);
+
+        leaf.Handle(new LookupCompleted(lookup.Number, lookup.Purpose, result), Make.At(1), _output);
+        var (_, store) = Assert.Single(_output.TakeSent<StoreFrame>());
+        Assert.Equal(records.MaxTimeToLive, store.Record.TimeToLive);
+
+        leaf.Advance(Make.At(6), _output);
+        Assert.Single(_output.Take<LookupRequested>());
     }
 
     private void Become(PeerRole role, params Contact[] supernodes) =>
