@@ -14,7 +14,7 @@ public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
     /// <inheritdoc />
     public string Name => "cluster";
 
-    /// <inheritdoc />
+    /// <summary>The query's description in help texts.</summary>
     public string Does => "the members of its Akka cluster, the leader, and who is unreachable";
 
     /// <inheritdoc />

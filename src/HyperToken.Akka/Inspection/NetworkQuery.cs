@@ -7,7 +7,7 @@ public sealed class NetworkQuery(NetworkStatus status) : IInspectionQuery
     /// <inheritdoc />
     public string Name => "network";
 
-    /// <inheritdoc />
+    /// <summary>The query's description in help texts.</summary>
     public string Does => "all peers of the network, as they answer this one";
 
     /// <inheritdoc />

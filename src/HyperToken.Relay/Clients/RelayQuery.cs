@@ -13,7 +13,7 @@ public sealed class RelayQuery : IInspectionQuery
     /// <inheritdoc />
     public string Name => "relay";
 
-    /// <inheritdoc />
+    /// <summary>The query's description in help texts.</summary>
     public string Does =>
         "its clients, the other relays, and the counters of messages and connections; with 'clients', the busiest clients";
 

@@ -37,7 +37,10 @@ internal sealed class Delegator(
         return entered + Serve(held, header, 0, height, mode, turn, origin);
     }
 
-    /// <summary>Serves the peers that were not served before, mostly by offers: a second payload might be a duplicate.</summary>
+    /// <summary>
+    /// Serves the peers that were not served before. They get offers, because a payload might be a duplicate. The payload is sent only if
+    /// this peer has served nothing of this region's tree yet, or if a delegate may have to serve other regions.
+    /// </summary>
     public void ServeRemainder(HeldMessage held, in HopHeader header, int height, Turn turn)
     {
         var served = held.Scope is null || held.Scope == header.Scope ? held.ServedHeight : 0;

@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 internal sealed class SubtreeFailover
 {
     /// <summary>
-    /// The number of offers per contact. It is higher in a subtree whose peers are all known (mostly a single peer), because
+    /// The number of offers per contact. It is higher in a subtree whose peers are all known (usually a single peer), because
     /// there is nobody else to ask.
     /// </summary>
     private const int Tries = 3;

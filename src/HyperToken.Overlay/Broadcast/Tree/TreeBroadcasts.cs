@@ -33,7 +33,7 @@ internal sealed class TreeBroadcasts
         bool delaysAcks)
     {
         Own = own;
-        _repairOffers = new RepairOfferLimiter(memory.Keeps);
+        _repairOffers = new RepairOfferLimiter(window: memory.Keeps);
         _memory = memory;
         _counters = counters;
         _delaysAcks = delaysAcks;
@@ -117,8 +117,8 @@ internal sealed class TreeBroadcasts
     }
 
     /// <summary>
-    /// Handles a duplicate payload. If its height is larger than the part already served, the remaining buckets mostly get offers, which
-    /// carry only the message's id.
+    /// Handles a duplicate payload. If its height is larger than the part already served, this peer serves the remaining buckets;
+    /// see <see cref="Delegator.ServeRemainder"/>.
     /// </summary>
     public void OnDuplicatePayload(HeldMessage held, Contact from, in HopHeader header, Turn turn)
     {
@@ -165,8 +165,8 @@ internal sealed class TreeBroadcasts
     }
 
     /// <summary>
-    /// Serves a subtree for another peer that found nobody there. It mostly makes offers, because most of the subtree may be served
-    /// already.
+    /// Serves a subtree for another peer that found nobody there. The subtree may have the message already, so this sends offers,
+    /// with the exceptions of <see cref="Delegator.ServeRemainder"/>.
     /// </summary>
     public void OnServe(Contact from, ServeFrame serve, Turn turn)
     {

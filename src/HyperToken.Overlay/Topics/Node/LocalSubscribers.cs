@@ -16,7 +16,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
     private readonly List<HostHandle> _found = [];
     private readonly HashSet<HostHandle> _foundByPattern = [];
 
-    /// <summary>The search whose result <see cref="_found"/> still holds. Objects of one topic mostly come in a row.</summary>
+    /// <summary>The search whose result <see cref="_found"/> still holds. Objects of one topic usually come in a row.</summary>
     private (string Topic, bool? IsUnordered)? _lastSearch;
 
     private ulong _lastMemberNumber;
