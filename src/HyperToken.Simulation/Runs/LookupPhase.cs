@@ -13,6 +13,7 @@ namespace HyperToken.Simulation.Runs;
 /// <summary>Random lookups or searches for random leaves, with their results compared to the actual network.</summary>
 internal sealed class LookupPhase
 {
+    private const int PerSecond = 1_000;
     private readonly SimulatedPeer[] _peers;
     private readonly ClosestPeers _truth;
     private readonly Dictionary<PeerId, PeerId[]> _supernodesOf = [];
@@ -46,7 +47,7 @@ internal sealed class LookupPhase
     public long Completed() => Volatile.Read(ref _count);
 
     /// <summary>Schedules the lookups.</summary>
-    public void Schedule(SimulationWorld world, int lookups, int perSecond)
+    public void Schedule(SimulationWorld world, int lookups)
     {
         var random = new RandomSource(world.Options.Seed ^ StatelessRandom.Salt("lookups"));
         var requesters = _peers.Where(peer => !peer.IsHostile).Select(peer => peer.Index).ToArray();
@@ -58,7 +59,7 @@ internal sealed class LookupPhase
                 ? new PeerCommand.Locate(leaves[random.Next(leaves.Length)])
                 : new PeerCommand.FindNode(PeerId.Random(random));
             world.Commands.Add(requesters[random.Next(requesters.Length)], at, command);
-            at += TimeSpan.FromMicroseconds(1_000_000 / perSecond);
+            at += TimeSpan.FromMicroseconds(1_000_000 / PerSecond);
         }
     }
 

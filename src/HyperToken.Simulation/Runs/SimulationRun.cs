@@ -133,10 +133,10 @@ internal sealed class SimulationRun
     }
 
     /// <summary>Runs random lookups among the given peers, or among all live ones, and checks their results.</summary>
-    public void LookUp(int lookups, IEnumerable<SimulatedPeer>? among = null, int perSecond = 1_000)
+    public void LookUp(int lookups, IEnumerable<SimulatedPeer>? among = null)
     {
         _world.Lookups = new LookupPhase(_world, among);
-        _world.Lookups.Schedule(_world, lookups, perSecond);
+        _world.Lookups.Schedule(_world, lookups);
         RunTasks(SimulationPhase.LookingUp, TaskTimeout, () => (int)_world.Lookups.Completed(), lookups);
     }
 

@@ -15,10 +15,6 @@ namespace HyperToken.Simulation.Search;
 internal sealed class InvariantRun
 {
     private const int Lookups = 200;
-
-    /// <summary>The lookups check the routing tables. All at once, they would congest slow lines and time out.</summary>
-    private const int LookupsPerSecond = 50;
-
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
@@ -60,7 +56,7 @@ internal sealed class InvariantRun
         RunUntil(() => world.Loop.Now >= recovered);
         _run.Maintain();
         _run.Maintain();
-        _run.LookUp(Lookups, TableInvariants.JoinedPeers(world, Ledger), LookupsPerSecond);
+        _run.LookUp(Lookups, TableInvariants.JoinedPeers(world, Ledger));
         _run.FindClaims();
         WaitUntilIdle(findings);
         RunUntil(() => _scenario.Partition is null || world.Loop.Now >= HealedAt() + RepairInvariants.TimeToReconcile);

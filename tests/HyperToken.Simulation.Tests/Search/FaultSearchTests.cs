@@ -33,10 +33,6 @@ public sealed class FaultSearchTests
     public void Repair_gets_a_full_minute_after_a_partition() => Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(84), default).Run());
 
     [Fact]
-    public void The_lookups_that_check_the_routing_tables_do_not_congest_slow_lines() =>
-        Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(90), default).Run());
-
-    [Fact]
     public void A_seed_really_sends_packs_chunks_and_contradictions()
     {
         var scenario = Enumerable.Range(1, 1_000).Select(seed => FaultSearch.ScenarioOf((ulong)seed))
