@@ -243,7 +243,7 @@ public sealed class NetworkStatus
             UnattendedCount = report.Log.Unattended.Count,
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
-            Troubles = [.. new HostHealth(_peer, report).Problems()],
+            Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],
             SecretFingerprints = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
         };
     }

@@ -24,8 +24,8 @@ internal static class PeerMeter
         foreach (var instrument in ReportInstrument.All)
             AddInstrument(instrument, Reports);
 
-        foreach (var instrument in HostInstrument.All)
-            AddInstrument(instrument, Hosts);
+        foreach (var instrument in EnvironmentInstrument.All)
+            AddInstrument(instrument, HealthOfPeers);
     }
 
     /// <summary>Measures a peer from now on.</summary>
@@ -65,12 +65,13 @@ internal static class PeerMeter
             select measure(reading, entry.Peer);
     }
 
-    private static IEnumerable<(string Peer, PeerReport Report)> Reports() => Hosts().Select(each => (each.Peer, each.Host.Report));
+    private static IEnumerable<(string Peer, PeerReport Report)> Reports() =>
+        HealthOfPeers().Select(each => (each.Peer, each.Health.Report));
 
-    /// <summary>Returns one <see cref="HostHealth"/> for each peer, the newest if the peer is registered twice.</summary>
-    private static IEnumerable<(string Peer, HostHealth Host)> Hosts() =>
+    /// <summary>Returns one <see cref="EnvironmentHealth"/> for each peer, the newest if the peer is registered twice.</summary>
+    private static IEnumerable<(string Peer, EnvironmentHealth Health)> HealthOfPeers() =>
         from metrics in _peers.OrderByDescending(each => each.ReportRequestedAt).DistinctBy(each => each.Peer)
         let report = metrics.GetReportAndRefreshIfStale()
         where report is not null
-        select (metrics.Name, new HostHealth(metrics.Peer, report));
+        select (metrics.Name, new EnvironmentHealth(metrics.Peer, report));
 }

@@ -8,13 +8,13 @@ internal sealed class PeerClock
 {
     private readonly long _originTimestamp = Stopwatch.GetTimestamp();
 
-    /// <summary>Gives the date: the machine's clock, unless a test needs one that is wrong.</summary>
+    /// <summary>Supplies the UTC time. Tests replace it to simulate clock skew.</summary>
     public TimeProvider WallClock { get; set; } = TimeProvider.System;
 
     /// <summary>Supplies <see cref="Stopwatch"/> timestamps. Tests replace it to control deadlines.</summary>
     public TimeProvider Timestamps { get; set; } = TimeProvider.System;
 
-    /// <summary>The date at which <see cref="Now"/> was zero, by what the machine's clock shows now.</summary>
+    /// <summary>The UTC time at which <see cref="Now"/> was zero. It follows adjustments of <see cref="WallClock"/>.</summary>
     public DateTimeOffset TimeOrigin => WallClock.GetUtcNow() - (Now - Instant.Zero);
 
     public Instant Now => new(Stopwatch.GetElapsedTime(_originTimestamp, Timestamps.GetTimestamp()).Ticks / TimeSpan.TicksPerMicrosecond);

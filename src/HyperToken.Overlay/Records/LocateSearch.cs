@@ -46,8 +46,8 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
 
     /// <summary>
-    /// Takes the plans of the sought peer from a keeper's contacts, if it is among them. That happens when it is a supernode rather
-    /// than a leaf, but did not answer during the lookup.
+    /// If a reply lists the sought peer, copies that peer's plans and capabilities. This happens when the sought peer is itself a
+    /// supernode, but did not answer during the lookup.
     /// </summary>
     public void OnContacts(IReadOnlyList<Contact> known) => _plans = known.FirstOrDefault(contact => contact.Id == Key)?.Plans ?? _plans;
 

@@ -14,7 +14,7 @@ public sealed class DocumentedInstrumentsTests
         var cells = PeerCounterInstrument.All.Select(counter =>
             (counter.Name, Cells: $"Counter | `{counter.Unit}` | {counter.Description}"))
             .Concat(ReportInstrument.All.Select(CellsOf))
-            .Concat(HostInstrument.All.Select(CellsOf))
+            .Concat(EnvironmentInstrument.All.Select(CellsOf))
             .Concat(RelayInstrument.All.Select(CellsOf))
             .ToDictionary();
         var text = File.ReadAllText(Repository.PathOf(Page));
@@ -33,7 +33,7 @@ public sealed class DocumentedInstrumentsTests
         [
             .. PeerCounterInstrument.All.Select(counter => PrometheusName.OfMetric(counter.Name, counter.Unit, PrometheusType.Counter)),
             .. ReportInstrument.All.Select(NameOf),
-            .. HostInstrument.All.Select(NameOf),
+            .. EnvironmentInstrument.All.Select(NameOf),
             .. RelayInstrument.All.Select(NameOf),
             "hypertoken_peer_id", "hypertoken_neighbour_id", "hypertoken_subscription", "hypertoken_topic",
         ];

@@ -6,7 +6,7 @@ using HyperToken.Storage;
 namespace HyperToken.Inspection;
 
 /// <summary>Checks a peer's disks, file descriptors, certificate and neighbours, for metrics and <c>status</c>.</summary>
-internal sealed record HostHealth(HyperTokenPeer Peer, PeerReport Report)
+internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
 {
     private const int MaxSilent = 16;
     private const long LowDiskBytes = 64 << 20;

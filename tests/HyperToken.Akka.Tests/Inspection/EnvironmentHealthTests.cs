@@ -2,7 +2,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Tests.Inspection;
 
-public sealed class HostHealthTests
+public sealed class EnvironmentHealthTests
 {
     [Theory]
     [InlineData(90, 15, null)]
@@ -14,7 +14,7 @@ public sealed class HostHealthTests
     {
         var end = DateTimeOffset.UnixEpoch.AddDays(daysLeft);
 
-        var trouble = HostHealth.ProblemOf(new CertificateDates("cert.pem", end.AddDays(-validDays), end), DateTimeOffset.UnixEpoch);
+        var trouble = EnvironmentHealth.ProblemOf(new CertificateDates("cert.pem", end.AddDays(-validDays), end), DateTimeOffset.UnixEpoch);
 
         Assert.Equal(said, trouble?.Substring("Its certificate ".Length, said?.Length ?? 1));
     }
