@@ -44,7 +44,10 @@ public sealed class ClientRelay : IAsyncDisposable
 
     /// <summary>Starts a relay for a peer. It stops when the peer stops.</summary>
     /// <param name="peer">The peer that connects it to the network.</param>
-    /// <param name="settings">Limits for clients, and how the relay works.</param>
+    /// <param name="settings">
+    /// Limits for clients, and how the relay works. Null means the built-in defaults, which require no client token. To apply
+    /// <c>hypertoken.relay</c>, pass the result of <c>ClientSettings.Create</c>.
+    /// </param>
     public static async Task<ClientRelay> StartAsync(HyperTokenPeer peer, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);

@@ -67,6 +67,11 @@ public sealed class RelayServer : IAsyncDisposable
             : address;
 
     /// <summary>Starts a relay for a peer, and accepts connections for both from now on.</summary>
+    /// <param name="peer">The peer that connects the relay to the network.</param>
+    /// <param name="settings">
+    /// Limits for clients, and how the relay works. Null means the built-in defaults, which require no client token. To apply
+    /// <c>hypertoken.relay</c>, pass the result of <c>ClientSettings.Create</c>.
+    /// </param>
     /// <returns>The relay. It stops when the server is disposed.</returns>
     /// <exception cref="ArgumentException">The peer has no key.</exception>
     public async Task<ClientRelay> ServeAsync(HyperTokenPeer peer, ClientSettings? settings = null)
