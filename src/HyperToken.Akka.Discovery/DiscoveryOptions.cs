@@ -12,14 +12,14 @@ public sealed record DiscoveryOptions
     public string? Secret { get; init; }
 
     /// <summary>
-    /// The IP address and port on which discovery's own peer listens, such as <c>10.0.0.5:4100</c>. Without this, <see cref="Seeds"/> and
-    /// <see cref="ContactsPath"/>, discovery uses the application's peer.
+    /// The IP address and port on which discovery's own peer listens, such as <c>10.0.0.5:4100</c>. If this, <see cref="Seeds"/> and
+    /// <see cref="ContactsPath"/> are all unset, discovery uses the application's peer.
     /// </summary>
     public string? Listen { get; init; }
 
     /// <summary>
-    /// The address that the peer advertises, if it differs from the listening address: <c>ws://host:port/overlay</c> or <c>wss://…</c>. It
-    /// has no effect unless the peer listens.
+    /// The address that the peer advertises, if it differs from the listening address: <c>ws://host:port/overlay</c> or <c>wss://…</c>.
+    /// It has no effect unless the peer listens.
     /// </summary>
     public string? Address { get; init; }
 

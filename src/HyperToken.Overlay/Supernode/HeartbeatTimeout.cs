@@ -33,7 +33,7 @@ internal sealed class HeartbeatTimeout
     /// <param name="now">The current time.</param>
     public void OnResponse(PeerId id, Instant? requestedAt, Instant now)
     {
-        // Count a timed-out request only once, because a supernode also sends this frame unasked, when it steps down.
+        // Count a timed-out request only once, because a supernode also sends a response unasked, when it steps down.
         if (_timedOutRequests.Remove(id, out var timedOutRequestAt))
             requestedAt ??= timedOutRequestAt;
 
