@@ -65,6 +65,9 @@ internal sealed class ServiceNode(string name, string logs)
             akka.remote.dot-netty.tcp.port = {_port}
             akka.cluster.seed-nodes = [{string.Join(", ", seedNodes.Select(node => $"\"{node.Address}\""))}]
 
+            # Otherwise a restart at the same address can get two healthy nodes downed. hocon/cluster.conf explains why.
+            akka.remote.use-passive-connections = off
+
             # On a busy machine a cold start takes longer than the defaults allow.
             akka.actor.creation-timeout = 60 s
             akka.logger-startup-timeout = 60 s

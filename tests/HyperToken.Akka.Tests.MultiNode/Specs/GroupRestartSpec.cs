@@ -4,8 +4,8 @@ using HyperToken.MultiNode.Service;
 namespace HyperToken.MultiNode.Specs;
 
 /// <summary>
-/// Five nodes are the members of a group, with default settings but one. They restart one by one, and then two are killed, while 200
-/// messages a second are published. Each message is handled, and each repetition is marked.
+/// Five nodes are the members of a group. They restart one by one, and then two are killed, while 200 messages a second are
+/// published. Each message is handled, and each repetition is marked.
 /// </summary>
 internal sealed class GroupRestartSpec(string logs, TextWriter output) : ServiceSpec(logs, output, nodes: 5)
 {

@@ -4,8 +4,8 @@ using HyperToken.MultiNode.Service;
 namespace HyperToken.MultiNode.Specs;
 
 /// <summary>
-/// With default settings and without files, nodes are restarted, paused and killed while another publishes. Their named subscriptions miss
-/// nothing. The spec also prints how much a plain subscription and Akka's DistributedPubSub miss.
+/// With HyperToken's default settings and without files, nodes are restarted, paused and killed while another publishes. Their named
+/// subscriptions miss nothing. The spec also prints how much a plain subscription and Akka's DistributedPubSub miss.
 /// </summary>
 internal sealed class NothingMissedSpec(string logs, TextWriter output) : ServiceSpec(logs, output)
 {
