@@ -235,11 +235,10 @@ public sealed class HyperTokenExtension : IExtension
     private static HyperTokenSettings SettingsOf(Contact self, HyperTokenSettings settings, PeerOptions options)
     {
         var advertisesClusterAddress = options.Cluster?.Self == self.Address;
-        var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On
-            && settings is { NetworkSecret: null, AllowedPeers.Count: 0 };
+        var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On && !settings.ChecksPeers;
         return settings with
         {
-            Link = settings.Link with { IsInClosedCluster = isInClosedCluster },
+            Link = settings.Link with { IsInClosedCluster = isInClosedCluster, HasOnlyClusterAddress = advertisesClusterAddress },
             Publish = options.Cluster is null
                 ? settings.Publish
                 : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),

@@ -94,6 +94,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Counts the clients of the peer's relay; null if it has none.</summary>
     internal Func<int>? CountClients { get; set; }
 
+    /// <summary>Describes the ways past the access check of the peer's relay; null if there are none.</summary>
+    internal string? OpenAccess { get; set; }
+
     /// <summary>Returns the validity of the HTTPS certificate of the peer's server; null without one.</summary>
     internal Func<CertificateDates>? GetCertificateDates { get; set; }
 
@@ -333,6 +336,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal void HangUp(IByteChannel channel) => _connections.HangUp(channel);
 
     internal void ReloadAdmission(HyperTokenSettings settings) => _connections.ReloadAdmission(settings);
+
+    internal void RefuseStrangers(bool evenIfDialled) => _connections.RefuseStrangers(evenIfDialled);
 
     internal Task LeaveAsync(TimeSpan wait) => _shutdown.LeaveAsync(wait);
 

@@ -1,4 +1,5 @@
 using System.Net;
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -49,6 +50,9 @@ internal sealed class EdgeServer : IAsyncDisposable
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
+
+            // Browsers send their token in the URL. A longer one than allowed should reach the relay too, which names the cause.
+            kestrel.Limits.MaxRequestLineSize = kestrel.Limits.MaxRequestHeadersTotalSize = 2 * ClientCredentials.MaxTokenLength;
             kestrel.Listen(endpoint, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1;

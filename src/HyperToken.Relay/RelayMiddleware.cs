@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
@@ -17,12 +18,14 @@ public static class RelayMiddleware
     /// Accepts HyperToken's clients, such as browsers, at a path, and links from other peers at <see cref="OverlayListener.Path"/>. They
     /// connect to the peer that runs in the application's actor system, for example because of <c>WithHyperToken</c>. The application need
     /// not call <c>UseWebSockets</c>. Web pages find the client module below the path, at <c>/relay/hypertoken.js</c>, and there is a page
-    /// to try it at <c>/relay/demo</c>. At SIGTERM the web server answers its last requests before the peer leaves.
+    /// to try it at <c>/relay/demo</c>. At SIGTERM the web server answers its last requests before the peer leaves. A cluster
+    /// that has no network secret, no allowed peers and no address for outside peers refuses their links.
     /// </summary>
     /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
     /// <param name="path">Where clients connect.</param>
     /// <param name="settings">
     /// Limits for clients, and how the relay works. By default, those of the actor system's configuration (<c>hypertoken.relay</c>).
+    /// The configuration's <c>access</c> always applies, and so do its token and origins unless the settings have their own.
     /// </param>
     public static IApplicationBuilder UseHyperTokenRelay(
         this IApplicationBuilder application, string path = "/relay", ClientSettings? settings = null) =>
@@ -84,6 +87,8 @@ public static class RelayMiddleware
         /// <summary>Invalid settings fail the task, so that every client's request reports the cause.</summary>
         private async Task<ClientRelay> StartRelayAsync(HyperTokenPeer peer, Config config)
         {
+            // Peers are served even if the settings turn out to be invalid.
+            AccessRules.GuardLinks(peer, ClientSettings.IsStrictIn(config));
             var given = settings(config);
             var relay = given.Relay with { Address = RelayAddress.Of(given.Relay, peer.Contact, path) };
             return await ClientRelay.StartAsync(peer, given with { Relay = relay }).ConfigureAwait(false);

@@ -135,6 +135,9 @@ internal sealed class DirectLinks(ActorSystem system)
                 .ConfigureAwait(false);
             var channel = await _peer.Authentication.Tls
                 .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, deadline.Token).ConfigureAwait(false);
+
+            // The handshake fails unless the other side has the member's key. It must not refuse the member as a stranger.
+            channel.IsClusterMember = true;
             await _peer.Authentication.RunAsync(channel, isDialler: true, key, deadline.Token).ConfigureAwait(false);
             if (!RegisterOrClose(channel, remote.Node))
                 return "it is no longer a member.";

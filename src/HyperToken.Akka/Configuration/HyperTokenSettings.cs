@@ -68,6 +68,9 @@ public sealed record HyperTokenSettings
     /// <summary>The only peers that may link to this peer over a network; empty to allow all (<c>hypertoken.allowed-peers</c>).</summary>
     public IReadOnlyList<PeerId> AllowedPeers { get; init; } = [];
 
+    /// <summary>Whether a secret or a list of peers keeps strangers out.</summary>
+    internal bool ChecksPeers => NetworkSecret is not null || AllowedPeers.Count > 0;
+
     /// <summary>
     /// The file that keeps the claims of this process's peers across restarts; null for none (<c>hypertoken.claims.file</c>).
     /// </summary>

@@ -33,6 +33,9 @@ public sealed record LinkSettings
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.IsInClosedCluster"/>
     internal bool IsInClosedCluster { get; init; }
 
+    /// <summary>Whether the peer is a member of a cluster, and has no address for outside peers.</summary>
+    internal bool HasOnlyClusterAddress { get; init; }
+
     /// <summary>The maximum number of frames from one link in the peer's mailbox: 1 to 1,000,000. Reading pauses at the limit.</summary>
     public required int InFlightFrames { get; init; }
 

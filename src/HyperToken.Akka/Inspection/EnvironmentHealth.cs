@@ -1,4 +1,5 @@
 using System.Globalization;
+using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Storage;
@@ -64,6 +65,13 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
 
         foreach (var sentence in SubscriptionTroubles.Of(Report.Log, Peer.StallReason?.Invoke()))
             yield return sentence;
+
+        if (Peer.OpenAccess is { } openAccess)
+            yield return openAccess;
+        if (Peer is { CountClients: not null, Settings: { ChecksPeers: false, Link.HasOnlyClusterAddress: true } }
+            && Report.Links.FirstOrDefault(link => UrlDialler.CanDial(link.Address)) is { } entrance)
+            yield return $"Its cluster is not closed: any peer that joins at {entrance.Address.Split('#')[0]} can read all rooms. "
+                + "Set hypertoken.network-secret on all members.";
     }
 
     /// <summary>

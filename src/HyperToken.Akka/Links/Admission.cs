@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using HyperToken.Configuration;
 using HyperToken.Links.Channels;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 
@@ -8,18 +9,26 @@ namespace HyperToken.Links;
 
 /// <summary>
 /// Decides which peers may link to this peer. It records the id and the secret's fingerprint for each connection, because the rules can be
-/// reloaded. Thread-safe.
+/// reloaded. A <i>stranger</i> is a peer for which neither a secret, nor a list of peers, nor the cluster vouches. Thread-safe.
 /// </summary>
 internal sealed class Admission(HyperTokenSettings settings)
 {
+    public const string StrangerRefusal =
+        "A relay that is strict or in a closed cluster links to no outside peer, because every peer can read all rooms. "
+        + "To admit your own peers, set hypertoken.network-secret (--secret-file) on both sides.";
+
     private static readonly TimeSpan RecentMismatchWindow = TimeSpan.FromMinutes(1);
 
     private readonly ConditionalWeakTable<IByteChannel, Credentials> _admitted = [];
     private volatile HyperTokenSettings _rules = settings;
     private volatile Mismatch? _lastMismatch;
+    private volatile bool _acceptsStrangers = true;
+    private volatile bool _dialsStrangers = true;
     private long _secretMismatches;
 
     public NetworkSecret? Secret => _rules.NetworkSecret;
+
+    public bool AcceptsStrangers => _acceptsStrangers && !_rules.ChecksPeers;
 
     /// <summary>How many handshakes have failed because the two sides have different secrets.</summary>
     public long SecretMismatches => Interlocked.Read(ref _secretMismatches);
@@ -30,10 +39,14 @@ internal sealed class Admission(HyperTokenSettings settings)
 
     public bool Allows(PeerId peer) => _rules.AllowedPeers is var allowed && (allowed.Count == 0 || allowed.Contains(peer));
 
+    /// <summary>Whether a peer outside the cluster may try the handshake.</summary>
+    /// <param name="isDialler">Whether this peer has dialled it.</param>
+    public bool AllowsOutsidePeer(bool isDialler) => _rules.ChecksPeers || (isDialler ? _dialsStrangers : _acceptsStrangers);
+
     /// <summary>Records a successful handshake. Returns false if the rules have changed during the handshake and now reject it.</summary>
-    public bool TryAdmit(IByteChannel channel, LinkHandshake handshake)
+    public bool TryAdmit(IByteChannel channel, LinkHandshake handshake, bool isDialler)
     {
-        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint);
+        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint, channel.Trust, isDialler);
         _admitted.AddOrUpdate(channel, credentials);
         return Accepts(credentials);
     }
@@ -51,13 +64,27 @@ internal sealed class Admission(HyperTokenSettings settings)
     public IByteChannel[] Reload(HyperTokenSettings rules)
     {
         _rules = rules;
-        return [.. _admitted.Where(each => !Accepts(each.Value)).Select(each => each.Key)];
+        return Rejected();
     }
 
-    private bool Accepts(Credentials credentials) =>
-        Allows(credentials.Id) && (Secret?.Fingerprints.Contains(credentials.SecretFingerprint) ?? true);
+    /// <summary>Refuses the connections of strangers from now on. Returns those that are open.</summary>
+    /// <param name="evenIfDialled">Whether that includes the connections that this peer opens.</param>
+    public IByteChannel[] RefuseStrangers(bool evenIfDialled)
+    {
+        _acceptsStrangers = false;
+        if (evenIfDialled)
+            _dialsStrangers = false;
 
-    private sealed record Credentials(PeerId Id, string? SecretFingerprint);
+        return Rejected();
+    }
+
+    private IByteChannel[] Rejected() => [.. _admitted.Where(each => !Accepts(each.Value)).Select(each => each.Key)];
+
+    private bool Accepts(Credentials credentials) =>
+        Allows(credentials.Id) && (Secret?.Fingerprints.Contains(credentials.SecretFingerprint) ?? true)
+        && (credentials.Trust == LinkTrust.Cluster || AllowsOutsidePeer(credentials.IsDialler));
+
+    private sealed record Credentials(PeerId Id, string? SecretFingerprint, LinkTrust Trust, bool IsDialler);
 
     private sealed record Mismatch(string RemoteName, long At);
 }

@@ -45,7 +45,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = Admission.Secret };
         try
         {
-            await ExchangeAsync(handshake, channel, cancellation).ConfigureAwait(false);
+            await ExchangeAsync(handshake, channel, isDialler, cancellation).ConfigureAwait(false);
         }
         catch
         {
@@ -88,8 +88,11 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     };
 
     /// <summary>Completes when the other side is authenticated, or when both have agreed on TLS.</summary>
-    private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken cancellation)
+    private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, bool isDialler, CancellationToken cancellation)
     {
+        if (channel.Trust != LinkTrust.Cluster && !Admission.AllowsOutsidePeer(isDialler))
+            throw new DialException($"{channel.RemoteName} is refused. {Admission.StrangerRefusal}") { NeedsOperator = true };
+
         _sentChallenges.Add(handshake.Challenge);
         await WriteAsync(channel.Output, handshake.Challenge, cancellation).ConfigureAwait(false);
         var ownProof = await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
@@ -113,7 +116,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
 
         await WriteAsync(channel.Output, ownProof, cancellation).ConfigureAwait(false);
         await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
-        if (!Admission.TryAdmit(channel, handshake))
+        if (!Admission.TryAdmit(channel, handshake, isDialler))
             throw Failure(channel, HandshakeError.OtherNetwork, isTwin: false);
     }
 

@@ -55,9 +55,14 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     public void HangUp(IByteChannel channel) => peer.Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
 
     /// <summary>Applies new network secrets and allowed peers, and closes the links that they do not admit.</summary>
-    public void ReloadAdmission(HyperTokenSettings settings)
+    public void ReloadAdmission(HyperTokenSettings settings) => Revoke(peer.Authentication.Admission.Reload(settings));
+
+    /// <summary>Closes the links to strangers, and refuses new ones. See <see cref="Admission.RefuseStrangers"/>.</summary>
+    public void RefuseStrangers(bool evenIfDialled) => Revoke(peer.Memory.Authentication?.Admission.RefuseStrangers(evenIfDialled) ?? []);
+
+    private void Revoke(IByteChannel[] channels)
     {
-        foreach (var channel in peer.Authentication.Admission.Reload(settings))
+        foreach (var channel in channels)
             peer.Actor.Tell(new TransportActor.Revoke(channel), ActorRefs.NoSender);
     }
 

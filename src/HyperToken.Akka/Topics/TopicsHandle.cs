@@ -35,8 +35,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     /// A peer counts as part of a cluster if it has an address that is not a WebSocket URL.
     /// </summary>
     public static bool IsPrivateNetwork(Contact self, HyperTokenSettings settings) =>
-        !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0
-            || (self.IsDialable && !UrlDialler.CanDial(self.Address));
+        !self.IsSigned || settings.ChecksPeers || (self.IsDialable && !UrlDialler.CanDial(self.Address));
 
     /// <summary>Records the registration for <see cref="DeliverLocally"/>, and returns the request that adds a plain subscriber.</summary>
     public AddSubscriber PrepareSubscribeRequest(Registration registration, object subscriber)

@@ -66,7 +66,7 @@ internal sealed class PeerRun
                 });
             PbmHost.Announce(_settings.Pbm, _output);
             if (!_isLeaf)
-                PeerSetup.WarnAboutListenAddress(_settings, HyperTokenExtension.For(system).Settings, _output);
+                PeerSetup.WarnAboutListenAddress(_settings, peer, _output);
 
             var subscribing =
                 _subscription?.StartAsync(peer, _output, message => HandleSubscriptionMessage(message, peer)) ?? Task.CompletedTask;

@@ -123,9 +123,9 @@ internal static class PeerSetup
     /// <summary>
     /// Warns if anyone can join the network, or if the peer listens on all interfaces and has no reachable address to advertise.
     /// </summary>
-    public static void WarnAboutListenAddress(PeerSettings settings, HyperTokenSettings network, EventWriter output)
+    public static void WarnAboutListenAddress(PeerSettings settings, HyperTokenPeer peer, EventWriter output)
     {
-        if (network.NetworkSecret is null && network.AllowedPeers.Count == 0 && !IPAddress.IsLoopback(settings.Listen.Address))
+        if (peer.Authentication.Admission.AcceptsStrangers && !IPAddress.IsLoopback(settings.Listen.Address))
             output.Report(
                 new PeerWarningEvent(
                     $"anybody who reaches {settings.Listen} can join this network, read all broadcasts and publish; "

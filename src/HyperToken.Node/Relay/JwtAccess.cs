@@ -1,71 +1,65 @@
-using System.Security.Claims;
-using ADRaffy.ENSNormalize;
 using HyperToken.Relay.Clients;
-using HyperToken.Relay.Rooms;
-using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Protocols;
+using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 
 namespace HyperToken.Node.Relay;
 
-/// <summary>
-/// Authenticates and authorizes clients by their JWTs. <c>sub</c> names the user, and <c>rooms</c> lists the rooms that the user may enter.
-/// <c>publish</c> and <c>write</c>, if present, list the rooms in which the user may broadcast and change the room's state.
-/// <c>*</c> matches every room and the lobby, which holds the clients that are in no room.
-/// </summary>
-internal sealed class JwtAccess(string keyFile, string? issuer, string? audience)
+/// <summary>Sets a relay up to check its clients' JWTs, with the keys of a file or of an OpenID Connect authority.</summary>
+internal sealed class JwtAccess(string? keyFile, Uri? authority, string? issuer, string? audience, JwtClaims claims)
 {
-    private const string Enter = "rooms";
-    private const string Publish = "publish";
-    private const string Write = "write";
+    private const string DiscoveryPath = "/.well-known/openid-configuration";
 
-    private static readonly JsonWebTokenHandler Handler = new();
+    /// <summary>Fetches and caches the authority's keys; null without an authority.</summary>
+    public BaseConfigurationManager? Authority { get; } = authority is null ? null : Discover(authority);
 
     /// <summary>The thumbprints of the signing keys that were read last. A reload compares them to detect a change.</summary>
     public string Thumbprints { get; private set; } = "";
 
     /// <summary>Reads the keys, updates <see cref="Thumbprints"/>, and returns settings that authenticate clients with the keys.</summary>
+    /// <param name="settings">The relay's other settings.</param>
+    /// <param name="isStrict">Whether the relay was started as a strict one. A reload does not change that.</param>
     /// <exception cref="UsageException">The file cannot be used, or the settings have a token already.</exception>
-    public ClientSettings ApplyTo(ClientSettings settings)
+    public ClientSettings ApplyTo(ClientSettings settings, bool isStrict)
     {
         if (settings.ClientToken is not null)
         {
-            throw new UsageException(
-                $"{JwtKeyFile.Option} and a client token exclude each other, because a client presents only one token.");
+            throw new UsageException($"{(keyFile is null ? JwtOptions.AuthorityOption : JwtKeyFile.Option)} and a client token "
+                + "exclude each other, because a client presents only one token.");
         }
 
-        var keys = JwtKeyFile.Read(keyFile);
+        var keys = keyFile is null ? [] : JwtKeyFile.Read(keyFile);
         Thumbprints = string.Join(' ', keys.Select(key => Convert.ToHexString(key.ComputeJwkThumbprint())));
         var rules = new TokenValidationParameters
         {
             IssuerSigningKeys = keys,
+            ConfigurationManager = Authority,
             ValidIssuer = issuer,
-            ValidateIssuer = issuer is not null,
+            ValidateIssuer = issuer is not null || Authority is not null,
             ValidAudience = audience,
             ValidateAudience = audience is not null,
             ClockSkew = TimeSpan.FromMinutes(1),
         };
-        return settings with { Authenticate = token => AuthenticateAsync(token, rules), Authorize = Authorize };
+        return settings with { Authenticator = new JwtAuthenticator(rules, claims, isStrict), Authorize = JwtClaims.Authorize };
     }
 
-    private static async Task<ClaimsPrincipal?> AuthenticateAsync(string text, TokenValidationParameters rules)
+    private static ConfigurationManager<OpenIdConnectConfiguration> Discover(Uri authority)
     {
-        if (await Handler.ValidateTokenAsync(text, rules) is not { IsValid: true, SecurityToken: JsonWebToken token })
-            return null;
-
-        // A missing list falls back to "rooms", but an empty one grants nothing. Neither appears in token.Claims, so check the payload.
-        // Room names are normalized with ENSNormalize, because .NET does not normalize without ICU.
-        IEnumerable<Claim> RoomsFor(string right) => token.Claims
-            .Where(claim => claim.Type == (token.TryGetPayloadValue<object>(right, out _) ? right : Enter))
-            .Select(claim => new Claim(right, ENSNormalize.NF.NFC(claim.Value)));
-
-        Claim[] claims =
-            [.. token.Claims.Where(claim => claim.Type == "sub"), .. RoomsFor(Enter), .. RoomsFor(Publish), .. RoomsFor(Write)];
-        return new ClaimsPrincipal(new ClaimsIdentity(claims, authenticationType: "JWT"));
-    }
-
-    private static ValueTask<RoomAccess> Authorize(RoomAccessRequest request)
-    {
-        bool May(string right) => request.User.FindAll(right).Any(room => room.Value == "*" || request.Is(room.Value));
-        return new(new RoomAccess { MayEnter = May(Enter), MayPublish = May(Publish), MayWrite = May(Write) });
+        var address = authority.AbsolutePath.EndsWith(DiscoveryPath, StringComparison.Ordinal)
+            ? authority.AbsoluteUri
+            : authority.AbsoluteUri.TrimEnd('/') + DiscoveryPath;
+        var http = new HttpClient(new SocketsHttpHandler { UseProxy = !authority.IsLoopback })
+        {
+            Timeout = TimeSpan.FromSeconds(30),
+            MaxResponseContentBufferSize = 1 << 20,
+        };
+        var documents = new HttpDocumentRetriever(http) { RequireHttps = !authority.IsLoopback };
+        return new(address, new OpenIdConnectConfigurationRetriever(), documents)
+        {
+            // The defaults would refuse a new key for five minutes, and accept a withdrawn one for over twelve hours.
+            RefreshInterval = TimeSpan.FromSeconds(10),
+            AutomaticRefreshInterval = TimeSpan.FromMinutes(10),
+            UseLastKnownGoodConfiguration = false,
+        };
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
@@ -9,7 +10,7 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace HyperToken.Node.Relay;
 
-/// <summary>Reads the keys that validate JWTs: public keys in PEM, or HS256 secrets, one per line.</summary>
+/// <summary>Reads the keys that validate JWTs: public keys or certificates in PEM, or HS256 secrets, one per line.</summary>
 internal static class JwtKeyFile
 {
     public const string Option = "--jwt-key-file";
@@ -43,7 +44,7 @@ internal static class JwtKeyFile
         {
             var (start, end) = (at + found.Location.Start.Value, at + found.Location.End.Value);
             CheckTextBetweenKeys(at, start);
-            keys.Add(PublicKeyOf(text[start..end]) ?? throw NoKey(start));
+            keys.Add(PublicKeyOf(text[start..end]) ?? CertifiedKeyOf(text[start..end]) ?? throw NoKey(start));
             at = end;
         }
 
@@ -64,8 +65,8 @@ internal static class JwtKeyFile
         }
 
         UsageException NoKey(int index) => new(
-            $"{Option} {path}: line {text.AsSpan(0, index).Count('\n') + 1} does not begin a whole public key for RSA or ECDSA. "
-            + "A file has either keys or secrets. Make a key with: openssl pkey -in KEY -pubout");
+            $"{Option} {path}: line {text.AsSpan(0, index).Count('\n') + 1} does not begin a whole public key or certificate "
+            + "for RSA or ECDSA. A file has either keys or secrets. Make a key with: openssl pkey -in KEY -pubout");
     }
 
     private static bool LooksLikeSecret(string line) => line.Length >= MinSecretLength && !line.Any(char.IsWhiteSpace);
@@ -74,6 +75,20 @@ internal static class JwtKeyFile
         Import(RSA.Create(), pem) is { } rsa ? new RsaSecurityKey(rsa)
         : Import(ECDsa.Create(), pem) is { } curve ? new ECDsaSecurityKey(curve)
         : null;
+
+    /// <summary>Issuers use a certificate only to wrap their key, so its dates and its signer do not matter.</summary>
+    private static SecurityKey? CertifiedKeyOf(string pem)
+    {
+        try
+        {
+            using var certificate = X509Certificate2.CreateFromPem(pem);
+            return PublicKeyOf(PemEncoding.WriteString("PUBLIC KEY", certificate.PublicKey.ExportSubjectPublicKeyInfo()));
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
 
     private static TKey? Import<TKey>(TKey key, string pem)
         where TKey : AsymmetricAlgorithm

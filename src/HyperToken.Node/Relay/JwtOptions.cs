@@ -5,10 +5,19 @@ namespace HyperToken.Node.Relay;
 /// <summary>The options of <c>relay</c> for JWT authentication.</summary>
 internal sealed class JwtOptions
 {
+    public const string AuthorityOption = "--jwt-authority";
+
+    private readonly Option<string?> _authority = new(AuthorityOption)
+    {
+        Description = "Require clients to present a JWT of this OpenID Connect issuer, which names their user and rooms. The relay fetches "
+            + "the issuer's keys, and follows their rotation. Implies --access strict",
+        HelpName = "URL",
+    };
+
     private readonly Option<string?> _keyFile = new(JwtKeyFile.Option)
     {
-        Description = "Require clients to present a JWT that names their user and rooms. The file contains public keys in PEM, "
-            + "or HS256 secrets, one per line. Cannot be combined with client tokens",
+        Description = "Require clients to present a JWT that names their user and rooms. The file contains public keys or certificates "
+            + "in PEM, or HS256 secrets, one per line. Cannot be combined with client tokens",
         HelpName = "FILE",
     };
 
@@ -17,18 +26,46 @@ internal sealed class JwtOptions
     private readonly Option<string?> _audience =
         new("--jwt-audience") { Description = "Required audience ('aud') of client JWTs", HelpName = "TEXT" };
 
-    public Option[] All => [_keyFile, _issuer, _audience];
+    private readonly Option<string?> _userClaim = ClaimOption("user", "names the user [default: sub]");
+    private readonly Option<string?> _roomsClaim =
+        ClaimOption("rooms", "lists the rooms that the user may enter, such as groups or app_metadata.rooms [default: rooms]");
+    private readonly Option<string?> _publishClaim =
+        ClaimOption("publish", "lists the rooms in which the user may broadcast [default: publish]");
+    private readonly Option<string?> _writeClaim =
+        ClaimOption("write", "lists the rooms in which the user may change the state [default: write]");
+
+    public Option<string?>[] All => [_authority, _keyFile, _issuer, _audience, _userClaim, _roomsClaim, _publishClaim, _writeClaim];
+
+    public bool HasAuthority(ParseResult parsed) => parsed.GetValue(_authority) is not null;
 
     /// <returns>Null if clients need no JWT.</returns>
-    /// <exception cref="UsageException">An issuer or audience is given without a key file.</exception>
+    /// <exception cref="UsageException">The options name no source of keys, or two.</exception>
     public JwtAccess? Read(ParseResult parsed)
     {
-        var (issuer, audience) = (parsed.GetValue(_issuer), parsed.GetValue(_audience));
-        if (parsed.GetValue(_keyFile) is { } path)
-            return new JwtAccess(path, issuer, audience);
+        var (keyFile, authority) = (parsed.GetValue(_keyFile), parsed.GetValue(_authority));
+        if (keyFile is not null && authority is not null)
+            throw new UsageException($"{_keyFile.Name} and {_authority.Name} exclude each other. Name one source of keys.");
+        if (keyFile is null && authority is null)
+        {
+            return All.FirstOrDefault(option => parsed.GetValue(option) is not null) is { } given
+                ? throw new UsageException($"{given.Name} makes no sense without {_keyFile.Name} FILE or {_authority.Name} URL.")
+                : null;
+        }
 
-        return (issuer ?? audience) is null
-            ? null
-            : throw new UsageException($"{_issuer.Name} and {_audience.Name} make no sense without {_keyFile.Name} FILE.");
+        var claims = new JwtClaims(
+            parsed.GetValue(_userClaim) ?? "sub",
+            parsed.GetValue(_roomsClaim) ?? "rooms",
+            parsed.GetValue(_publishClaim) ?? "publish",
+            parsed.GetValue(_writeClaim) ?? "write");
+        return new JwtAccess(
+            keyFile, authority is null ? null : ParseAuthority(authority), parsed.GetValue(_issuer), parsed.GetValue(_audience), claims);
     }
+
+    private static Option<string?> ClaimOption(string name, string purpose) =>
+        new($"--jwt-{name}-claim") { Description = $"The claim that {purpose}", HelpName = "NAME" };
+
+    private static Uri ParseAuthority(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true }
+            ? url
+            : throw new UsageException($"{AuthorityOption} is '{text}'; allowed: an https:// address, or http:// on this machine");
 }

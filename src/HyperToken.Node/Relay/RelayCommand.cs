@@ -32,6 +32,14 @@ internal sealed class RelayCommand
         HelpName = "N",
     };
 
+    private readonly Option<string?> _access = new("--access")
+    {
+        Description = "How the relay guards rooms: strict or lenient. A strict relay links only to peers with its secret, hides rooms from "
+            + "the lobby, ends connections whose token expires, and grants only what a token names [default: lenient, or relay.access "
+            + "of --config]",
+        HelpName = "MODE",
+    };
+
     private readonly Option<string?> _certificate = new("--certificate")
     {
         Description = "Certificate for TLS, so that clients connect to wss://…: "
@@ -87,7 +95,7 @@ internal sealed class RelayCommand
         });
         Option[] own =
             [relay._rateLimit, relay._certificate, relay._certificateKey, relay._clientToken, relay._turnSecret, relay._roomFolder];
-        relay._network.AddTo(command, [.. own, .. relay._jwt.All]);
+        relay._network.AddTo(command, [.. own, relay._access, .. relay._jwt.All]);
         command.SetAction(relay.RunAsync);
         command.Options.Add(new HelpOption { Action = new VerbHelp(RelayHelp.Text) });
         return command;
@@ -99,7 +107,10 @@ internal sealed class RelayCommand
         var certificate = parsed.GetValue(_certificate) is { } path ? new ServerCertificate(path, parsed.GetValue(_certificateKey)) : null;
         var jwt = _jwt.Read(parsed);
         var clients = ClientSettings.Create(peer.Config);
-        var settings = new RelayRunSettings(peer, jwt?.ApplyTo(clients) ?? clients, certificate) { Jwt = jwt };
+        var settings = new RelayRunSettings(peer, jwt?.ApplyTo(clients, clients.Relay.IsStrict) ?? clients, certificate) { Jwt = jwt };
+        if (clients.Relay.IsStrict && peer.Seeds is { Sources.Count: > 0 } && !HyperTokenSettings.Create(peer.Config).ChecksPeers)
+            throw new UsageException("a strict relay joins no open network, in which every peer can read all rooms. Add --secret-file.");
+
         PrepareFolder(clients.RoomFolder);
         using var signals = StopSignals.IncludingClosedOutput(cancellation);
         using var output = _network.OpenOutput(parsed);
@@ -126,6 +137,7 @@ internal sealed class RelayCommand
             parsed, UpSettings.MergeConfig(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
             .WithFallback(Defaults);
         var clientHocon = RateLimit(parsed.GetValue(_rateLimit), baseConfig)
+            + Access(parsed.GetValue(_access), _jwt.HasAuthority(parsed))
             + SecretFile.ToHocon(
                 "hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
             + SecretFile.ToHocon("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)
@@ -137,6 +149,14 @@ internal sealed class RelayCommand
         OverlayListenerSettings.Create(config);
         return config;
     }
+
+    private static string Access(string? mode, bool hasAuthority) => (mode ?? (hasAuthority ? "strict" : null)) switch
+    {
+        null => "",
+        "lenient" when hasAuthority => throw new UsageException($"{JwtOptions.AuthorityOption} implies --access strict."),
+        ("strict" or "lenient") and var valid => $"hypertoken.relay.access = {valid}\n",
+        _ => throw new UsageException($"--access is '{mode}'; allowed: strict or lenient"),
+    };
 
     /// <summary>Converts <c>--rate-limit</c> to HOCON. A given limit applies even if the configuration turns rate limits off.</summary>
     private static string RateLimit(string? limit, Config baseConfig)

@@ -8,6 +8,7 @@ using HyperToken.Node.Reload;
 using HyperToken.Node.Reporting;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
+using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Node.Relay;
 
@@ -42,7 +43,8 @@ internal sealed class RelayRun
         await using var telemetry = await Telemetry.StartAsync(peer, peerSettings.Name);
         string? failure = null;
         await using (var relay = await server.ServeAsync(peer, _settings.Clients))
-        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, ReloaderOf(server, peer, relay), new RelayQuery(relay)))
+        await using (var admin = await PeerSetup.OpenAdminAsync(
+            peerSettings, peer, ReloaderOf(server, peer, relay), new RelayQuery(relay), new RemoveUserCommand(peer)))
         {
             PbmHost.Start(peerSettings, system);
             _output.Report(new RelayReadyEvent(VersionInfo.EngineName, peer.Id.ToString(), clientAddress, PeerSetup.AddressOf(peer))
@@ -50,7 +52,8 @@ internal sealed class RelayRun
                 Admin = admin?.Address.ToString(),
             });
             PbmHost.Announce(peerSettings.Pbm, _output);
-            PeerSetup.WarnAboutListenAddress(peerSettings, HyperTokenExtension.For(system).Settings, _output);
+            PeerSetup.WarnAboutListenAddress(peerSettings, peer, _output);
+            _ = CheckAuthorityAsync();
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, relay.Stopped, peer.Stopped);
             await WorkAsync(system, peer, relay, end.Token);
             if (relay.Stopped.IsCancellationRequested || peer.Stopped.IsCancellationRequested)
@@ -78,6 +81,13 @@ internal sealed class RelayRun
         }
     }
 
+    /// <summary>Only warns, because the relay tries again for each client, and the authority may be starting too.</summary>
+    private async Task CheckAuthorityAsync()
+    {
+        if (await JwtAuthenticator.TryFetchKeysAsync(_settings.Jwt?.Authority) is { } cause)
+            _output.Report(new PeerWarningEvent($"clients are refused until {JwtOptions.AuthorityOption} delivers its keys: {cause}"));
+    }
+
     private Reloader ReloaderOf(RelayServer server, HyperTokenPeer peer, ClientRelay relay) =>
         new(_settings.Peer, peer, config => Reload(server, relay, config), _output) { Jwt = _settings.Jwt };
 
@@ -89,7 +99,7 @@ internal sealed class RelayRun
             || (running.AllowedOrigins.Count > 0 && reloaded.AllowedOrigins.Count == 0))
             throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");
 
-        server.Reload(_settings.Jwt?.ApplyTo(reloaded) ?? reloaded, OverlayListenerSettings.Create(config));
+        server.Reload(_settings.Jwt?.ApplyTo(reloaded, running.Relay.IsStrict) ?? reloaded, OverlayListenerSettings.Create(config));
     }
 
     private async Task WorkAsync(ActorSystem system, HyperTokenPeer peer, ClientRelay relay, CancellationToken stop)

@@ -9,6 +9,7 @@ using HyperToken.Node.Relay;
 using HyperToken.Node.Reporting;
 using HyperToken.Relay.Admin;
 using HyperToken.Relay.Clients;
+using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Node.Reload;
 
@@ -45,7 +46,7 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
     public JwtAccess? Jwt { get; init; }
 
     /// <remarks>Runs on another thread, so that the endpoint can time out if reading a file blocks.</remarks>
-    public Task<object> AnswerAsync(string argument, CancellationToken stop) => Task.Run<object>(Reload, stop);
+    public Task<object> RunAsync(IQueryCollection parameters, CancellationToken stop) => Task.Run<object>(Reload, stop);
 
     private ReloadedEvent Reload()
     {
@@ -74,7 +75,7 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
             .ToArray();
 
         // Switching between an open and a private network needs a restart: the peer decides at startup who may read its log.
-        var keepsPrivacy = IsPrivate(network) == IsPrivate(peer.Settings);
+        var keepsPrivacy = network.ChecksPeers == peer.Settings.ChecksPeers;
         var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Secret or AllowedPeers))).ToArray();
         var oldThumbprints = Jwt?.Thumbprints;
 
@@ -93,8 +94,6 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
         output.Report(result);
         return result;
     }
-
-    private static bool IsPrivate(HyperTokenSettings settings) => settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0;
 
     private static bool IsReloadable(string name) =>
         Reloadable.Any(known => name == known || name.StartsWith($"{known}.", StringComparison.Ordinal));

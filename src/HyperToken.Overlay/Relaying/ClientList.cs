@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Relaying;
 /// All clients of a relay. Each new client is sent a notice about every other client. The notices are cached in shared batches. Otherwise a
 /// relay with thousands of clients would hold millions of notices when many join at once.
 /// </summary>
-internal sealed class ClientList
+/// <param name="listsOnlyLobby">Whether the notices leave out the clients that are not in the lobby.</param>
+internal sealed class ClientList(bool listsOnlyLobby)
 {
     private const int BatchSize = 256;
     private readonly Dictionary<string, RelayClient> _byId = [];
@@ -52,17 +53,26 @@ internal sealed class ClientList
         return true;
     }
 
-    /// <summary>Sends a listed client the notices about all other clients.</summary>
+    /// <summary>Records that a client may have entered or left the lobby.</summary>
+    public void NoteMove(RelayClient client)
+    {
+        if (listsOnlyLobby)
+            InvalidateBatch(client.ListIndex);
+    }
+
+    /// <summary>Sends a listed client the notices about all other listed clients.</summary>
     public void SendRosterTo(RelayClient client)
     {
         for (var batch = 0; batch < _batches.Count; batch++)
         {
-            var notices = _batches[batch] ??= new MessageBatch(
-                _clients.Skip(batch * BatchSize).Take(BatchSize).Select(other => other.JoinedNotice));
-            var ownNoticeIndex = client.ListIndex / BatchSize == batch ? client.ListIndex % BatchSize : -1;
+            var notices = _batches[batch] ??= new MessageBatch(ListedIn(batch).Select(other => other.JoinedNotice));
+            var ownNoticeIndex = client.ListIndex / BatchSize == batch ? ListedIn(batch).TakeWhile(other => other != client).Count() : -1;
             client.Send(notices, except: ownNoticeIndex);
         }
     }
+
+    private IEnumerable<RelayClient> ListedIn(int batch) =>
+        _clients.Skip(batch * BatchSize).Take(BatchSize).Where(client => !listsOnlyLobby || client.IsInLobby);
 
     private void InvalidateBatch(int index) => _batches[index / BatchSize] = null;
 }

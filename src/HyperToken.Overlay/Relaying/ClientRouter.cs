@@ -14,6 +14,7 @@ internal sealed class ClientRouter(
     MemberRequests members,
     ClaimRequests claims,
     JsModuleRequests jsModule,
+    TokenExpiry tokens,
     LetterReceiver letters,
     OverlaySender overlay,
     RelayCounters counters)
@@ -31,7 +32,10 @@ internal sealed class ClientRouter(
     {
         counters.Received++;
         NoteFormat(client, message.Format);
-        HandleOrQueue(client, message, turn);
+        if (message.Renewal is { } renewal)
+            tokens.Renew(client, renewal, turn.Now);
+        else
+            HandleOrQueue(client, message, turn);
     }
 
     /// <summary>Resolves pending room requests, and then handles the messages that were queued behind them.</summary>
@@ -103,7 +107,7 @@ internal sealed class ClientRouter(
         }
 
         // A client that is barred from the lobby may still send to itself: pages use such an echo in room requests and as a keep-alive.
-        if (client is { Room: null, Permit.MayEnter: false } && target != client.Id)
+        if (client.Audience is null && (settings.IsStrict || client.Permit?.MayEnter == false) && target != client.Id)
             counters.Forbidden++;
         else if (clients.Find(letter.Target) is { } receiver)
             letters.Deliver(letter, message, receiver);

@@ -20,6 +20,7 @@ internal sealed class OverlayReceiver(
     RoomList rooms,
     RoomSnapshots snapshots,
     RemotePosts posts,
+    RemovedUsers removedUsers,
     ClientRouter router,
     RemoteRelayList relays,
     SyncQueue sync,
@@ -115,6 +116,10 @@ internal sealed class OverlayReceiver(
             case RelayMessage.SaysOneofCase.Writes when message.Writes.Place is { } place:
                 sync.TrackPosition(relay, place, isNext: true);
                 snapshots.Merge(message.Writes, turn.Now);
+                break;
+            case RelayMessage.SaysOneofCase.Removal when message.Removal.Place is { } place:
+                sync.TrackPosition(relay, place, isNext: true);
+                removedUsers.Merge(message.Removal, turn.Now);
                 break;
         }
     }

@@ -27,6 +27,18 @@ public sealed class RelayClient
     /// <summary>The client's room, or null.</summary>
     public string? Room { get; internal set; }
 
+    /// <summary>The digest of the exact name under which the client has entered its room, or empty.</summary>
+    internal string NameDigest { get; set; } = "";
+
+    /// <summary>Whether the client is in the lobby. One that has been refused, or has yet to enter its first room, is nowhere.</summary>
+    internal bool IsInLobby => Room is null && Audience is not null;
+
+    /// <summary>The time from which the relay asks the client for a new token.</summary>
+    internal Instant RenewalDueAt { get; set; }
+
+    /// <summary>The time until which the client may enter its first room, even if its token has expired since it connected.</summary>
+    internal Instant FirstRoomDeadline { get; set; }
+
     /// <summary>The notice that this client has joined. All receivers share it.</summary>
     internal ServerMessage JoinedNotice => _joined ??= ServerNotices.Joined(Id, ModuleVersion);
 
@@ -118,6 +130,12 @@ internal sealed record ClientTraits
     /// <summary>The authenticated user, or empty.</summary>
     public string User { get; init; } = "";
 
+    /// <summary>When the client's token or cookie expires.</summary>
+    public Instant ExpiresAt { get; init; } = Instant.Never;
+
+    /// <summary>Whether the client can present a new token on its connection.</summary>
+    public bool RenewsToken { get; init; }
+
     /// <summary>The client's permissions outside rooms, or null if there is no authorization.</summary>
     public RoomPermit? LobbyPermit { get; init; }
 
@@ -127,10 +145,15 @@ internal sealed record ClientTraits
     public bool StartsInLobby => !SkipsLobby && LobbyPermit?.MayEnter != false;
 }
 
-/// <summary>Lets an <see cref="IClientPort"/> supply the internal traits of its client.</summary>
+/// <summary>The internal part of an <see cref="IClientPort"/>.</summary>
 internal interface IClientTraits
 {
     ClientTraits Traits { get; }
+
+    /// <summary>Closes the connection. From this call on, the port passes no message in either direction.</summary>
+    void Evict(EvictionReason reason, Instant now)
+    {
+    }
 }
 
 /// <summary>Sends messages to one client of a relay.</summary>

@@ -21,7 +21,10 @@ public sealed class RelayComponent
 
     private readonly PeerId _self;
     private readonly Func<ulong> _secrets;
-    private readonly ClientList _clients = new();
+    private readonly bool _isStrict;
+    private readonly ClientList _clients;
+    private readonly Evictions _evictions = new();
+    private readonly TokenExpiry _tokens;
     private readonly RoomList _rooms;
     private readonly RoomMoves _moves;
     private readonly RelayStartup _start;
@@ -47,30 +50,34 @@ public sealed class RelayComponent
         ArgumentNullException.ThrowIfNull(settings);
         _self = self;
         _secrets = secrets;
+        _isStrict = settings.IsStrict;
+        _clients = new ClientList(listsOnlyLobby: settings.IsStrict);
+        _tokens = new TokenExpiry(settings, _clients, _evictions);
         _sessions = new SessionList(settings.ResumeLimit, Counters);
         _jsModule = new JsModuleRequests(settings, Counters);
         var sequencer = new RelaySequencer(secrets);
         var syncs = new SyncQueue();
         _presence = new PresencePublisher(settings, _clients, sequencer);
-        _rooms = new RoomList(settings, Counters);
-        _moves = new RoomMoves(_rooms, _clients, _presence, sequencer, Counters);
+        RemovedUsers = new RemovedUsers(_clients, _evictions, sequencer, _jsModule, Counters);
+        _rooms = new RoomList(settings, _evictions, Counters);
+        _moves = new RoomMoves(settings, _rooms, _clients, _presence, sequencer, Counters);
         Snapshots = new RoomSnapshots(_rooms, sequencer, Counters);
         var posts = new RemotePosts(settings.Rooms, _rooms);
         _remoteClients = new RemoteClientList(settings, _clients, _rooms, _moves, syncs, Counters);
         _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
         _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
         _claims = new ClaimRequests(_clients, secrets, Counters);
-        _greeter = new Greeter(_clients, _remoteClients, _relays, _jsModule, secrets);
+        _greeter = new Greeter(settings, _clients, _remoteClients, _relays, _rooms, _jsModule, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
         _start = new RelayStartup(settings, _relays, syncs, posts);
-        _sync = new RoomSync(settings, _rooms, Snapshots, syncs, _start, _letterSender, Counters);
+        _sync = new RoomSync(settings, _rooms, Snapshots, RemovedUsers, syncs, _start, _letterSender, Counters);
         var sender = new OverlaySender(self, settings, _presence, _relays, _start, _letterSender, Counters);
         var members = new MemberRequests(settings, secrets, _rooms, _moves, sequencer, _jsModule, sender, Counters);
-        _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _start, _relays, Counters);
+        _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _greeter, _start, _relays, Counters);
         _router = new ClientRouter(
-            settings, _clients, _rooms, _roomRequests, members, _claims, _jsModule, _letterReceiver, sender, Counters);
+            settings, _clients, _rooms, _roomRequests, members, _claims, _jsModule, _tokens, _letterReceiver, sender, Counters);
         _overlay = new OverlayReceiver(
-            settings, _rooms, Snapshots, posts, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
+            settings, _rooms, Snapshots, posts, RemovedUsers, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
     }
 
     /// <summary>The number of clients, including disconnected ones that may still resume.</summary>
@@ -106,6 +113,9 @@ public sealed class RelayComponent
     /// <summary>Lets the host restore the rooms that it has stored.</summary>
     internal RoomSnapshots Snapshots { get; }
 
+    /// <summary>Lets the host remove users. It must not connect a client whose user is refused.</summary>
+    internal RemovedUsers RemovedUsers { get; }
+
     /// <summary>The relay's counters.</summary>
     public RelayCounters Counters { get; } = new();
 
@@ -120,6 +130,8 @@ public sealed class RelayComponent
         _rooms.NextDeadline,
         _start.NextDeadline,
         _sync.NextDeadline,
+        _tokens.NextDeadline,
+        _evictions.NextDeadline,
         _sessions.NextDeadline);
 
     /// <summary>Whether a message is internal to relays. Peers forward such messages but do not pass them to their application.</summary>
@@ -147,16 +159,19 @@ public sealed class RelayComponent
         ArgumentNullException.ThrowIfNull(ports);
         var newcomers = ports.Select(CreateClient).ToArray();
         _greeter.Welcome(newcomers, now);
-        _rooms.Lobby.Send(new MessageBatch(newcomers.Select(client => client.JoinedNotice)));
+        var inLobby = newcomers.Where(client => client.Traits.StartsInLobby).ToArray();
+        _rooms.Lobby.Send(new MessageBatch((_isStrict ? inLobby : newcomers).Select(client => client.JoinedNotice)));
         foreach (var client in newcomers)
         {
             _clients.Add(client);
-            _presence.NoteChange(client, now);
             if (client.Traits.StartsInLobby)
                 _rooms.Lobby.Add(client);
+
+            _presence.NoteChange(client, now);
+            _tokens.OnConnected(client, now);
         }
 
-        _greeter.SendClientList(newcomers);
+        _greeter.SendClientList(inLobby);
         return newcomers;
     }
 
@@ -216,11 +231,12 @@ public sealed class RelayComponent
     {
         ArgumentNullException.ThrowIfNull(session);
         replaced = null;
-        Disconnect(_sessions.ExpiredAt(now), now);
+        RemoveEnded(now);
         if (!_sessions.TryResume(session, port, out var client, out var previous))
             return null;
 
         _moves.EndForwarding(client, now);
+        _tokens.OnConnected(client, now);
         _greeter.WelcomeBack(client, now);
         if (previous is BufferingPort away)
             away.FlushTo(port);
@@ -318,7 +334,8 @@ public sealed class RelayComponent
         _presence.Advance(turn, IsAlone);
         _relays.RemoveSilent(now);
         _greeter.Advance(now);
-        Disconnect(_sessions.ExpiredAt(now), now);
+        _tokens.Advance(now);
+        RemoveEnded(now);
     }
 
     /// <summary>Notifies the other relays that this relay is leaving with all its clients.</summary>
@@ -341,6 +358,8 @@ public sealed class RelayComponent
         var key = string.Create(CultureInfo.InvariantCulture, $"{_secrets():x16}{_secrets():x16}");
         return new RelayClient(ClientId.Create(_self.Prefix, key), port) { Key = key };
     }
+
+    private void RemoveEnded(Instant now) => Disconnect([.. _evictions.TakeAll(), .. _sessions.ExpiredAt(now)], now);
 
     private void Synchronize(RelayTurn turn)
     {

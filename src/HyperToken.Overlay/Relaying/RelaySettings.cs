@@ -14,6 +14,9 @@ public sealed record RelaySettings
     /// <summary>Whether clients can create rooms. If not, messages about rooms are forwarded like any other.</summary>
     public bool HasRooms { get; init; } = true;
 
+    /// <summary>Whether <c>hypertoken.relay.access</c> is <c>strict</c>.</summary>
+    internal bool IsStrict { get; init; }
+
     /// <summary>Limits for the members, state and history of rooms.</summary>
     public RoomSettings Rooms { get; init; } = new();
 

@@ -24,9 +24,11 @@ internal sealed class AccessToken
     public static string? ReadFrom(HttpRequest request) => request.Query["token"] is [{ } token] ? token : InHeaderOf(request);
 
     /// <summary>Whether a request has the token in its headers or query string. Browsers cannot set headers for a WebSocket.</summary>
+    public bool IsPresentedBy(HttpRequest request) => IsInHeaderOf(request) || Accepts(ReadFrom(request));
+
+    /// <summary>Whether a result of <see cref="ReadFrom"/> is the token.</summary>
     /// <remarks>People paste base64 tokens into URLs unescaped, where a plus sign is decoded as a space.</remarks>
-    public bool IsPresentedBy(HttpRequest request) =>
-        IsInHeaderOf(request) || (request.Query["token"] is [{ } token] && (Matches(token) || Matches(token.Replace(' ', '+'))));
+    public bool Accepts(string? token) => token is not null && (Matches(token) || Matches(token.Replace(' ', '+')));
 
     /// <summary>Whether a request has the token in its headers.</summary>
     public bool IsInHeaderOf(HttpRequest request) => InHeaderOf(request) is { } token && Matches(token);

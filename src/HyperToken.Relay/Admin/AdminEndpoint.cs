@@ -175,6 +175,7 @@ public sealed class AdminEndpoint : IDisposable
 
         var answer = query is SubscriptionsQuery subscriptions && SubscriptionVerb.Find(ArgumentIn(http)) is { } verb
             ? subscriptions.RunAsync(SubscriptionCommand.Of(verb, key => http.Request.Query[key].ToString()), http.RequestAborted)
+            : query is IAdminCommand command ? command.RunAsync(http.Request.Query, http.RequestAborted)
             : query.AnswerAsync(ArgumentIn(http), http.RequestAborted);
         return AdminResponse.Of(await answer.ConfigureAwait(false));
     }

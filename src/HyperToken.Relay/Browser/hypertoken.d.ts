@@ -23,7 +23,7 @@ export interface Options<Me = any> {
     /** For how many milliseconds the relays keep the room's state after the last member has left. By default they allow a day. */
     keepState?: number;
 
-    /** The relay's token, if it requires one. A function is called before each connection, so that it can refresh the token. */
+    /** The relay's token, if it requires one. A function is called before each connection, and before a JWT expires. */
     token?: string | (() => string | Promise<string>);
 
     /** The addresses of further relays of the same network. The client learns others by itself. */
@@ -162,7 +162,10 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
     /** @param address The address of a relay. The default is the server of the page. */
     constructor(address?: string, options?: Options<Me>);
 
-    /** Resolves when the client is connected, and in its room if it was given one. It then has the room's `state`. */
+    /**
+     * Resolves when the client is connected, and in its room if it was given one. It then has the room's `state`. If the room refuses the
+     * client, it rejects, and so does `broadcast` until the client has entered a room or called `leaveRoom`.
+     */
     readonly ready: Promise<string | null>;
 
     /** The id by which the others know this client. Null until it is connected. */
@@ -201,7 +204,8 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
     broadcast<Type extends keyof Messages & string>(type: Type, ...content: Content<Messages[Type], SendOptions>): Promise<void>;
 
     /**
-     * Sends a message to one peer, in any room. The promise resolves when the peer has the message, and rejects if the peer has left.
+     * Sends a message to one peer. The promise resolves when the peer has the message, and rejects if the peer has left. A relay that is
+     * strict or checks access delivers only within a room.
      * Clients without this module acknowledge nothing: for them, it resolves when the message is on its way.
      */
     send<Type extends keyof Messages & string>(peerId: string, type: Type, ...content: Content<Messages[Type], SendOptions>): Promise<void>;

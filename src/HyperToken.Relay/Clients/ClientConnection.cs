@@ -67,6 +67,9 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     /// <summary>The secret with which the client can resume after a lost connection, or null.</summary>
     public string? SessionSecret { get; set; }
 
+    /// <summary>The shared token with which the client has connected, or null.</summary>
+    public string? SharedToken { get; set; }
+
     /// <summary>The version of <c>hypertoken.js</c> that the client has declared, or 0.</summary>
     public int ModuleVersion { get; set; }
 
@@ -155,6 +158,19 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         Send(content, Opcode.Close, Urgency.Certain);
         ClosingReason = reason;
         _closeDeadline = now + (reason == CloseReason.Stopping ? ShutdownCloseTimeout : CloseTimeout);
+    }
+
+    public void Evict(EvictionReason reason, Instant now)
+    {
+        var closeReason = reason switch
+        {
+            EvictionReason.TokenExpired => CloseReason.TokenExpired,
+            EvictionReason.RightsChanged => CloseReason.RightsChanged,
+            EvictionReason.UserRemoved => CloseReason.UserRemoved,
+            _ => CloseReason.RoomContested,
+        };
+        Client = null;
+        Close(closeReason, CloseFramePayload.Of(closeReason), now);
     }
 
     /// <summary>Ends the connection at once, and notes why.</summary>
@@ -264,7 +280,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         }
 
         Return(buffer);
-        relay.Tell(new RelayActor.WriteCompleted(this, isLost), ActorRefs.NoSender);
+        relay.Tell(new RelayMessages.WriteCompleted(this, isLost), ActorRefs.NoSender);
     }
 
     private static void Return(byte[]? buffer)

@@ -81,15 +81,15 @@ internal sealed class ClientEndpoint
         }
 
         var admission = _admission;
-        if (admission.Token?.IsPresentedBy(context.Request) == false || !await TryAuthenticateAsync(context).ConfigureAwait(false))
+        var credentials = new ClientCredentials(_shared, context);
+        context.Features.Set(credentials);
+        if (await credentials.TryAdmitAsync(admission.Token).ConfigureAwait(false) is { } cause)
         {
+            _shared.Peer.Extension.LimitLog.WarnOf(nameof(ClientCredentials), $"A client is refused with 401. {cause}");
+
             // A page cannot see why its WebSocket has failed, and asks again with a plain request. Let it read this response.
             context.Response.Headers.AccessControlAllowOrigin = "*";
-            await RefuseAsync(
-                context,
-                RefusalReason.Token,
-                StatusCodes.Status401Unauthorized,
-                "A token is required, as in ws://relay?token=TOKEN.").ConfigureAwait(false);
+            await RefuseAsync(context, RefusalReason.Token, StatusCodes.Status401Unauthorized, cause).ConfigureAwait(false);
             return;
         }
 
@@ -131,17 +131,6 @@ internal sealed class ClientEndpoint
         }
     }
 
-    private async Task<bool> TryAuthenticateAsync(HttpContext context)
-    {
-        if (_shared.Settings.Authenticate is not { } authenticate)
-            return true;
-        if (AccessToken.ReadFrom(context.Request) is not { } token || await authenticate(token).ConfigureAwait(false) is not { } user)
-            return false;
-
-        context.User = user;
-        return true;
-    }
-
     private AdmissionChecks CreateAdmissionChecks(ClientSettings settings, OverlayListenerSettings listener)
     {
         // The relay pings its clients itself, with one timer for all of them.
@@ -176,7 +165,8 @@ internal sealed class ClientEndpoint
         if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate)
             rate.MinDataRate = null;
 
-        var authorizer = _shared.Settings.Authorize is { } authorize ? new RoomAuthorizer(_shared, context, authorize) : null;
+        var credentials = context.Features.GetRequiredFeature<ClientCredentials>();
+        var authorizer = new RoomAuthorizer(_shared, context, credentials);
         var start = context.Request.Query["hypertoken-start"].FirstOrDefault();
         var traits = new ClientTraits
         {
@@ -188,8 +178,10 @@ internal sealed class ClientEndpoint
                 "receive" => ForwardingRole.Receive,
                 _ => ForwardingRole.None,
             },
-            User = authorizer?.User ?? "",
-            LobbyPermit = authorizer is null ? null : await authorizer.AuthorizeLobbyAsync().ConfigureAwait(false),
+            User = authorizer.User,
+            ExpiresAt = credentials.ExpiresAt,
+            RenewsToken = credentials.IsRenewable,
+            LobbyPermit = await authorizer.AuthorizeLobbyAsync().ConfigureAwait(false),
         };
 
         // Browsers drop a connection if they have offered subprotocols and the server names none of them.
@@ -198,10 +190,11 @@ internal sealed class ClientEndpoint
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
         (connection.Traits, connection.ModuleVersion) = (traits, ModuleVersionOf(context.Request));
         connection.SessionSecret = SessionSecretOf(context.Request);
+        connection.SharedToken = _admission.Token is null ? null : AccessToken.ReadFrom(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
-        _relay.Tell(new RelayActor.Connected(connection), ActorRefs.NoSender);
+        _relay.Tell(new RelayMessages.Connected(connection), ActorRefs.NoSender);
         var end = await ReadAsync(socket, connection, authorizer, HostStoppingToken.Of(context)).ConfigureAwait(false);
-        _relay.Tell(new RelayActor.Disconnected(connection, end, CloseFramePayload.Of(socket)), ActorRefs.NoSender);
+        _relay.Tell(new RelayMessages.Disconnected(connection, end, CloseFramePayload.Of(socket)), ActorRefs.NoSender);
 
         // Give the client time to read the last frames. A relay that has stopped sends nothing more.
         if (end != ReadEnd.Lost)
@@ -233,11 +226,11 @@ internal sealed class ClientEndpoint
     /// stops.
     /// </summary>
     private async Task<ReadEnd> ReadAsync(
-        WebSocket socket, ClientConnection connection, RoomAuthorizer? authorizer, CancellationToken hostStopping)
+        WebSocket socket, ClientConnection connection, RoomAuthorizer authorizer, CancellationToken hostStopping)
     {
         await using var abortOnStop = _shared.Stopped.Register(connection.Abort).ConfigureAwait(false);
         await using var close = hostStopping
-            .Register(() => _relay.Tell(new RelayActor.CloseConnection(connection, CloseReason.Stopping), ActorRefs.NoSender))
+            .Register(() => _relay.Tell(new RelayMessages.CloseConnection(connection, CloseReason.Stopping), ActorRefs.NoSender))
             .ConfigureAwait(false);
         return await new ClientReader(_shared, _relay, connection, authorizer).RunAsync(socket).ConfigureAwait(false);
     }

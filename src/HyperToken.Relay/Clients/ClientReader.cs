@@ -19,14 +19,14 @@ internal sealed class ClientReader
     private readonly SharedRelayState _shared;
     private readonly IActorRef _relay;
     private readonly ClientConnection _connection;
-    private readonly RoomAuthorizer? _authorizer;
+    private readonly RoomAuthorizer _authorizer;
     private readonly int _maxBytes;
     private readonly MessageLimit? _limit;
     private readonly MessageRate? _rate;
     private byte[] _buffer = new byte[BufferBytes];
     private CloseReason? _refusal;
 
-    public ClientReader(SharedRelayState shared, IActorRef relay, ClientConnection connection, RoomAuthorizer? authorizer)
+    public ClientReader(SharedRelayState shared, IActorRef relay, ClientConnection connection, RoomAuthorizer authorizer)
     {
         _authorizer = authorizer;
         _shared = shared;
@@ -120,17 +120,17 @@ internal sealed class ClientReader
     {
         await _connection.Credit.AcquireAsync(bytes.Length).ConfigureAwait(false);
         var error = ClientMessage.TryRead(bytes, _maxBytes, hasModule: _connection.ModuleVersion > 0, out var message);
-        if (_authorizer is not null && message is not null)
-            message = await _authorizer.AttachPermitAsync(message).ConfigureAwait(false);
+        if (message is { } request && _authorizer.Concerns(request))
+            (message, error) = await _authorizer.CheckAsync(request).ConfigureAwait(false);
 
         _relay.Tell(
-            new RelayActor.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
+            new RelayMessages.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
     }
 
     /// <summary>Closes the connection and waits for the client's close frame. Further messages are ignored.</summary>
     private async Task<ReadEnd> RefuseAsync(WebSocket socket, CloseReason reason)
     {
-        _relay.Tell(new RelayActor.CloseConnection(_connection, reason), ActorRefs.NoSender);
+        _relay.Tell(new RelayMessages.CloseConnection(_connection, reason), ActorRefs.NoSender);
         var received = default(ValueWebSocketReceiveResult);
         while (received.MessageType != WebSocketMessageType.Close)
             received = await socket.ReceiveAsync(_buffer.AsMemory(), default).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
 
@@ -45,20 +46,22 @@ public sealed class ClientRelay : IAsyncDisposable
     /// <summary>Starts a relay for a peer. It stops when the peer stops.</summary>
     /// <param name="peer">The peer that connects it to the network.</param>
     /// <param name="settings">
-    /// Limits for clients, and how the relay works. Null means the built-in defaults, which require no client token. To apply
-    /// <c>hypertoken.relay</c>, pass the result of <c>ClientSettings.Create</c>.
+    /// Limits for clients, and how the relay works. Null means the built-in defaults. Of <c>hypertoken.relay</c>, <c>access</c>
+    /// always applies, and so do the token and the origins unless the settings have their own. To apply the rest, pass the result of
+    /// <c>ClientSettings.Create</c>.
     /// </param>
     public static async Task<ClientRelay> StartAsync(HyperTokenPeer peer, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        return await StartUnderLockAsync(peer, settings ?? new ClientSettings()).ConfigureAwait(false);
+        settings = (settings ?? new ClientSettings()).WithAccessOf(peer.Extension.System.Settings.Config);
+        return await StartUnderLockAsync(peer, settings).ConfigureAwait(false);
     }
 
     /// <summary>Returns the peer's relay. If it has none, it starts one with the settings of the actor system.</summary>
     internal static Task<ClientRelay> FindOrStartAsync(HyperTokenPeer peer) => StartUnderLockAsync(peer, settings: null);
 
     /// <summary>Lists the busiest clients.</summary>
-    internal Task<ClientsView> ListClientsAsync() => Shared.Peer.AskAsync<ClientsView>(_actor, new RelayActor.ListClients());
+    internal Task<ClientsView> ListClientsAsync() => Shared.Peer.AskAsync<ClientsView>(_actor, new RelayMessages.ListClients());
 
     /// <summary>Applies new limits, tokens, origins and TURN servers to future clients. The other settings need a restart.</summary>
     internal void Reload(ClientSettings settings, OverlayListenerSettings listener)
@@ -70,17 +73,18 @@ public sealed class ClientRelay : IAsyncDisposable
             MaxMessageBytes = running.MaxMessageBytes,
             RoomFolder = running.RoomFolder,
             Authorize = running.Authorize,
-            Authenticate = settings.Authenticate ?? running.Authenticate,
+            Authenticator = settings.Authenticator ?? running.Authenticator,
             Relay = running.Relay with { Ice = settings.Relay.Ice },
         };
-        _actor.Tell(new RelayActor.SettingsReloaded(), ActorRefs.NoSender);
         Endpoint.Reload(settings, listener);
+        _actor.Tell(new RelayMessages.SettingsReloaded(), ActorRefs.NoSender);
+        AccessRules.ReportOpenings(Shared.Peer, Shared.Settings);
     }
 
     /// <summary>Closes the connections of all clients with 1012, notifies the other relays, and stops.</summary>
     public async ValueTask DisposeAsync()
     {
-        _actor.Tell(RelayActor.Stop.Instance, ActorRefs.NoSender);
+        _actor.Tell(RelayMessages.Stop.Instance, ActorRefs.NoSender);
         await Task.Delay(StopTimeout, Shared.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -117,6 +121,8 @@ public sealed class ClientRelay : IAsyncDisposable
     private static async Task<ClientRelay> StartNewAsync(HyperTokenPeer peer, ClientSettings settings)
     {
         settings.Warnings.WriteTo(peer.Extension.LimitLog);
+        AccessRules.GuardLinks(peer, settings.Relay.IsStrict);
+        AccessRules.ReportOpenings(peer, settings);
         if (settings.RoomFolder is { } folder)
             RoomFileStore.Prepare(folder);
 
@@ -133,6 +139,12 @@ public sealed class ClientRelay : IAsyncDisposable
     private ClientRelay OpenForClients(ClientSettings settings)
     {
         var running = Shared.Settings;
+        if (settings.Relay.IsStrict && !running.Relay.IsStrict)
+        {
+            throw new InvalidOperationException(
+                "Server code has started a lenient relay. Set hypertoken.relay.access = strict in the actor system's configuration.");
+        }
+
         var relay = running.Relay with { Address = settings.Relay.Address, Ice = settings.Relay.Ice };
         if (relay != settings.Relay || running.RoomFolder != settings.RoomFolder)
         {

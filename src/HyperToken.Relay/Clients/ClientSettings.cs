@@ -1,4 +1,3 @@
-using System.Security.Claims;
 using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Clients;
@@ -26,13 +25,15 @@ public sealed record ClientSettings
     public int MaxClientsPerAddress { get; init; } = 1000;
 
     /// <summary>
-    /// The origins of the web pages that may connect, such as <c>https://app.example</c>. An empty list allows every origin. Clients that
-    /// send no <c>Origin</c> header, as most programs do, are not checked.
+    /// The origins of the web pages that may connect, such as <c>https://app.example</c>. If the list is empty, the
+    /// configuration's applies, which by default allows every origin. Clients that send no <c>Origin</c> header, as most programs do, are
+    /// not checked.
     /// </summary>
     public IReadOnlyList<string> AllowedOrigins { get; init; } = [];
 
     /// <summary>
-    /// The token that clients must present, at least 16 characters; null if they need none. Clients without it are refused with 401.
+    /// The token that clients must present, at least 16 characters. Clients without it are refused with 401. If it is null, the
+    /// configuration's <c>client-token</c> applies, if there is one.
     /// </summary>
     public string? ClientToken { get; init; }
 
@@ -45,11 +46,8 @@ public sealed record ClientSettings
     /// </summary>
     public Func<RoomAccessRequest, ValueTask<RoomAccess>>? Authorize { get; init; }
 
-    /// <summary>
-    /// Returns the user that a client's token names, or null if the token is not valid. Without this callback, authenticating users is
-    /// left to the web application.
-    /// </summary>
-    internal Func<string, Task<ClaimsPrincipal?>>? Authenticate { get; init; }
+    /// <summary>Authenticates users by their tokens. Without it, that is left to the web application.</summary>
+    internal ITokenAuthenticator? Authenticator { get; init; }
 
     /// <summary>The folder in which the relay stores state that outlives its room, so that it survives restarts; null for none.</summary>
     public string? RoomFolder { get; init; }
@@ -94,24 +92,40 @@ public sealed record ClientSettings
         ArgumentNullException.ThrowIfNull(config);
         UnknownSettings.ThrowIfAny(config, DefaultConfig, Root);
         var reader = new SettingsReader(config.WithFallback(DefaultConfig), Root);
-        var tokens = reader.Secrets("client-token", AdminSettings.MinTokenLength);
         return new ClientSettings
         {
             Warnings = new([.. new UnitlessDurations(DefaultConfig).FindIn(config)]),
             Relay = ReadRelay(reader, new MemoryBudgets(config, DefaultConfig, memory)),
             MaxClients = reader.Int("max-clients", 1, 1_000_000),
             MaxClientsPerAddress = reader.Int("max-clients-per-address", 1, 1_000_000),
-            AllowedOrigins = reader.List("allowed-origins", "the origins of web pages, such as https://app.example", WebOrigin.Parse),
-            ClientToken = tokens.Count > 0 ? tokens[0] : null,
-
-            // Records compare lists by reference, so all empty lists must be the same instance.
-            OtherTokens = tokens.Skip(1).ToArray() is [_, ..] others ? others : Array.Empty<string>(),
             RoomFolder = reader.Section("room").Text("folder") is { Length: > 0 } folder ? folder : null,
             MaxMessageBytes = reader.Size("max-message", 1 << 10, 64 << 20),
             MessageLimit = ReadLimit(reader.Section("rate-limit")),
             QueueBytes = reader.Size("queue", 1 << 10, 1 << 30),
             StallLimit = reader.Duration("stall-limit", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
             KeepAlive = reader.Duration("keep-alive", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
+        }.WithAccessOf(config);
+    }
+
+    /// <summary>Whether a configuration asks for a strict relay. An invalid value counts as strict until it is reported.</summary>
+    internal static bool IsStrictIn(Config config) =>
+        !"lenient".Equals(config.WithFallback(DefaultConfig).GetString($"{Root}.access"), StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Adds a configuration's restrictions on access, so that settings in code never switch them off by omission.</summary>
+    internal ClientSettings WithAccessOf(Config config)
+    {
+        var reader = new SettingsReader(config.WithFallback(DefaultConfig), Root);
+        var tokens = ClientToken is null ? reader.Secrets("client-token", AdminSettings.MinTokenLength) : [ClientToken, .. OtherTokens];
+        return this with
+        {
+            Relay = Relay with { IsStrict = reader.OneOf("access", "lenient", "strict") == "strict" || Relay.IsStrict },
+            AllowedOrigins = AllowedOrigins.Count > 0
+                ? AllowedOrigins
+                : reader.List("allowed-origins", "the origins of web pages, such as https://app.example", WebOrigin.Parse),
+            ClientToken = tokens.Count > 0 ? tokens[0] : null,
+
+            // Records compare lists by reference, so all empty lists must be the same instance.
+            OtherTokens = tokens.Skip(1).ToArray() is [_, ..] others ? others : Array.Empty<string>(),
         };
     }
 

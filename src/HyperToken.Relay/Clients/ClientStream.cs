@@ -72,7 +72,7 @@ internal sealed class ClientStream : Stream
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         const byte opcodeMask = 0x0f;
-        var frame = new RelayActor.ControlFrame(_connection, (Opcode)(buffer.Span[0] & opcodeMask), buffer[HeadBytes..].ToArray());
+        var frame = new RelayMessages.ControlFrame(_connection, (Opcode)(buffer.Span[0] & opcodeMask), buffer[HeadBytes..].ToArray());
         await _connection.Credit.AcquireAsync(frame.Content.Length).ConfigureAwait(false);
         _relay.Tell(frame, ActorRefs.NoSender);
     }

@@ -44,7 +44,7 @@ internal sealed class ClientWriter
             return;
 
         _isFlushScheduled = true;
-        _relay.Tell(RelayActor.Flush.Instance, ActorRefs.NoSender);
+        _relay.Tell(RelayMessages.Flush.Instance, ActorRefs.NoSender);
     }
 
     /// <summary>Writes to all scheduled connections.</summary>

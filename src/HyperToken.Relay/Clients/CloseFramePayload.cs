@@ -13,8 +13,13 @@ internal static class CloseFramePayload
         CloseReason.RateLimit => Write(WebSocketCloseStatus.PolicyViolation, "Rate limit exceeded"),
         CloseReason.TooLong => Write(WebSocketCloseStatus.MessageTooBig, "Message too long"),
         CloseReason.TooSlow => Write((WebSocketCloseStatus)1013, "Too slow"),
-
         CloseReason.Memory => Write((WebSocketCloseStatus)1013, "The relay has little memory left"),
+        CloseReason.TokenExpired => Write(WebSocketCloseStatus.PolicyViolation, "The token has expired"),
+        CloseReason.UserRemoved => Write(WebSocketCloseStatus.PolicyViolation, "This user has been removed"),
+        CloseReason.RoomContested => Write(WebSocketCloseStatus.PolicyViolation, "A room of another name has the same code"),
+
+        // Pages report a description as an error, and this is none.
+        CloseReason.RightsChanged => Write(WebSocketCloseStatus.PolicyViolation, ""),
 
         // HyperToken's clients do not reconnect after 1000. If they did, two pages with one session would keep disconnecting each other.
         CloseReason.Replaced => Write(WebSocketCloseStatus.NormalClosure, "Another connection has taken over this session"),

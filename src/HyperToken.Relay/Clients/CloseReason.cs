@@ -32,4 +32,16 @@ internal enum CloseReason
 
     /// <summary>Another connection has taken over the client's session.</summary>
     Replaced,
+
+    /// <summary>The client's token has expired, or the relay no longer has it.</summary>
+    TokenExpired,
+
+    /// <summary>The client's new token grants other rights.</summary>
+    RightsChanged,
+
+    /// <summary>The application has removed the client's user.</summary>
+    UserRemoved,
+
+    /// <summary>Relays have bound the client's room to different names.</summary>
+    RoomContested,
 }

@@ -62,6 +62,9 @@ internal sealed class ConnectionBatcher
         var newcomers = new List<ClientConnection>();
         foreach (var connection in _arriving)
         {
+            if (_relay.RemovedUsers.Refuses(connection.Traits.User, now))
+                connection.Evict(EvictionReason.UserRemoved, now);
+
             var isOpen = connection is { ClosingReason: null, HasReadEnded: false };
             if (isOpen && !TryResume(connection, now))
                 newcomers.Add(connection);

@@ -5,7 +5,9 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Peers;
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Rooms;
+using static HyperToken.Relay.Clients.RelayMessages;
 
 namespace HyperToken.Relay.Clients;
 
@@ -169,7 +171,11 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 Sender.Tell(ClientsView.Of(_connections, _relay.Rooms.All, _now));
                 break;
             case SettingsReloaded:
-                _relay.Reload(CoreSettings);
+                Reload(_shared.Settings);
+                break;
+            case RemoveUser remove:
+                _batcher.Flush(_now);
+                Sender.Tell(_relay.RemovedUsers.TryRemove(remove.User, remove.RefuseFor, new RelayTurn(_now, _output)));
                 break;
             case Stop or Terminated:
                 CloseAll();
@@ -281,6 +287,16 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _batcher.OnConnected(connection, _now);
     }
 
+    private void Reload(ClientSettings settings)
+    {
+        _relay.Reload(CoreSettings);
+        if (!settings.Relay.IsStrict || AccessToken.Of(settings.ClientToken, settings.OtherTokens) is not { } token)
+            return;
+
+        foreach (var connection in _connections.Where(each => !token.Accepts(each.SharedToken)))
+            Close(connection, CloseReason.TokenExpired);
+    }
+
     private void CloseAll()
     {
         if (!_isStopping)
@@ -346,55 +362,5 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     {
         _relay.Leave(_now, _output);
         Context.Stop(Self);
-    }
-
-    /// <summary>A client has connected.</summary>
-    internal sealed record Connected(ClientConnection Connection) : IInternalMessage;
-
-    /// <summary>Answered with a <see cref="ClientsView"/>.</summary>
-    internal sealed record ListClients : IInternalMessage;
-
-    /// <summary>The settings in <see cref="SharedRelayState"/> have changed.</summary>
-    internal sealed record SettingsReloaded : IInternalMessage;
-
-    /// <summary>A client's message or disconnection. The relay handles each client's events in order.</summary>
-    internal interface IClientEvent : IInternalMessage;
-
-    /// <summary>A client has sent something: a message, or bytes that the relay cannot read.</summary>
-    internal sealed record Received(ClientConnection From, int Bytes, MessageFormat Format, ClientMessage? Message, string? Error)
-        : IClientEvent;
-
-    /// <summary>Send a control frame to a client.</summary>
-    internal sealed record ControlFrame(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;
-
-    /// <summary>Close the connection of a client: it broke a rule, or the web server is about to stop.</summary>
-    internal sealed record CloseConnection(ClientConnection Connection, CloseReason Reason) : IClientEvent;
-
-    /// <summary>Reading from a client has ended. If the client sent a close frame, the relay echoes it.</summary>
-    internal sealed record Disconnected(ClientConnection Connection, ReadEnd End, ReadOnlyMemory<byte> ClosePayload) : IClientEvent;
-
-    /// <summary>A pending write has completed. The connection is writable again, unless it is lost.</summary>
-    internal sealed record WriteCompleted(ClientConnection Connection, bool IsLost) : IInternalMessage;
-
-    /// <summary>
-    /// Flush the clients' queues. The actor sends this to itself, so that it first routes everything already in its mailbox.
-    /// </summary>
-    internal sealed class Flush : IInternalMessage
-    {
-        public static readonly Flush Instance = new();
-
-        private Flush()
-        {
-        }
-    }
-
-    /// <summary>Close the connections of all clients, then stop.</summary>
-    internal sealed class Stop : IInternalMessage
-    {
-        public static readonly Stop Instance = new();
-
-        private Stop()
-        {
-        }
     }
 }

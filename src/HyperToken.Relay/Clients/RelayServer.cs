@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Akka.Event;
 using HyperToken.Overlay.Clients;
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Seeds;
 using Microsoft.AspNetCore.Http;
@@ -69,8 +70,9 @@ public sealed class RelayServer : IAsyncDisposable
     /// <summary>Starts a relay for a peer, and accepts connections for both from now on.</summary>
     /// <param name="peer">The peer that connects the relay to the network.</param>
     /// <param name="settings">
-    /// Limits for clients, and how the relay works. Null means the built-in defaults, which require no client token. To apply
-    /// <c>hypertoken.relay</c>, pass the result of <c>ClientSettings.Create</c>.
+    /// Limits for clients, and how the relay works. Null means the built-in defaults. Of <c>hypertoken.relay</c>, <c>access</c>
+    /// always applies, and so do the token and the origins unless the settings have their own. To apply the rest, pass the result of
+    /// <c>ClientSettings.Create</c>.
     /// </param>
     /// <returns>The relay. It stops when the server is disposed.</returns>
     /// <exception cref="ArgumentException">The peer has no key.</exception>
@@ -80,8 +82,9 @@ public sealed class RelayServer : IAsyncDisposable
         var log = Logging.GetLogger(peer.Extension.System, typeof(RelayServer));
         _certificate?.Watch(peer.Contact.Address, message => log.Warning("{Message}", message));
         peer.GetCertificateDates = _certificate is null ? null : _certificate.Dates;
+        settings = (settings ?? new ClientSettings()).WithAccessOf(peer.Extension.System.Settings.Config);
+        AccessRules.GuardLinks(peer, settings.Relay.IsStrict);
         _overlay.Attach(peer);
-        settings ??= new ClientSettings();
         var advertised = settings.Relay with { Address = RelayAddress.Of(settings.Relay, peer.Contact) };
         var relay = await ClientRelay.StartAsync(peer, settings with { Relay = advertised }).ConfigureAwait(false);
         if (peer.NotReadyReason == SeedKeeper.NotTriedYet)

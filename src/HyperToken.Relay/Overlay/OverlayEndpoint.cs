@@ -1,5 +1,6 @@
 using System.Net;
 using HyperToken.Configuration;
+using HyperToken.Links;
 using HyperToken.Links.Channels;
 using HyperToken.Links.Sockets;
 using HyperToken.Links.Tls;
@@ -75,6 +76,20 @@ internal sealed class OverlayEndpoint
     private async Task<(int Status, string Reason)?> AdmitAsync(
         IPAddress address, Func<Task<AcceptedLink?>> handshake, Func<AcceptedLink, Task> waitForEnd)
     {
+        if (!_peer.Authentication.Admission.AllowsOutsidePeer(isDialler: false))
+        {
+            _peer.Extension.LimitLog.WarnOf(nameof(Admission), $"A peer at {address} is refused. {Admission.StrangerRefusal}");
+            return (StatusCodes.Status403Forbidden, Admission.StrangerRefusal);
+        }
+
+        if (_peer.Settings is { ChecksPeers: false, Link.HasOnlyClusterAddress: true })
+        {
+            _peer.Extension.LimitLog.WarnOf(
+                nameof(Admission),
+                $"This listener opens the cluster: the peer at {address}, like any other, can read its topics and rooms. "
+                + "Set hypertoken.network-secret on all members and peers.");
+        }
+
         switch (_connections.Enter(address, Settings.MaxConnections, Settings.MaxConnectionsPerAddress))
         {
             case ConnectionLimiter.Verdict.Full:

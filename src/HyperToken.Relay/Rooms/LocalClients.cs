@@ -10,7 +10,7 @@ internal sealed class LocalClients(RelayComponent relay, RelayOutput output)
     private readonly Dictionary<LocalConnection, RelayClient> _clients = [];
     private readonly Queue<TaskCompletionSource> _blocked = [];
 
-    public void Handle(RelayActor.IClientEvent clientEvent, Instant now)
+    public void Handle(RelayMessages.IClientEvent clientEvent, Instant now)
     {
         switch (clientEvent)
         {
@@ -18,7 +18,7 @@ internal sealed class LocalClients(RelayComponent relay, RelayOutput output)
                 _clients.Add(opened.Connection, relay.Connect(opened.Connection, now));
                 break;
             case LocalConnection.Submitted submitted:
-                if (_clients.TryGetValue(submitted.Connection, out var sender))
+                if (!submitted.Connection.IsEvicted && _clients.TryGetValue(submitted.Connection, out var sender))
                     relay.Receive(sender, submitted.Message, now, output);
 
                 _blocked.Enqueue(submitted.Handled);

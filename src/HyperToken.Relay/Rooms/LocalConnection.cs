@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using HyperToken.Overlay;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
@@ -30,6 +31,9 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
 
     public ClientTraits Traits { get; }
 
+    /// <summary>Whether the relay has evicted the member, so that its remaining messages are dropped.</summary>
+    public bool IsEvicted { get; private set; }
+
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
     {
         // While the queue is below its limit, it accepts a message of any length.
@@ -37,6 +41,12 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
             _inbox.Writer.TryWrite(message);
         else if (_inbox.Writer.TryComplete())
             _relay.Shared.Counters.Count(CloseReason.TooSlow);
+    }
+
+    public void Evict(EvictionReason reason, Instant now)
+    {
+        IsEvicted = true;
+        Close(isGraceful: true);
     }
 
     /// <summary>Returns the relay's messages until the connection ends.</summary>
@@ -79,10 +89,10 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
         _ended.TrySetResult();
     }
 
-    internal sealed record Opened(LocalConnection Connection) : RelayActor.IClientEvent;
+    internal sealed record Opened(LocalConnection Connection) : RelayMessages.IClientEvent;
 
     internal sealed record Submitted(LocalConnection Connection, ClientMessage Message, TaskCompletionSource Handled)
-        : RelayActor.IClientEvent;
+        : RelayMessages.IClientEvent;
 
-    internal sealed record Closed(LocalConnection Connection, bool IsGraceful) : RelayActor.IClientEvent;
+    internal sealed record Closed(LocalConnection Connection, bool IsGraceful) : RelayMessages.IClientEvent;
 }

@@ -1,10 +1,14 @@
 using System.Security.Claims;
+using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Rooms;
 
-/// <summary>The application's decision on what a client may do in a room. It holds until the client reconnects or changes rooms.</summary>
+/// <summary>
+/// The application's decision on what a client may do in a room. It holds until the client reconnects or changes rooms. A strict relay
+/// also asks again when the client renews its token.
+/// </summary>
 public sealed record RoomAccess
 {
     /// <summary>The client may not enter.</summary>
@@ -36,15 +40,18 @@ public sealed record RoomAccess
 /// <param name="code">The code of the room, or null for the lobby (outside rooms).</param>
 public sealed class RoomAccessRequest(HttpContext http, string? code)
 {
+    private bool _hasMatchedCode;
+    private bool _hasMatchedName;
+
     /// <summary>The request with which the client has connected.</summary>
     public HttpContext Http => http;
 
-    /// <summary>The user that ASP.NET Core authenticated when the client connected.</summary>
+    /// <summary>The user that ASP.NET Core authenticated when the client connected, or last renewed its token.</summary>
     public ClaimsPrincipal User => http.User;
 
     /// <summary>
-    /// The room's code, in upper case. Null for the lobby, which is authorized when a client connects. Clients in the lobby are notified of
-    /// all clients, and exchange broadcasts with each other and with peers.
+    /// The room's code, in upper case. Null for the lobby, which is authorized when a client connects. Clients in the lobby exchange
+    /// broadcasts with each other and with peers. Unless the relay is strict, they are also notified of the clients in rooms.
     /// </summary>
     public string? Code => code;
 
@@ -57,14 +64,28 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
     /// <summary>Whether the client has called <c>createRoom</c>. The relay has then generated the code.</summary>
     public bool IsNew { get; init; }
 
+    internal bool IsStrict { get; init; }
+
     /// <summary>
-    /// Whether the request is for the room called <paramref name="name"/> in a page's <c>room</c> or <c>exactRoom</c> option.
+    /// Whether <see cref="Is"/> was given another name with the room's code, but never the room's own. The relay cannot tell whether the
+    /// application meant to grant or to forbid that name, so it refuses the client.
+    /// </summary>
+    internal bool IsAmbiguous => _hasMatchedCode && !_hasMatchedName;
+
+    /// <summary>
+    /// Whether the request is for the room called <paramref name="name"/> in a page's <c>room</c> or <c>exactRoom</c> option. A strict
+    /// relay refuses the client if the name merely leads to the room's code, as <c>teamblue</c> does to <c>TEAM-BLUE</c>.
     /// </summary>
     public bool Is(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
 
         // Compare hashed codes only with hashes. Otherwise a name that spells another room's hash would grant access to that room.
-        return code is not null && code == (RoomCode.IsHash(code) ? RoomCode.OfExact(name) : RoomCode.Of(name));
+        if (code is null || code != (RoomCode.IsHash(code) ? RoomCode.OfExact(name) : RoomCode.Of(name)))
+            return false;
+
+        var isMatch = !IsStrict || (RoomCode.IsHash(code) ? name.Normalize() == ExactName : EnvelopeFields.NormalizeRoomCode(name) == code);
+        (_hasMatchedCode, _hasMatchedName) = (true, _hasMatchedName || isMatch);
+        return isMatch;
     }
 }

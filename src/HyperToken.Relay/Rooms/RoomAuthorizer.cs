@@ -1,62 +1,117 @@
-using System.Security.Claims;
 using Akka.Event;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Clients;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Rooms;
 
 /// <summary>
-/// Calls the application's authorization callback for one client. It runs in that client's read loop, so a slow callback delays no other
-/// client, and the client's messages stay in order.
+/// Calls the application's authorization callback, if it has one, for one client. It runs in that client's read loop, so a slow callback
+/// delays no other client, and the client's messages stay in order.
 /// </summary>
-internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, Func<RoomAccessRequest, ValueTask<RoomAccess>> authorize)
+internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, ClientCredentials credentials)
 {
     /// <summary>Shorter than the 10 seconds that pages wait for a room.</summary>
     private static readonly TimeSpan AuthorizationTimeout = TimeSpan.FromSeconds(8);
 
-    /// <summary>The id that members see, or empty if the client is anonymous.</summary>
-    public string User { get; } = http.User is { Identity.IsAuthenticated: true } user
-        ? user.FindFirstValue(ClaimTypes.NameIdentifier) ?? user.FindFirstValue("sub") ?? user.Identity.Name ?? ""
-        : "";
+    private readonly Func<RoomAccessRequest, ValueTask<RoomAccess>>? _authorize = shared.Settings.Authorize;
+    private readonly bool _isStrict = shared.Settings.Relay.IsStrict;
+    private (string Code, string? ExactName)? _lastRoom;
 
-    /// <summary>Asks what the client may do outside rooms.</summary>
-    public Task<RoomPermit> AuthorizeLobbyAsync() => AuthorizeAsync(new RoomAccessRequest(http, code: null));
+    /// <summary>The id that members see. Empty if the client is anonymous, or the application has no callback.</summary>
+    public string User => _authorize is null ? "" : credentials.User;
 
-    /// <summary>Attaches the application's decision to a room request. Returns other messages unchanged.</summary>
-    public async ValueTask<ClientMessage> AttachPermitAsync(ClientMessage message)
+    /// <summary>Asks what the client may do outside rooms. Returns null if the application has no callback.</summary>
+    public async Task<RoomPermit?> AuthorizeLobbyAsync() =>
+        _authorize is null ? null : await AuthorizeAsync(code: null, exactName: null, isNew: false).ConfigureAwait(false);
+
+    /// <summary>Whether a message has to pass <see cref="CheckAsync"/>.</summary>
+    public bool Concerns(ClientMessage message) => message.Type switch
     {
-        var isNew = message.Type == "room:create";
-        var code = isNew ? RoomCode.Create(SharedRelayState.GenerateSecret()) : message.Type == "room:join" ? message.RoomCode : null;
-        if (code is null)
-            return message;
+        "room:create" => _authorize is not null,
+        "room:join" => _authorize is not null && message.RoomCode is not null,
+        TokenRenewal.Type => credentials.IsRenewable,
+        _ => false,
+    };
 
-        var name = MemberMessage.ReadExactName(message) is { } claimed && RoomCode.HashOf(claimed) == code ? claimed : null;
-        return message.With(
-            await AuthorizeAsync(new RoomAccessRequest(http, code) { ExactName = name, IsNew = isNew }).ConfigureAwait(false));
+    /// <summary>Attaches the application's decision to a room request or a new token, or returns an error for the client.</summary>
+    public async Task<(ClientMessage? Message, string? Error)> CheckAsync(ClientMessage message)
+    {
+        if (message.Type != TokenRenewal.Type)
+            return (message.With(await AuthorizeRoomAsync(message).ConfigureAwait(false)), null);
+
+        return await TryRenewAsync(message).ConfigureAwait(false) is { } refusal
+            ? (null, $"The relay refuses the new token. {refusal}")
+            : (message.With(await AuthorizeAgainAsync().ConfigureAwait(false)), null);
     }
 
-    private async Task<RoomPermit> AuthorizeAsync(RoomAccessRequest request)
+    private async Task<RoomPermit> AuthorizeRoomAsync(ClientMessage request)
     {
+        var isNew = request.Type == "room:create";
+        var code = isNew ? RoomCode.Create(SharedRelayState.GenerateSecret()) : request.RoomCode!;
+        var exactName = RoomName.Read(request, code);
+        var permit = await AuthorizeAsync(code, exactName, isNew).ConfigureAwait(false);
+        if (permit.MayEnter)
+            _lastRoom = (code, exactName);
+
+        return permit;
+    }
+
+    private async Task<string?> TryRenewAsync(ClientMessage message)
+    {
+        var token = MemberMessage.Read(message, 2 * ClientCredentials.MaxTokenLength, root => root.GetProperty("token").GetString());
+        if (token is null)
+            return "It is missing, or too long.";
+
+        try
+        {
+            return await credentials.TryRenewAsync(token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            Log(failure, "A client's new token is refused, because its authentication failed with an error");
+            return "Its authentication has failed.";
+        }
+    }
+
+    /// <summary>At a lenient relay, a decision holds until the client reconnects or changes rooms.</summary>
+    private async Task<TokenRenewal> AuthorizeAgainAsync() => new(
+        credentials.ExpiresAt,
+        _isStrict ? await AuthorizeLobbyAsync().ConfigureAwait(false) : null,
+        _isStrict && _lastRoom is var (code, exactName) ? await AuthorizeAsync(code, exactName, isNew: false).ConfigureAwait(false) : null);
+
+    private async Task<RoomPermit> AuthorizeAsync(string? code, string? exactName, bool isNew)
+    {
+        var refusal = new RoomPermit(code, MayEnter: false, MayPublish: false, MayWrite: false);
         try
         {
             if (User.Length > RoomMember.MaxUserLength)
                 throw new InvalidOperationException($"The user's id has {User.Length} characters; allowed: {RoomMember.MaxUserLength}.");
 
-            var access = await authorize(request).AsTask().WaitAsync(AuthorizationTimeout).ConfigureAwait(false);
-            var enters = access.MayEnter;
-            return new RoomPermit(request.Code, enters, enters && access.MayPublish, enters && access.MayWrite)
+            var request = new RoomAccessRequest(http, code) { ExactName = exactName, IsNew = isNew, IsStrict = _isStrict };
+            var access = await _authorize!(request).AsTask().WaitAsync(AuthorizationTimeout).ConfigureAwait(false);
+            if (request.IsAmbiguous)
+            {
+                return refusal with
+                {
+                    Cause = "the access check names it differently (use exactRoom, or write a code of eight characters as ABCD-EFGH there)",
+                };
+            }
+
+            return !access.MayEnter ? refusal : new RoomPermit(code, MayEnter: true, access.MayPublish, access.MayWrite)
             {
                 StateRetention = access.KeepState is { } time ? Room.ClampInfinite(time) : null,
             };
         }
         catch (Exception failure)
         {
-            var level = http.RequestAborted.IsCancellationRequested ? LogLevel.DebugLevel : LogLevel.WarningLevel;
-            Logging.GetLogger(shared.Peer.Extension.System, typeof(RoomAuthorizer))
-                .Log(level, failure, "A client is refused, because its authorization failed with an error or timed out");
-            return new RoomPermit(request.Code, MayEnter: false, MayPublish: false, MayWrite: false);
+            Log(failure, "A client is refused, because its authorization failed with an error or timed out");
+            return refusal;
         }
     }
+
+    private void Log(Exception failure, string message) => Logging.GetLogger(shared.Peer.Extension.System, typeof(RoomAuthorizer))
+        .Log(http.RequestAborted.IsCancellationRequested ? LogLevel.DebugLevel : LogLevel.WarningLevel, failure, message);
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Rooms;
 
@@ -35,6 +36,7 @@ public static class RoomExtensions
         var joinOptions =
             new RoomJoinOptions(code)
             {
+                ExactName = options.IsExact ? room.Normalize() : "",
                 ProfileJson = profileJson,
                 WantsMemberList = options.HasMemberList,
                 StateRetention = Room.ClampInfinite(options.KeepState),
@@ -42,5 +44,29 @@ public static class RoomExtensions
         var joined = new ServerRoom(peer, joinOptions, options);
         await joined.Session.EnterAsync().ConfigureAwait(false);
         return joined;
+    }
+
+    /// <summary>
+    /// Disconnects a user's clients at all relays. The task completes when this peer's relay has done so, and has told the others. If the
+    /// peer has no relay, this starts one that accepts no clients.
+    /// </summary>
+    /// <param name="peer">A peer of the relays' network.</param>
+    /// <param name="user">The user's id, as members see it. Only a relay with an access check knows its clients' users.</param>
+    /// <param name="refuseFor">
+    /// How long the relays refuse the user. Pages reconnect by themselves, so pass the lifetime of your tokens or cookies if these grant
+    /// the rights. With zero, the access check decides anew at once. A later call replaces the time. Relays keep it only in memory.
+    /// </param>
+    /// <exception cref="ArgumentException">The id is empty or too long, or the time is negative.</exception>
+    /// <exception cref="InvalidOperationException">The relays refuse 10,000 users already, so this one was only disconnected.</exception>
+    /// <exception cref="PeerUnavailableException">The peer has stopped.</exception>
+    public static async Task RemoveUserAsync(this HyperTokenPeer peer, string user, TimeSpan refuseFor)
+    {
+        ArgumentNullException.ThrowIfNull(peer);
+        ArgumentException.ThrowIfNullOrEmpty(user);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(user.Length, RoomMember.MaxUserLength, nameof(user));
+        ArgumentOutOfRangeException.ThrowIfLessThan(refuseFor, TimeSpan.Zero);
+        var relay = await ClientRelay.FindOrStartAsync(peer).ConfigureAwait(false);
+        if (!await peer.AskAsync<bool>(relay.Actor, new RelayMessages.RemoveUser(user, refuseFor)).ConfigureAwait(false))
+            throw new InvalidOperationException($"The user can reconnect, because {RemovedUsers.Capacity} others are refused already.");
     }
 }

@@ -5,12 +5,13 @@ using HyperToken.Overlay.Relaying;
 namespace HyperToken.Overlay.Tests.Relaying;
 
 /// <summary>A client of a relay that remembers the messages it was sent.</summary>
-internal sealed class FakeClient : IClientPort
+internal sealed class FakeClient : IClientPort, IClientTraits
 {
     private readonly RelayMachine _relay;
 
-    public FakeClient(RelayMachine relay, string? session = null, int moduleVersion = 0)
+    public FakeClient(RelayMachine relay, string? session = null, int moduleVersion = 0, ClientTraits? traits = null)
     {
+        Traits = traits ?? new ClientTraits();
         _relay = relay;
         ModuleVersion = moduleVersion;
         IClientPort? replaced = null;
@@ -31,6 +32,10 @@ internal sealed class FakeClient : IClientPort
 
     public int ModuleVersion { get; }
 
+    public ClientTraits Traits { get; }
+
+    public EvictionReason? Eviction { get; private set; }
+
     /// <summary>The messages since the last call of <see cref="Take"/> as text. Binary messages are converted to JSON.</summary>
     public List<string> Received { get; } = [];
 
@@ -38,9 +43,14 @@ internal sealed class FakeClient : IClientPort
 
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
     {
+        if (Eviction is not null)
+            return;
+
         Formats.Add(format);
         Received.Add(format == MessageFormat.Json ? Encoding.UTF8.GetString(message.Span) : $"{message.Length} bytes");
     }
+
+    public void Evict(EvictionReason reason, Instant now) => Eviction = reason;
 
     public void SendToRelay(string json) => SendToRelay(Encoding.UTF8.GetBytes(json));
 

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Tests.Relaying;
 public sealed class PendingRoomRequestTests
 {
     private readonly PendingRoomRequest _wait = new(
-        new RoomRequest("ROOM", IsNew: false, MayCreate: false, Entry: null, Permit: null), Instant.Zero);
+        new RoomRequest("ROOM", NameDigest: "", IsNew: false, MayCreate: false, Entry: null, Permit: null), Instant.Zero);
 
     [Fact]
     public void Queued_messages_total_at_most_a_mebibyte()

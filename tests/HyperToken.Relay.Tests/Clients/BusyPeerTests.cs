@@ -63,7 +63,7 @@ public sealed class BusyPeerTests
     {
         var connection = new ClientConnection(relay.Shared, Stream.Null, abort: () => { });
         await connection.Credit.AcquireAsync(1);
-        relay.Actor.Tell(new RelayActor.Received(connection, 1, MessageFormat.Json, null, "unreadable"), ActorRefs.NoSender);
+        relay.Actor.Tell(new RelayMessages.Received(connection, 1, MessageFormat.Json, null, "unreadable"), ActorRefs.NoSender);
         return connection;
     }
 
@@ -74,7 +74,7 @@ public sealed class BusyPeerTests
     {
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         var lost = new ClientConnection(relay.Shared, Stream.Null, abort: () => result.SetResult(function()));
-        relay.Actor.Tell(new RelayActor.Disconnected(lost, ReadEnd.Lost, default), ActorRefs.NoSender);
+        relay.Actor.Tell(new RelayMessages.Disconnected(lost, ReadEnd.Lost, default), ActorRefs.NoSender);
         return result.Task.WaitAsync(Poll.Timeout);
     }
 }

@@ -190,7 +190,7 @@ public sealed class RelayServerTests
         using var before = await relay.ConnectAsync();
         await witness.ReadUntilAsync($"{{\"type\":\"peer:joined\",\"peerId\":\"{before.Id}\"}}");
 
-        relay.Relay.Actor.Tell(new RelayActor.Connected(null!), ActorRefs.NoSender);
+        relay.Relay.Actor.Tell(new RelayMessages.Connected(null!), ActorRefs.NoSender);
 
         await witness.ReadUntilAsync($"{{\"type\":\"peer:left\",\"peerId\":\"{before.Id}\"}}");
         using var after = await relay.ConnectAsync();
@@ -266,7 +266,7 @@ public sealed class RelayServerTests
     {
         await using var relay = await TestRelay.StartAsync();
         using var before = await relay.ConnectAsync();
-        relay.Relay.Actor.Tell(new RelayActor.Connected(null!), ActorRefs.NoSender);
+        relay.Relay.Actor.Tell(new RelayMessages.Connected(null!), ActorRefs.NoSender);
         await Poll.UntilAsync(() => relay.Relay.Clients == 0, "its client is gone");
 
         using var after = await relay.ConnectAsync();

@@ -80,6 +80,7 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
     private static string? Explain(HttpStatusCode status, Uri uri) => status switch
     {
         HttpStatusCode.BadRequest when uri.Scheme == Uri.UriSchemeWs => $"it answers with status 400. {TlsAdvice(uri)}",
+        HttpStatusCode.Forbidden => $"it answers with status 403. {Admission.StrangerRefusal}",
         HttpStatusCode.NotFound => "there is no peer at this path. Most peers listen at /overlay.",
         HttpStatusCode.TooManyRequests => "it takes no more connections from this address.",
         HttpStatusCode.ServiceUnavailable => "it takes no more connections now.",

@@ -71,6 +71,9 @@ public sealed class ClientMessage
     /// <summary>The application's decision on a room request, or null if the application was not asked.</summary>
     internal RoomPermit? Permit { get; private set; }
 
+    /// <summary>Set if the message has a new token, and the host has accepted it.</summary>
+    internal TokenRenewal? Renewal { get; private set; }
+
     /// <summary>Detects a message's format from its first byte, even if the message is unreadable.</summary>
     /// <param name="bytes">The message.</param>
     public static MessageFormat FormatOf(ReadOnlySpan<byte> bytes) =>
@@ -119,6 +122,13 @@ public sealed class ClientMessage
     {
         var copy = (ClientMessage)MemberwiseClone();
         copy.Permit = permit;
+        return copy;
+    }
+
+    internal ClientMessage With(TokenRenewal renewal)
+    {
+        var copy = (ClientMessage)MemberwiseClone();
+        copy.Renewal = renewal;
         return copy;
     }
 }

@@ -9,4 +9,17 @@ internal sealed record RoomPermit(string? Room, bool MayEnter, bool MayPublish, 
 {
     /// <summary>For how long the state outlives the last member. Null leaves that to the client.</summary>
     public TimeSpan? StateRetention { get; init; }
+
+    /// <summary>Why the client may not enter, if the relay has overruled the application.</summary>
+    public string? Cause { get; init; }
+}
+
+/// <summary>The result of checking a new token that a connected client has presented.</summary>
+/// <param name="ExpiresAt">When the new token expires.</param>
+/// <param name="Lobby">The permit for the lobby under the new token, or null if the application was not asked again.</param>
+/// <param name="Room">Likewise for the last room that the client was permitted to enter.</param>
+internal sealed record TokenRenewal(Instant ExpiresAt, RoomPermit? Lobby, RoomPermit? Room)
+{
+    /// <summary>The type of the relay's request for a new token, and of the client's response.</summary>
+    public const string Type = "relay:token";
 }

@@ -74,6 +74,9 @@ public static class ServerNotices
     /// <param name="message">The reason in one line.</param>
     public static ServerMessage RoomError(string message) => Notice("type"u8, "room:error"u8, "message"u8, message);
 
+    /// <summary>Asks a client for a new token.</summary>
+    internal static ServerMessage TokenWanted() => Notice("type"u8, "relay:token"u8);
+
     /// <summary>Answers relay:ice.</summary>
     /// <param name="servers">The STUN and TURN servers in JSON.</param>
     internal static ServerMessage IceServers(ReadOnlySpan<byte> servers)

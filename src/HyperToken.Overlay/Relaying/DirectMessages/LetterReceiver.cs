@@ -67,10 +67,10 @@ internal sealed class LetterReceiver(
         var isSameRoom = letter.Room == (receiver.Room ?? "");
         var isEcho = letter.Client == receiver.Id;
 
-        // Clients with a permit (the result of an authorization check) and clients inside the relay's process receive letters only
-        // from their own room or lobby, or from themselves.
-        var isRestricted = receiver.Permit is not null || receiver.Traits.IsInProcess;
-        if (isRestricted && !isEcho && (!isSameRoom || receiver.Permit?.MayEnter == false))
+        // A strict relay's clients, clients with a permit (the result of an authorization check) and clients inside the relay's process
+        // receive letters only from their own room or lobby, or from themselves.
+        var isRestricted = settings.IsStrict || receiver.Permit is not null || receiver.Traits.IsInProcess;
+        if (isRestricted && !isEcho && (!isSameRoom || receiver.Audience is null))
         {
             counters.Forbidden++;
         }

@@ -4,7 +4,13 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Sends each new client a welcome with its id and the addresses of other relays, and then the list of other clients.</summary>
 internal sealed class Greeter(
-    ClientList own, RemoteClientList remote, RemoteRelayList relays, JsModuleRequests jsModule, Func<ulong> secrets)
+    RelaySettings settings,
+    ClientList own,
+    RemoteClientList remote,
+    RemoteRelayList relays,
+    RoomList rooms,
+    JsModuleRequests jsModule,
+    Func<ulong> secrets)
 {
     /// <summary>How many other relays a welcome names. A client needs one that works, and welcomes should stay short.</summary>
     private const int RelaysInWelcome = 5;
@@ -50,18 +56,24 @@ internal sealed class Greeter(
         var count = own.Count + remote.Announced.Count;
         client.Send(
             jsModule.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
-        SendClientList([client]);
+        if (settings.IsStrict ? client.IsInLobby : client.Traits.StartsInLobby)
+            SendClientList([client]);
 
         // Only a plain client is told its room. A RoomMember requests the room again itself, to report which posts it has received.
-        if (client is { Room: { } room, Member: null })
-            client.Send(ServerNotices.RoomJoined(room), Urgency.Certain);
+        if (client is not { Room: { } room, Member: null })
+            return;
+
+        if (settings.IsStrict)
+            rooms.Find(room)!.SendClientList(client);
+
+        client.Send(ServerNotices.RoomJoined(room), Urgency.Certain);
     }
 
-    /// <summary>Sends the list of all other clients to the new clients that start in the lobby (outside rooms).</summary>
-    public void SendClientList(IReadOnlyList<RelayClient> newcomers)
+    /// <summary>Sends the list of the other clients to clients that have come into the lobby (outside rooms).</summary>
+    public void SendClientList(IEnumerable<RelayClient> newcomers)
     {
         MessageBatch? remotes = null;
-        foreach (var client in newcomers.Where(client => client.Traits.StartsInLobby))
+        foreach (var client in newcomers)
         {
             remotes ??= new MessageBatch(remote.Announced.Select(other => other.JoinedNotice));
             own.SendRosterTo(client);

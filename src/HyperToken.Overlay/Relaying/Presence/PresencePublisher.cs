@@ -105,6 +105,8 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     {
         Id = client.Id,
         Room = client.Room ?? string.Empty,
+        NameDigest = client.Room is null ? string.Empty : client.NameDigest,
+        SkipsLobby = !hasLeft && client.Audience is null,
         HasLeft = hasLeft,
         Module = client.ModuleVersion,
         Member = hasLeft ? null : client.Member,

@@ -5,7 +5,8 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// The clients of all other relays. The lobby (local clients outside rooms) is notified when a remote client connects while the network is
-/// small, and when that client disconnects outside a room. Rooms are always notified.
+/// small, and when that client disconnects outside a room. A strict relay notifies it when the client enters or leaves the lobby instead.
+/// Rooms are always notified.
 /// </summary>
 internal sealed class RemoteClientList(
     RelaySettings settings, ClientList own, RoomList rooms, RoomMoves moves, SyncQueue sync, RelayCounters counters)
@@ -36,12 +37,22 @@ internal sealed class RemoteClientList(
         else if (!state.HasLeft && relay.Clients.Count < settings.MaxRemoteClients)
         {
             relay.Clients.Add(state.Id, client = new RemoteClient(state.Id, state.Module));
-            Add(client);
+            Count++;
+            if (!settings.IsStrict)
+                Announce(client);
         }
         else
         {
             return;
         }
+
+        if (settings.IsStrict && room is null && !state.SkipsLobby)
+            Announce(client);
+        else if (settings.IsStrict && _announced.Remove(client))
+            rooms.Lobby.Send(ServerNotices.PeerLeft(client.Id), Urgency.Certain);
+
+        if (room is not null)
+            rooms.Bind(rooms.GetOrCreate(room), state.NameDigest, now);
 
         // A room can become empty at one relay while a client joins it at another. Then only one of the two has the state, so synchronize.
         // FoundState says whether the room had state at the member's own relay when it entered.
@@ -62,17 +73,12 @@ internal sealed class RemoteClientList(
         relay.Clients.Clear();
     }
 
-    private void Add(RemoteClient client)
+    private void Announce(RemoteClient client)
     {
-        Count++;
         if (own.Count + Count > settings.MaxPresence)
-        {
             counters.PresenceWithheld++;
-            return;
-        }
-
-        _announced.Add(client);
-        rooms.Lobby.Send(client.JoinedNotice, Urgency.Certain);
+        else if (_announced.Add(client))
+            rooms.Lobby.Send(client.JoinedNotice, Urgency.Certain);
     }
 
     private void Remove(RemoteClient client, Departure departure, Instant now)

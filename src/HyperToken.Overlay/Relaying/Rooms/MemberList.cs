@@ -31,7 +31,8 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     public Instant LeavesAt { get; set; } = Instant.Never;
 
     /// <summary>Converts the member for a snapshot that another relay fetches.</summary>
-    public ClientState ToSnapshot(string room) => new() { Id = address, Room = room, Module = moduleVersion, Member = state };
+    public ClientState ToSnapshot(Room room) =>
+        new() { Id = address, Room = room.Code, NameDigest = room.NameDigest, Module = moduleVersion, Member = state };
 
     /// <summary>Estimates a profile's memory per character: two bytes in the string, and one in <see cref="Json"/>.</summary>
     public static long ProfileBytesOf(string profileJson) => 3L * profileJson.Length;

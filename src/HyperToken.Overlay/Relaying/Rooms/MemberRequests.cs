@@ -49,7 +49,7 @@ internal sealed class MemberRequests(
             KeepMs = (ulong)Math.Max(0, retention.TotalMilliseconds),
             FoundState = existingRoom?.State.IsEmpty == false,
         };
-        var room = moves.Move(client, request.Code, member, enter.WantsMemberList, now);
+        var room = moves.Move(client, request, member, now);
         room.TryExtendRetention(member.KeepMs, isOwn: true);
         (client.Permit, client.ReceivesNews) = (permit, true);
         room.News.NoteNewcomer(client.Audience!);
@@ -254,6 +254,7 @@ internal sealed class MemberRequests(
             var writes = new RoomWrites
             {
                 Room = room.Code,
+                NameDigest = room.NameDigest,
                 Author = member.Id,
                 User = member.User,
                 Place = sequencer.Next(),

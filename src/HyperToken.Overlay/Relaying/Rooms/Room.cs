@@ -30,6 +30,9 @@ internal sealed class Room
 
     public string Code { get; }
 
+    /// <summary>The digest of the room's exact name, or empty. See <see cref="RoomName"/>.</summary>
+    public string NameDigest { get; set; } = "";
+
     public MemberList Members { get; }
 
     public RoomState State { get; } = new();
@@ -181,6 +184,14 @@ internal sealed class Room
 
         News.MemberListAudience.Send(notices);
         News.MemberCountAudience.Send(notices);
+    }
+
+    /// <summary>Tells a plain client of all other clients in the room.</summary>
+    public void SendClientList(RelayClient client)
+    {
+        var others = OwnClients.Where(other => other != client).Select(other => other.JoinedNotice);
+        foreach (var joined in others.Concat(RemoteClients.Select(other => other.JoinedNotice)))
+            client.Send(joined, Urgency.Certain);
     }
 
     private void AccountState()

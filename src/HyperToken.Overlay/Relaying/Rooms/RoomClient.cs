@@ -137,6 +137,7 @@ internal sealed class RoomClient
         _view.BeginJoin();
         var writer = new JsonWriter(_joinOptions.ProfileJson.Length + RoomNotices.OverheadBytes);
         writer.WriteField("{\"type\":\"room:join\",\"create\":true,\"roomCode\":"u8, _joinOptions.Code);
+        writer.WriteField(",\"name\":"u8, _joinOptions.ExactName);
         writer.WriteField(",\"member\":{\"id\":"u8, Id);
         writer.WriteField(",\"key\":"u8, _key);
         writer.WriteField(",\"stay\":1,\"entry\":"u8, ++_enterRequestCount);
@@ -182,6 +183,9 @@ internal sealed class RoomClient
 /// <param name="Code">The room.</param>
 internal sealed record RoomJoinOptions(string Code)
 {
+    /// <summary>The name in NFC of which the code is the hash, or empty.</summary>
+    public string ExactName { get; init; } = "";
+
     public string ProfileJson { get; init; } = "null";
 
     public bool WantsMemberList { get; init; } = true;

@@ -3,7 +3,7 @@ namespace HyperToken.Overlay.Relaying;
 /// <summary>
 /// The rooms of the network, and the lobby for clients outside rooms. Creates rooms, schedules their deadlines, and removes them.
 /// </summary>
-internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
+internal sealed class RoomList(RelaySettings settings, Evictions evictions, RelayCounters counters)
 {
     private readonly Dictionary<string, Room> _rooms = [];
     private readonly SortedSet<Room> _byDeadline = new(Comparer<Room>.Create((one, other) =>
@@ -37,6 +37,19 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
             _rooms.Add(code, room = new Room(code, settings, Budget, counters, NoteChange));
 
         return room;
+    }
+
+    /// <summary>Records the <see cref="RoomName"/> that a client, another relay or a file has for a room.</summary>
+    public void Bind(Room room, string digest, Instant now)
+    {
+        if (digest.Length is 0 or > RoomName.DigestLength || digest == room.NameDigest)
+            return;
+
+        var isContested = RoomName.Conflict(room.NameDigest, digest);
+        room.NameDigest = isContested ? RoomName.Contested : digest;
+        NoteChange(room);
+        foreach (var client in isContested ? room.OwnClients : [])
+            evictions.Add(client, EvictionReason.RoomContested, now);
     }
 
     /// <summary>Does everything that is due.</summary>

@@ -8,23 +8,40 @@ namespace HyperToken.Overlay.Relaying;
 /// room is either a <see cref="RoomMember"/> or <i>plain</i>: without member list, state and history.
 /// </summary>
 internal sealed class RoomMoves(
-    RoomList rooms, ClientList clients, PresencePublisher presence, RelaySequencer sequencer, RelayCounters counters)
+    RelaySettings settings,
+    RoomList rooms,
+    ClientList clients,
+    PresencePublisher presence,
+    RelaySequencer sequencer,
+    RelayCounters counters)
 {
+    /// <summary>Takes a client of this relay out of its room, without putting it into the lobby.</summary>
+    public void LeaveRoom(RelayClient client, Instant now)
+    {
+        if (client.Room is null)
+            return;
+
+        Leave([client], _ => Departure.Graceful, now);
+        (client.Room, client.Member, client.Permit) = (null, null, client.Traits.LobbyPermit);
+        presence.NoteChange(client, now);
+    }
+
     /// <summary>
-    /// Takes a client of this relay out of its room. The lobby is not notified when a client enters a room or returns from one.
+    /// Moves a client of this relay to the lobby, if it may enter there. Only a strict relay tells the lobby when a client enters a room or
+    /// returns from one.
     /// </summary>
     public void MoveToLobby(RelayClient client, Instant now)
     {
-        if (client.Room is not null)
-        {
-            Leave([client], _ => Departure.Graceful, now);
-            (client.Room, client.Member) = (null, null);
-            presence.NoteChange(client, now);
-        }
+        LeaveRoom(client, now);
+        if (client.IsInLobby || client.Permit?.MayEnter == false)
+            return;
 
-        client.Permit = client.Traits.LobbyPermit;
-        if (client.Audience is null && client.Permit?.MayEnter != false)
-            rooms.Lobby.Add(client);
+        if (settings.IsStrict)
+            rooms.Lobby.Send(client.JoinedNotice, Urgency.Certain);
+
+        rooms.Lobby.Add(client);
+        clients.NoteMove(client);
+        presence.NoteChange(client, now);
     }
 
     /// <summary>
@@ -32,12 +49,12 @@ internal sealed class RoomMoves(
     /// <see cref="RelayClient.ReceivesNews"/>.
     /// </summary>
     /// <param name="client">The client.</param>
-    /// <param name="code">The room.</param>
+    /// <param name="request">Its request for the room.</param>
     /// <param name="member">Its record there, or null for a plain client.</param>
-    /// <param name="wantsMemberList">Whether a member gets the member list.</param>
     /// <param name="now">The current time.</param>
-    public Room Move(RelayClient client, string code, MemberState? member, bool wantsMemberList, Instant now)
+    public Room Move(RelayClient client, RoomRequest request, MemberState? member, Instant now)
     {
+        var (code, wantsMemberList) = (request.Code, request.Entry?.WantsMemberList == true);
         var stays = client.Room == code && client.Member?.Id == member?.Id;
         if (stays && member is null)
             return rooms.Find(code)!;
@@ -47,10 +64,12 @@ internal sealed class RoomMoves(
             Leave([client], _ => Departure.Graceful, now);
 
         var room = rooms.GetOrCreate(code);
+        rooms.Bind(room, request.NameDigest, now);
         if (!stays)
             room.Announce(new MessageBatch([client.JoinedNotice]), areMembers: member is not null);
 
-        (client.Room, client.Member, client.ReceivesNews) = (code, member, false);
+        (client.Room, client.NameDigest, client.Member, client.ReceivesNews) = (code, request.NameDigest, member, false);
+        clients.NoteMove(client);
         (member is null ? room.LocalPlainClients : wantsMemberList ? room.News.MemberListAudience : room.News.MemberCountAudience)
             .Add(client);
         PublishMember(client, room, now);
@@ -81,7 +100,8 @@ internal sealed class RoomMoves(
     public void Remove(IReadOnlyCollection<RelayClient> gone, Instant now)
     {
         Leave(gone, client => client.Departure, now);
-        rooms.Lobby.Send(new MessageBatch(gone.Where(client => client.Room is null).Select(client => ServerNotices.PeerLeft(client.Id))));
+        if (!settings.IsStrict)
+            rooms.Lobby.Send(LeaveNoticesOf(gone.Where(client => client.Room is null)));
     }
 
     /// <summary>
@@ -117,17 +137,22 @@ internal sealed class RoomMoves(
         rooms.AdvanceRoom(room, now);
     }
 
-    /// <summary>Takes clients of this relay out of their audiences, and notifies their rooms.</summary>
+    private static MessageBatch LeaveNoticesOf(IEnumerable<RelayClient> gone) =>
+        new(gone.Select(client => ServerNotices.PeerLeft(client.Id)));
+
+    /// <summary>Takes clients of this relay out of their audiences, and notifies their rooms and a strict relay's lobby.</summary>
     private void Leave(IReadOnlyCollection<RelayClient> gone, Func<RelayClient, Departure> departureOf, Instant now)
     {
+        RelayClient[] fromLobby = settings.IsStrict ? [.. gone.Where(client => client.IsInLobby)] : [];
         foreach (var client in gone)
             client.Audience?.Remove(client);
 
+        rooms.Lobby.Send(LeaveNoticesOf(fromLobby));
         foreach (var leavers in gone.Where(client => client.Room is not null).GroupBy(client => client.Room!))
         {
             var room = rooms.Find(leavers.Key)!;
             foreach (var kind in leavers.GroupBy(client => client.Member is not null))
-                room.Announce(new MessageBatch(kind.Select(client => ServerNotices.PeerLeft(client.Id))), areMembers: kind.Key);
+                room.Announce(LeaveNoticesOf(kind), areMembers: kind.Key);
             foreach (var client in leavers.Where(client => client.Member is not null))
                 room.Members.Leave(client.Member!.Id, client.Id, departureOf(client), now);
 

@@ -12,6 +12,7 @@ internal sealed class RoomRequests(
     RoomList rooms,
     RoomMoves moves,
     MemberRequests members,
+    Greeter greeter,
     RelayStartup start,
     RemoteRelayList relays,
     RelayCounters counters)
@@ -38,6 +39,9 @@ internal sealed class RoomRequests(
                 return true;
             case "room:leave":
                 moves.MoveToLobby(client, now);
+                if (settings.IsStrict && client.IsInLobby)
+                    greeter.SendClientList([client]);
+
                 client.Send(ServerNotices.RoomLeft(), Urgency.Certain);
                 return true;
             default:
@@ -82,10 +86,13 @@ internal sealed class RoomRequests(
         {
             Refuse(client, NoSuchRoom, now);
         }
+        else if (!TokenExpiry.AllowsEntering(client, now))
+        {
+            Forbid(client, "its token has expired", now);
+        }
         else if (client.Traits.RequiresAuthorization && message.Permit?.MayEnter != true)
         {
-            counters.Forbidden++;
-            Refuse(client, ServerNotices.RoomError("This client may not enter the room"), now);
+            Forbid(client, message.Permit?.Cause, now);
         }
         else if (client.Key is not null && !MemberMessage.TryReadEnterRequest(message, out enter))
         {
@@ -96,7 +103,8 @@ internal sealed class RoomRequests(
         {
             var isNew = message.Type == "room:create";
             var mayCreate = isNew || ((client.UsesJsModule || client.Traits.IsInProcess) && ModuleMessage.WantsRoomCreated(message));
-            RespondOrWait(client, new RoomRequest(code, isNew, mayCreate, enter, message.Permit), now);
+            var nameDigest = RoomName.DigestOf(RoomName.Read(message, code));
+            RespondOrWait(client, new RoomRequest(code, nameDigest, isNew, mayCreate, enter, message.Permit), now);
         }
     }
 
@@ -127,6 +135,8 @@ internal sealed class RoomRequests(
 
         if (!CanEnter(request))
             Refuse(client, NoSuchRoom, now);
+        else if (rooms.Find(request.Code) is { } room && RoomName.Conflict(room.NameDigest, request.NameDigest))
+            Forbid(client, "a room of another name has the same code", now);
         else if (request.Entry is null)
             EnterPlain(client, request, now);
         else if (members.TryEnter(client, request, now) is { } reason)
@@ -135,24 +145,27 @@ internal sealed class RoomRequests(
 
     private void EnterPlain(RelayClient client, RoomRequest request, Instant now)
     {
-        var room = moves.Move(client, request.Code, member: null, wantsMemberList: false, now);
+        var room = moves.Move(client, request, member: null, now);
         client.Permit = request.Permit;
-        var others = room.OwnClients.Where(other => other != client).Select(other => other.JoinedNotice);
-        foreach (var joined in others.Concat(room.RemoteClients.Select(other => other.JoinedNotice)))
-            client.Send(joined, Urgency.Certain);
-
+        room.SendClientList(client);
         client.Send(request.Response, Urgency.Certain);
     }
 
+    private void Forbid(RelayClient client, string? cause, Instant now)
+    {
+        counters.Forbidden++;
+        Refuse(client, ServerNotices.RoomError($"This client may not enter the room{(cause is null ? "" : $", because {cause}")}"), now);
+    }
+
     /// <summary>
-    /// Sends the error. A client that fails to enter its first room, or to re-enter its last, is moved to the lobby (outside rooms),
-    /// because it assumes that it is there.
+    /// Sends the error. A client that fails to enter its first room, or to re-enter its last, stays out of the lobby: strangers would
+    /// receive the broadcasts that it means for the room.
     /// </summary>
     private void Refuse(RelayClient client, ServerMessage error, Instant now)
     {
         // A member that has resumed its session receives no news until it has entered its room again.
-        if (client.Room is null || client is { Member: not null, ReceivesNews: false })
-            moves.MoveToLobby(client, now);
+        if (client is { Member: not null, ReceivesNews: false })
+            moves.LeaveRoom(client, now);
 
         client.Send(error, Urgency.Certain);
     }
@@ -160,11 +173,12 @@ internal sealed class RoomRequests(
 
 /// <summary>A client's request for a room.</summary>
 /// <param name="Code">The room.</param>
+/// <param name="NameDigest">The digest of the <see cref="RoomName"/> that the client gave, or empty.</param>
 /// <param name="IsNew">Whether the relay has chosen the code.</param>
 /// <param name="MayCreate">Whether to create the room if it does not exist.</param>
 /// <param name="Entry">The client's identity as a member, or null if it does not enter as a <see cref="RoomMember"/>.</param>
 /// <param name="Permit">The client's permissions in the room, or null if there is no authorization.</param>
-internal sealed record RoomRequest(string Code, bool IsNew, bool MayCreate, EnterRequest? Entry, RoomPermit? Permit)
+internal sealed record RoomRequest(string Code, string NameDigest, bool IsNew, bool MayCreate, EnterRequest? Entry, RoomPermit? Permit)
 {
     /// <summary>The response to a successful request.</summary>
     public ServerMessage Response => IsNew ? ServerNotices.RoomCreated(Code) : ServerNotices.RoomJoined(Code);

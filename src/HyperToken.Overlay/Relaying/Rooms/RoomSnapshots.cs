@@ -11,8 +11,8 @@ internal sealed class RoomSnapshots(RoomList rooms, RelaySequencer sequencer, Re
     {
         var left = room.ExpiresAt == Instant.Never ? room.StateRetention : room.ExpiresAt - now;
         var (keepMs, leftMs) = ((ulong)room.StateRetention.TotalMilliseconds, (ulong)Math.Max(0, left.TotalMilliseconds));
-        return Pagination.Split(room.State.Entries.ToArray(), partBytes)
-            .Select(entries => new RoomWrites { Room = room.Code, KeepMs = keepMs, LeftMs = leftMs, Entries = { entries } });
+        return Pagination.Split(room.State.Entries.ToArray(), partBytes).Select(entries =>
+            new RoomWrites { Room = room.Code, NameDigest = room.NameDigest, KeepMs = keepMs, LeftMs = leftMs, Entries = { entries } });
     }
 
     /// <summary>
@@ -31,6 +31,7 @@ internal sealed class RoomSnapshots(RoomList rooms, RelaySequencer sequencer, Re
         }
 
         sequencer.IsInUse = true;
+        rooms.Bind(room, writes.NameDigest, now);
         room.TryExtendRetention(writes.KeepMs, isOwn: false);
         var valid = writes.Entries.Where(RoomState.IsValid).ToArray();
         counters.Refused += writes.Entries.Count - valid.Length;
@@ -50,6 +51,7 @@ internal sealed class RoomSnapshots(RoomList rooms, RelaySequencer sequencer, Re
             return;
 
         var room = rooms.GetOrCreate(client.Room);
+        rooms.Bind(room, client.NameDigest, now);
         room.Members.Put(new RoomMember(member, client.Id, client.Module));
         room.Members.Leave(member.Id, client.Id, Departure.ConnectionLost, now);
         rooms.AdvanceRoom(room, now);

@@ -13,6 +13,7 @@ internal sealed class RoomSync(
     RelaySettings settings,
     RoomList rooms,
     RoomSnapshots snapshots,
+    RemovedUsers removedUsers,
     SyncQueue queue,
     RelayStartup start,
     LetterSender letters,
@@ -105,8 +106,9 @@ internal sealed class RoomSync(
         var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => RoomSnapshots.Of(room, PageBytes, now));
         var wanted = request.WantsHistory ? all : [];
         var posts = wanted.SelectMany(room => room.History.Posts.Select(post => StripIfTooLong(post.ToSnapshot(room.Code))).ToArray());
-        var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToSnapshot(room.Code)).ToArray());
+        var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToSnapshot(room)).ToArray());
         var pages = Pagination.Split(members.Where(CheckSizeAndCountTooLong), PageBytes).Select(page => new SyncPage { Members = { page } })
+            .Concat(Pagination.Split(removedUsers.Snapshot(now), PageBytes).Select(page => new SyncPage { Removals = { page } }))
             .Concat(Pagination.Split(states.Where(CheckSizeAndCountTooLong), PageBytes).Select(page => new SyncPage { States = { page } }))
             .Concat(Pagination.Split(posts, PageBytes).Select(page => new SyncPage { Posts = { page } }));
         requester.OutgoingSync = (number, pages.GetEnumerator());
@@ -133,6 +135,8 @@ internal sealed class RoomSync(
     {
         foreach (var client in page.Members.Where(ValidateAndCountRefused))
             snapshots.AddReconnectingMember(client, turn.Now);
+        foreach (var removal in page.Removals)
+            removedUsers.Merge(removal, turn.Now);
         foreach (var state in page.States)
             snapshots.Merge(state, turn.Now);
         foreach (var post in page.Posts)

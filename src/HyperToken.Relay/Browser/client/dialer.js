@@ -2,6 +2,9 @@ import { ignore, DEFAULT_TIMEOUT, randomText, VERSION } from "./shared.js";
 
 const MAX_RELAYS = 16;
 
+/** Most web servers and proxies refuse a URL of over 8 KiB, with a response that pages cannot read. */
+const SAFE_TOKEN_LENGTH = 8000;
+
 // Times in milliseconds.
 const MIN_BACK_OFF = 500;
 const MAX_BACK_OFF = 30_000;
@@ -55,6 +58,9 @@ export class Dialer {
     this.#backOff = Math.min(this.#backOff * 2, MAX_BACK_OFF);
   }
 
+  /** Calls the page's function for tokens. A failure is reported, and yields no token. */
+  fetchToken() { return Promise.resolve().then(this.#tokenProvider).catch(error => this.#client.emit("error", error)); }
+
   resetBackOff() { this.#backOff = MIN_BACK_OFF; }
 
   stop() {
@@ -89,7 +95,7 @@ export class Dialer {
     const round = ++this.#round;
     if (this.#tokenProvider) {
       this.#schedule(CONNECT_TIMEOUT, () => this.#beginRound());
-      this.#token = await Promise.resolve().then(this.#tokenProvider).catch(error => this.#client.emit("error", error));
+      this.#token = await this.fetchToken();
       if (round !== this.#round)
         return;
     }
@@ -112,7 +118,9 @@ export class Dialer {
   #try(relay) {
     // VERSION + 1 tells peers to wait for this client's profile.
     relay.url.searchParams.set("hypertoken-client", VERSION + Number(this.#client.presence.me !== null));
-    relay.url.searchParams.set("hypertoken-start", this.#client.rooms.next ? "room" : "lobby");
+    relay.url.searchParams.set("hypertoken-start", this.#client.rooms.next || this.#client.rooms.isRefused ? "room" : "lobby");
+    if (this.#tokenProvider)
+      relay.url.searchParams.set("hypertoken-renews", 1);
     if (this.#token)
       relay.url.searchParams.set("token", this.#token);
 
@@ -154,10 +162,11 @@ export class Dialer {
   async #reportFailure(preferred, last) {
     const response = await fetch(preferred.url.href.replace("ws", "http"), { signal: AbortSignal.timeout(DEFAULT_TIMEOUT / 5) })
       .catch(ignore);
+    const cause = response && response.status === 401 && await response.text().catch(String);
     if (this.#failures > 0 && !this.#client.closing.signal.aborted) {
-      this.#client.emit("error", new Error(response && response.status === 401
-        ? `The relay at ${preferred.href.replace(/\?.*/, "")} wants a token, and this client has none or a wrong one.`
-        : `No relay answers. The last was ${last.href}.`));
+      this.#client.emit("error", new Error(typeof cause === "string"
+        ? `The relay at ${preferred.href.replace(/\?.*/, "")} wants a token, and this client has none or a wrong one. ${cause}`
+        : `${this.#token?.length > SAFE_TOKEN_LENGTH ? "The token may be too long for a URL. " : ""}No relay answers. The last was ${last.href}.`));
     }
   }
 

@@ -5,6 +5,7 @@ import { VERSION } from "./shared.js";
 /** More authors than a relay's history holds, so that no replayed broadcast is delivered twice. */
 const MAX_AUTHORS = 20_000;
 const FULL_ACCESS = Object.freeze({ user: null, mayPublish: true, mayWrite: true });
+const NO_ACCESS = Object.freeze({ user: null, mayPublish: false, mayWrite: false });
 
 /**
  * A room whose members, state and history the relays keep. The page sends each change to its relay once, and receives all updates from
@@ -16,11 +17,11 @@ export class KeptRoom {
 
   /** Proves to any relay that the client's id is its own. */
   key;
-  access = FULL_ACCESS;
   size = 0;
   rank = 0;
 
   #client;
+  #access = FULL_ACCESS;
   #keepState;
   #joinCount = 0;
   #positions = null;
@@ -40,6 +41,8 @@ export class KeptRoom {
     this.#keepState = keepState;
     this.list = new MemberList(client, memberList !== false);
   }
+
+  get access() { return this.#client.rooms.isRefused ? NO_ACCESS : this.#access; }
 
   /**
    * Begins a room request, and returns its `member` field, or undefined if the relay does not keep rooms. `stay` is the number of the
@@ -67,7 +70,7 @@ export class KeptRoom {
     // `hasLeft` means that the other members have seen this client leave.
     const { user = null, mayPublish, mayWrite, rank, hasLeft, heard: lastReceivedPost } = member;
     this.isActive = true;
-    this.access = Object.freeze({ user, mayPublish, mayWrite });
+    this.#access = Object.freeze({ user, mayPublish, mayWrite });
     this.rank = rank;
     this.#publishedProfile = JSON.stringify({ me: this.#requestedProfile, rank });
     this.#positions ??= {};
@@ -87,7 +90,7 @@ export class KeptRoom {
    */
   leave() {
     this.isActive = false;
-    this.access = FULL_ACCESS;
+    this.#access = FULL_ACCESS;
     this.size = 0;
     this.#positions = null;
     this.#authors.clear();

@@ -122,8 +122,17 @@ export class RelayConnection {
     this.#recordActivity();
     if (message.type === "relay:relays" && !message.fromPeerId)
       this.#dialer.addAdvertised(message.relays);
+    else if (message.type === "relay:token" && !message.fromPeerId)
+      this.#renewToken(this.#socket);
     else
       this.#client.received(message);
+  }
+
+  /** Bypasses the outbox, where the token could wait until the old one has expired, or go to a relay that has not asked for it. */
+  async #renewToken(socket) {
+    const token = await this.#dialer.fetchToken();
+    if (token && socket === this.#socket)
+      this.#send(JSON.stringify({ type: "relay:token", token }));
   }
 
   #recordActivity() {

@@ -21,6 +21,9 @@ export class Rooms {
   /** Whether a new connection has yet to enter the room. Until then it receives the broadcasts of the lobby (outside rooms). */
   isOutside = false;
 
+  /** Whether the client's room has refused it. It then stays out of the lobby too, until the page asks for it or for another room. */
+  isRefused = false;
+
   constructor(client, { room = null, exactRoom = null }) {
     if (room !== null && exactRoom !== null)
       throw new TypeError("Name either room or exactRoom.");
@@ -153,6 +156,7 @@ export class Rooms {
       return request.reject(new Error(message ? `${message}: ${request.room}` : "The relay does not answer."));
 
     this.#exactName = request.name;
+    this.isRefused &&= !request.type;
     this.#enter(roomCode, members, response);
     if (roomCode && this.isChanging)
       this.#client.holdMessagesUntil(this.#client.presence.synced);
@@ -183,6 +187,7 @@ export class Rooms {
 
   /** Drops the queued messages, because they were meant for the room and must not reach the lobby. */
   #joinFailed(error) {
+    this.isRefused = true;
     this.#client.outbox.clear(error);
     this.#enter(null, new Map(), {});
     this.#entered.reject(error);

@@ -1,0 +1,58 @@
+using System.Security.Claims;
+using System.Text.Json;
+using ADRaffy.ENSNormalize;
+using HyperToken.Relay.Rooms;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
+
+namespace HyperToken.Node.Relay;
+
+/// <summary>
+/// The names of a JWT's claims, and the rights that they grant. In a list of rooms, <c>*</c> matches every room and the lobby.
+/// </summary>
+/// <param name="User">Names the user.</param>
+/// <param name="Rooms">Lists the rooms that the user may enter.</param>
+/// <param name="Publish">Lists the rooms in which the user may broadcast.</param>
+/// <param name="Write">Lists the rooms in which the user may change the state.</param>
+internal sealed record JwtClaims(string User, string Rooms, string Publish, string Write)
+{
+    /// <summary>Decides on a user from <see cref="UserOf"/>.</summary>
+    public static ValueTask<RoomAccess> Authorize(RoomAccessRequest request)
+    {
+        bool May(string right) => request.User.HasClaim(right, "*") || request.User.FindAll(right).Any(room => request.Is(room.Value));
+        return new(new RoomAccess { MayEnter = May(nameof(Rooms)), MayPublish = May(nameof(Publish)), MayWrite = May(nameof(Write)) });
+    }
+
+    /// <param name="token">A valid token.</param>
+    /// <param name="isStrict">Whether a missing list grants nothing. Otherwise it stands for all of <see cref="Rooms"/>.</param>
+    public ClaimsPrincipal UserOf(JsonWebToken token, bool isStrict)
+    {
+        var payload = JsonElement.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload));
+        var rooms = Find(payload, Rooms) ?? [];
+        var unlisted = isStrict ? [] : rooms;
+        Claim[] claims =
+        [
+            .. (Find(payload, User) ?? []).Select(user => new Claim(JwtRegisteredClaimNames.Sub, user)),
+            token.GetClaim(JwtRegisteredClaimNames.Exp),
+            .. Grant(nameof(Rooms), rooms),
+            .. Grant(nameof(Publish), Find(payload, Publish) ?? unlisted),
+            .. Grant(nameof(Write), Find(payload, Write) ?? unlisted),
+        ];
+        return new ClaimsPrincipal(new ClaimsIdentity(claims, authenticationType: "JWT"));
+    }
+
+    /// <summary>Normalizes the names with ENSNormalize, because .NET does not normalize without ICU.</summary>
+    private static IEnumerable<Claim> Grant(string right, string[] rooms) =>
+        rooms.Select(room => new Claim(right, ENSNormalize.NF.NFC(room)));
+
+    /// <summary>Returns a claim's values, or null if it is missing. A dot leads into an object, unless it is part of a name.</summary>
+    private static string[]? Find(JsonElement claims, string name)
+    {
+        if (claims.ValueKind != JsonValueKind.Object)
+            return null;
+        if (claims.TryGetProperty(name, out var value))
+            return value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray().Select(item => $"{item}")] : [$"{value}"];
+
+        return name.Split('.', 2) is [var outer, var rest] && claims.TryGetProperty(outer, out var inner) ? Find(inner, rest) : null;
+    }
+}

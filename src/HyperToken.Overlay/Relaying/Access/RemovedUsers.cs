@@ -1,0 +1,76 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// The users that the application has removed. Every relay disconnects them, and refuses them for a time, because their tokens may still
+/// be valid. A removal has a position in its relay's stream, so a relay that is new or has missed it gets it by <see cref="RoomSync"/>.
+/// </summary>
+internal sealed class RemovedUsers(
+    ClientList clients, Evictions evictions, RelaySequencer sequencer, JsModuleRequests module, RelayCounters counters)
+{
+    public const int Capacity = 10_000;
+
+    /// <summary>Even a removal without a refusal is kept this long, for relays that are partitioned.</summary>
+    private const long MinKeepMilliseconds = 10 * 60 * 1000;
+
+    private readonly Dictionary<string, UserRemoval> _removals = [];
+
+    public bool Refuses(string user, Instant now) => _removals.GetValueOrDefault(user)?.RefuseUntil > DateOf(now);
+
+    public UserRemoval[] Snapshot(Instant now) => [.. _removals.Values.Where(removal => removal.KeepUntil > DateOf(now))];
+
+    /// <returns>False if the list is full. The user is then disconnected, but not refused.</returns>
+    public bool TryRemove(string user, TimeSpan refusal, RelayTurn turn)
+    {
+        var (date, previous) = (DateOf(turn.Now), _removals.GetValueOrDefault(user) ?? new UserRemoval());
+
+        // Without a refusal there is no date, which would lie in the future for a relay whose clock is behind.
+        var refuseUntil = refusal == TimeSpan.Zero ? 0 : date + (long)refusal.TotalMilliseconds;
+        var removal = new UserRemoval
+        {
+            User = user,
+            At = Math.Max(date, previous.At + 1),
+            RefuseUntil = refuseUntil,
+            KeepUntil = Math.Max(Math.Max(refuseUntil, previous.KeepUntil), date + MinKeepMilliseconds),
+            Place = sequencer.Next(),
+        };
+        turn.Publish(new RelayMessage { Removal = removal });
+        Merge(removal, turn.Now);
+        return _removals.ContainsKey(user) || refusal == TimeSpan.Zero;
+    }
+
+    public void Merge(UserRemoval removal, Instant now)
+    {
+        if (removal.User.Length is 0 or > RoomMember.MaxUserLength)
+        {
+            counters.Refused++;
+            return;
+        }
+
+        var known = _removals.GetValueOrDefault(removal.User);
+        if (known is not null && (known.At, known.RefuseUntil).CompareTo((removal.At, removal.RefuseUntil)) >= 0)
+            return;
+
+        foreach (var client in clients.All.Where(client => client.Traits is { IsInProcess: false } traits && traits.User == removal.User))
+            evictions.Add(client, EvictionReason.UserRemoved, now);
+
+        sequencer.IsInUse = true;
+        if (known is not null || TryMakeRoom(now))
+            _removals[removal.User] = removal;
+        else
+            counters.OverLimit++;
+    }
+
+    private bool TryMakeRoom(Instant now)
+    {
+        if (_removals.Count < Capacity)
+            return true;
+
+        var date = DateOf(now);
+        return _removals.Values.Where(removal => removal.RefuseUntil <= date).MinBy(removal => removal.KeepUntil) is { } ended
+            && _removals.Remove(ended.User);
+    }
+
+    private long DateOf(Instant now) => now.ToDate(module.TimeOrigin).ToUnixTimeMilliseconds();
+}

@@ -1,0 +1,61 @@
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Relay.Clients;
+
+/// <summary>The messages of the <see cref="RelayActor"/>.</summary>
+internal static class RelayMessages
+{
+    /// <summary>A client has connected.</summary>
+    internal sealed record Connected(ClientConnection Connection) : IInternalMessage;
+
+    /// <summary>Answered with a <see cref="ClientsView"/>.</summary>
+    internal sealed record ListClients : IInternalMessage;
+
+    /// <summary>Answered with the result of <see cref="RemovedUsers.TryRemove"/>.</summary>
+    internal sealed record RemoveUser(string User, TimeSpan RefuseFor) : IInternalMessage;
+
+    /// <summary>The settings in <see cref="SharedRelayState"/> have changed.</summary>
+    internal sealed record SettingsReloaded : IInternalMessage;
+
+    /// <summary>A client's message or disconnection. The relay handles each client's events in order.</summary>
+    internal interface IClientEvent : IInternalMessage;
+
+    /// <summary>A client has sent something: a message, or bytes that the relay cannot read.</summary>
+    internal sealed record Received(ClientConnection From, int Bytes, MessageFormat Format, ClientMessage? Message, string? Error)
+        : IClientEvent;
+
+    /// <summary>Send a control frame to a client.</summary>
+    internal sealed record ControlFrame(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;
+
+    /// <summary>Close the connection of a client: it broke a rule, or the web server is about to stop.</summary>
+    internal sealed record CloseConnection(ClientConnection Connection, CloseReason Reason) : IClientEvent;
+
+    /// <summary>Reading from a client has ended. If the client sent a close frame, the relay echoes it.</summary>
+    internal sealed record Disconnected(ClientConnection Connection, ReadEnd End, ReadOnlyMemory<byte> ClosePayload) : IClientEvent;
+
+    /// <summary>A pending write has completed. The connection is writable again, unless it is lost.</summary>
+    internal sealed record WriteCompleted(ClientConnection Connection, bool IsLost) : IInternalMessage;
+
+    /// <summary>
+    /// Flush the clients' queues. The actor sends this to itself, so that it first routes everything already in its mailbox.
+    /// </summary>
+    internal sealed class Flush : IInternalMessage
+    {
+        public static readonly Flush Instance = new();
+
+        private Flush()
+        {
+        }
+    }
+
+    /// <summary>Close the connections of all clients, then stop.</summary>
+    internal sealed class Stop : IInternalMessage
+    {
+        public static readonly Stop Instance = new();
+
+        private Stop()
+        {
+        }
+    }
+}

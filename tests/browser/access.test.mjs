@@ -1,0 +1,129 @@
+// Access checks as pages see them: refusals, tokens that expire, and a strict relay's lobby.
+import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { startRelay, startRelayWith } from '../compat/relay.mjs';
+import { Network } from './network.mjs';
+import { connectPair, numbers, Page, until, window } from './page.mjs';
+
+const secret = 's'.repeat(32);
+const folder = mkdtempSync(join(tmpdir(), 'hypertoken-'));
+const keyFile = join(folder, 'key');
+writeFileSync(keyFile, secret, { mode: 0o600 });
+after(() => rmSync(folder, { recursive: true }));
+
+const released = process.env.RELEASED_PROGRAMS;
+const inSeconds = seconds => Math.floor(Date.now() / 1000) + seconds;
+const errorsOf = page => page.details('error').map(({ message }) => message);
+
+function jwt(claims) {
+    const parts = [{ alg: 'HS256' }, { exp: inSeconds(3600), rooms: '*', publish: '*', write: '*', ...claims }];
+    const text = parts.map(part => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+    return `${text}.${createHmac('sha256', secret).update(text).digest('base64url')}`;
+}
+
+/** Returns a function that opens pages at a relay, which all close with the test. */
+function pagesAt(t, relay) {
+    const pages = [];
+    t.after(() => {
+        pages.forEach(({ client }) => client.close());
+        return relay.stop('SIGKILL');
+    });
+    return (options, address = relay.ready.clients) => pages[pages.push(new Page(address, options)) - 1];
+}
+
+for (const program of [undefined, ...released ? [`${released}/2f6d450c/hypertoken`] : []]) {
+    test(`a page that its room refuses is not in the lobby of ${program ? 'a released' : "today's"} relay`, async t => {
+        const relay = await startRelayWith({ program, variables: { HYPERTOKEN__RELAY__ROOM__MAX_MEMBERS: '1' } });
+        const [open, network] = [pagesAt(t, relay), await Network.to(relay)];
+        const lobbyist = open();
+        await Promise.all([open({ room: 'FULL' }).client.ready, lobbyist.client.ready]);
+        const [ann, ben] = [open({ room: 'FULL' }, network.address), open({ room: 'KEPT', keepState: 1e10 })];
+        await Promise.all([assert.rejects(ann.client.ready, /is full/), assert.rejects(ben.client.ready, /at most/)]);
+
+        network.fail();
+        network.restore();
+        window.dispatchEvent(new Event('online'));
+        await ann.until(() => ann.details('open').length > 1);
+        await lobbyist.client.broadcast('gossip');
+        for (const page of [ann, ben]) {
+            await assert.rejects(page.client.broadcast('secret'), /may not broadcast/);
+            await lobbyist.client.send(page.client.id, 'end');
+            await page.until(() => page.payloads('end').length === 1);
+            assert.deepEqual(page.payloads('gossip'), []);
+        }
+
+        await ann.client.leaveRoom();
+        await ann.client.broadcast('hello');
+        await lobbyist.until(() => lobbyist.payloads('hello').length === 1);
+    });
+}
+
+test('a page renews its token unnoticed, and one that cannot is told why it is out', async t => {
+    const open = pagesAt(t, await startRelay('--access', 'strict', '--jwt-key-file', keyFile));
+    const ben = open({ room: 'PLAN', token: jwt({ sub: 'ben' }) });
+    await ben.client.ready;
+    const exp = inSeconds(16);
+    const tokens = [jwt({ sub: 'ann', exp })];
+    const ann = open({ room: 'PLAN', token: () => tokens.pop() ?? jwt({ sub: 'ann' }) });
+    const eve = open({ room: 'PLAN', token: jwt({ sub: 'eve', exp }) });
+    await ann.client.ready;
+
+    let sent = 0;
+    await until(() => ann.client.broadcast('number', sent++) && errorsOf(eve).length === 2);
+
+    await ben.until(() => ben.payloads('number').length === sent);
+    assert.deepEqual(ben.payloads('number'), numbers(sent));
+    assert.deepEqual([ann.details('away'), errorsOf(ann)], [[], []]);
+    errorsOf(eve).forEach(error => assert.match(error, /The token has expired/));
+});
+
+test('a page is told that its token is too long', async t => {
+    const page = pagesAt(t, await startRelay('--jwt-key-file', keyFile))({ token: jwt({ rooms: numbers(20_000) }) });
+
+    await page.until(() => errorsOf(page).length > 0);
+
+    assert.match(errorsOf(page)[0], /token may be too long/);
+});
+
+test('a token for a crafted name does not open the room with the same code, not even after a restart', async t => {
+    const [name, crafted] = ['hHO4T0Ms78t3x3A8lpEm7S91k4GdoT', 'hOCyEgF1rdlH57KlP2Lxw4x606Nj9k'];
+    const options = ['--jwt-key-file', keyFile, '--room-folder', join(folder, 'rooms')];
+    const first = await startRelay(...options);
+    const ann = pagesAt(t, first)({ exactRoom: name, keepState: 3_600_000, token: jwt({ rooms: name }) });
+    await ann.client.ready;
+    ann.client.state.plan = 1;
+    await ann.client.leaveRoom();
+    await first.stop();
+
+    const open = pagesAt(t, await startRelay(...options, '--access', 'strict'));
+    const token = jwt({ rooms: crafted });
+    await assert.rejects(open({ exactRoom: crafted, token }).client.ready, /another name has the same code/);
+    await assert.rejects(open({ exactRoom: name, token }).client.ready, /may not enter/);
+    await assert.rejects(open({ room: await ann.client.ready, token }).client.ready, /may not enter/);
+
+    const { client } = open({ exactRoom: name, token: jwt({ rooms: name }) });
+    await client.ready;
+    assert.equal(client.state.plan, 1);
+});
+
+test('the lobby of strict relays has only the pages that are in it', async t => {
+    const options = ['--access', 'strict', '--secret-file', keyFile];
+    const first = await startRelay(...options);
+    const second = await startRelay(...options, '--join', first.ready.clients);
+    const [open] = [pagesAt(t, first), pagesAt(t, second)];
+    const [ann, ben] = await connectPair(first.ready.clients, second.ready.clients);
+    await ben.client.send(ann.client.id, 'in the room');
+    const lobbyist = open();
+    await lobbyist.client.ready;
+    assert.deepEqual([...lobbyist.client.peers.keys()], []);
+
+    await ben.client.leaveRoom();
+
+    await until(() => lobbyist.client.peers.has(ben.client.id) && ben.client.peers.has(lobbyist.client.id));
+    await lobbyist.client.send(ben.client.id, 'in the lobby');
+    assert.deepEqual(lobbyist.details('joined').map(({ id }) => id), [ben.client.id]);
+});
