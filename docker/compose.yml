@@ -17,7 +17,7 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
     command: >-
-      relay --name relay1 --join ws://relay2:3000 --secret-file /run/secrets/network-secret
+      relay --name relay1 --access strict --join ws://relay2:3000 --secret-file /run/secrets/network-secret
       --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token
     ports: ["127.0.0.1:3000:3000", "127.0.0.1:9100:9100"]
     environment:
@@ -28,7 +28,7 @@ services:
     <<: *node
     depends_on: [relay1]
     command: >-
-      relay --name relay2 --join ws://relay1:3000 --secret-file /run/secrets/network-secret
+      relay --name relay2 --access strict --join ws://relay1:3000 --secret-file /run/secrets/network-secret
       --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token
     ports: ["127.0.0.1:3001:3000"]
     environment:

@@ -33,7 +33,7 @@ services:
     <<: *node
     command: >-
       relay --join dns://tasks.relay:3000 --config /etc/hypertoken.conf --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100
+      --access strict --admin 0.0.0.0:9100
     environment:
       <<: *environment
       # Clients fail over to this address when their relay is down. Behind a load balancer, use the load balancer's address.

@@ -32,7 +32,7 @@ spec:
       containers:
         - name: relay
           image: hypertoken
-          args: [relay, --key, /data/relay.key]
+          args: [relay, --access, strict, --key, /data/relay.key]
           envFrom:
             - configMapRef: { name: hypertoken-options }
           env:

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { startRelay } from '../compat/relay.mjs';
-import { connectPair } from './page.mjs';
+import { connectPair, until } from './page.mjs';
 
 const connections = [];
 let shouldDrop = () => false;
@@ -25,12 +25,15 @@ globalThis.RTCPeerConnection = class {
 
     async setRemoteDescription({ index }) {
         this.#others = connections[index];
-        queueMicrotask(() => this.#channels[0].onopen());
+        queueMicrotask(() => this.#channels[0]?.onopen());
     }
 
     async getStats() { return new Map(); }
 
-    close() { this.#others = []; }
+    close() {
+        this.#others = [];
+        this.#channels.length = 0;
+    }
 };
 
 let relay, one, other;
@@ -74,6 +77,23 @@ test('a position that is lost holds up nothing, and does not come again', async 
     await one.client.send(other.client.id, 'after');
     assert.deepEqual(other.payloads('position'), ['newest']);
     shouldDrop = () => false;
+});
+
+test('at a strict relay, a direct connection does not outlast the room', async () => {
+    const strict = await startRelay('--access', 'strict');
+    const [stayer, leaver] = await connectPair(strict.ready.clients, strict.ready.clients);
+    await leaver.until(() => leaver.client.peers.get(stayer.client.id)?.path === 'direct');
+
+    await leaver.client.leaveRoom();
+    await leaver.client.send(stayer.client.id, 'from', 'the lobby');
+    await leaver.client.joinRoom(stayer.client.room);
+    await leaver.client.send(stayer.client.id, 'from', 'the room');
+    await stayer.client.broadcast('welcome back');
+
+    await until(() => leaver.payloads('welcome back').length === 1);
+    assert.deepEqual(stayer.payloads('from'), ['the room']);
+    [stayer, leaver].forEach(({ client }) => client.close());
+    await strict.stop();
 });
 
 test('a page that closes its client still says everything', async () => {

@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using HyperToken.Clustering;
-using HyperToken.Configuration;
 using HyperToken.Inspection;
 using HyperToken.Node.Reload;
 using HyperToken.Node.Reporting;

@@ -38,6 +38,8 @@ internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters cou
         writer.WriteField(",\"key\":"u8, client.Key ?? "");
         if (client.Traits.RequiresAuthorization)
             writer.Raw(",\"isChecked\":true"u8);
+        if (Settings.IsStrict)
+            writer.Raw(",\"isStrict\":true"u8);
 
         client.Forwarding = client.Traits.Forwarding;
         writer.Raw(",\"rateLimit\":"u8);

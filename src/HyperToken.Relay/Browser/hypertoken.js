@@ -66,11 +66,11 @@ export class HyperToken extends EventTarget {
 
   /** Opens another client for a further room, because a connection can be in only one room. */
   openRoom(options) {
-    const { signal } = this.#client.closing;
+    const { signal } = this.#client.closer;
     signal.throwIfAborted();
     const other = Reflect.construct(
       this.constructor, [this.#address, { ...this.#options, room: null, exactRoom: null, me: this.me, ...options }]);
-    signal.addEventListener("abort", () => other.close(), other.#client.closing);
+    signal.addEventListener("abort", () => other.close(), other.#client.closer);
     return other;
   }
 

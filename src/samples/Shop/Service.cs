@@ -27,7 +27,7 @@ internal static class Service
         builder.Services.AddAkka("shop", akka => akka
             .AddHocon($$"""
                 akka.loglevel = {{settings["akka-log"] ?? "WARNING"}}
-                hypertoken { strategy = hybrid, supernode.permanent = on }
+                hypertoken { strategy = hybrid, supernode.permanent = on, relay.access = strict }
                 {{settings.ClusterHocon()}}
                 {{settings.SecretHocon()}}
                 """, HoconAddMode.Prepend)

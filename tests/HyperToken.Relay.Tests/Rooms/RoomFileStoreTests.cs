@@ -81,7 +81,7 @@ public sealed class RoomFileStoreTests : TestKit
     private (RoomFileStore Folder, RoomList Rooms, RoomSnapshots Copies) Start(RoomSettings? limits = null)
     {
         var counters = new RelayCounters();
-        var rooms = new RoomList(new RelaySettings { Rooms = limits ?? new() }, counters);
+        var rooms = new RoomList(new RelaySettings { Rooms = limits ?? new() }, new Evictions(), counters);
         var copies = new RoomSnapshots(rooms, new RelaySequencer(() => 1), counters);
         var folder = new RoomFileStore(_folder.FullName, rooms, copies, Log);
         folder.Load(Instant.Zero);

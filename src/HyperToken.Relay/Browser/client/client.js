@@ -33,7 +33,7 @@ export class Client {
   presence = new Presence(this);
   state = new SharedState(this);
   outbox = new Outbox();
-  closing = new AbortController();
+  closer = new AbortController();
 
   #relay;
   #wantsDirect;
@@ -62,7 +62,7 @@ export class Client {
     this.#ticker = setInterval(() => this.#tick(), 1000);
 
     // The back/forward cache keeps a page's connections open, so other clients would still see the page in the room.
-    const on = (type, listener) => globalThis.addEventListener?.(type, listener, this.closing);
+    const on = (type, listener) => globalThis.addEventListener?.(type, listener, this.closer);
     on("pagehide", ({ persisted }) => persisted ? this.#sayGoodbye({ room: this.room, mayReturn: true }) : this.close());
     on("pageshow", ({ persisted }) => persisted && this.#resume());
     for (const type of ["online", "offline", "visibilitychange"])
@@ -76,11 +76,11 @@ export class Client {
 
   /** Sends the pending messages, notifies the peers that this client is leaving, and disconnects. */
   close() {
-    if (this.closing.signal.aborted)
+    if (this.closer.signal.aborted)
       return;
 
     const error = this.#lastError = new Error("This client was closed.");
-    this.closing.abort(error);
+    this.closer.abort(error);
     clearInterval(this.#ticker);
     this.#sayGoodbye({});
     this.peers.end(error);
@@ -92,7 +92,7 @@ export class Client {
   }
 
   async askRelay(message) {
-    this.closing.signal.throwIfAborted();
+    this.closer.signal.throwIfAborted();
     await this.post(JSON.stringify(message));
   }
 
@@ -134,7 +134,7 @@ export class Client {
     if (this.rooms.isChanging)
       await this.rooms.waitForChange();
 
-    this.closing.signal.throwIfAborted();
+    this.closer.signal.throwIfAborted();
     if (!this.kept.access.mayPublish)
       throw new Error("This client may not broadcast here.");
     if (!written)
@@ -174,7 +174,7 @@ export class Client {
     if (this.#heldEvents === held)
       this.#heldEvents = null;
 
-    held.forEach(([type, detail]) => this.closing.signal.aborted || this.#emit(type, detail));
+    held.forEach(([type, detail]) => this.closer.signal.aborted || this.#emit(type, detail));
   }
 
   /** Also reports a rejection as an event, because callers may ignore the promise. */
@@ -262,7 +262,7 @@ export class Client {
 
   /** Returns the Peer for an id, or undefined for an unknown client. */
   #receiver(id) {
-    this.closing.signal.throwIfAborted();
+    this.closer.signal.throwIfAborted();
     if (!id || typeof id !== "string")
       throw new TypeError("The id of the peer is missing.");
 

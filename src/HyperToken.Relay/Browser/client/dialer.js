@@ -116,13 +116,15 @@ export class Dialer {
   }
 
   #try(relay) {
+    const { searchParams } = relay.url;
+
     // VERSION + 1 tells peers to wait for this client's profile.
-    relay.url.searchParams.set("hypertoken-client", VERSION + Number(this.#client.presence.me !== null));
-    relay.url.searchParams.set("hypertoken-start", this.#client.rooms.next || this.#client.rooms.isRefused ? "room" : "lobby");
+    searchParams.set("hypertoken-client", VERSION + Number(this.#client.presence.me !== null));
+    searchParams.set("hypertoken-start", this.#client.rooms.next || this.#client.rooms.isRefused ? "room" : "lobby");
     if (this.#tokenProvider)
-      relay.url.searchParams.set("hypertoken-renews", 1);
+      searchParams.set("hypertoken-renews", 1);
     if (this.#token)
-      relay.url.searchParams.set("token", this.#token);
+      searchParams.set("token", this.#token);
 
     try {
       if (!this.#Socket)
@@ -147,7 +149,7 @@ export class Dialer {
 
   #failed(relay, reason) {
     this.#endAttempt(relay)?.close(1000);
-    if (this.#client.closing.signal.aborted)
+    if (this.#client.closer.signal.aborted)
       return;
 
     if (this.#untried.length > 0)
@@ -162,11 +164,11 @@ export class Dialer {
   async #reportFailure(preferred, last) {
     const response = await fetch(preferred.url.href.replace("ws", "http"), { signal: AbortSignal.timeout(DEFAULT_TIMEOUT / 5) })
       .catch(ignore);
-    const cause = response && response.status === 401 && await response.text().catch(String);
-    if (this.#failures > 0 && !this.#client.closing.signal.aborted) {
-      this.#client.emit("error", new Error(typeof cause === "string"
+    const cause = response && await response.text().catch(ignore);
+    if (this.#failures > 0 && !this.#client.closer.signal.aborted) {
+      this.#client.emit("error", new Error(response && response.status === 401
         ? `The relay at ${preferred.href.replace(/\?.*/, "")} wants a token, and this client has none or a wrong one. ${cause}`
-        : `${this.#token?.length > SAFE_TOKEN_LENGTH ? "The token may be too long for a URL. " : ""}No relay answers. The last was ${last.href}.`));
+        : `${this.#token?.length > SAFE_TOKEN_LENGTH ? "The token may be too long. " : ""}No relay answers. The last was ${last.href}.`));
     }
   }
 

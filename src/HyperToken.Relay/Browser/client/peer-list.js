@@ -210,8 +210,10 @@ export class PeerList {
     for (const peer of this.all) {
       if (peer.isPresent && peer.link)
         peer.push(JSON.stringify({ bye: { room: this.#client.room } }));
-      if (peer.dormantSince)
-        this.forget(peer, true);
+
+      // A strict relay carries nothing between rooms, and a data channel must not either.
+      if (peer.dormantSince || this.#client.welcome.isStrict)
+        this.forget(peer, peer.dormantSince);
       else if (peer.isPresent)
         this.part(peer);
 

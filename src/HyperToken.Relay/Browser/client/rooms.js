@@ -121,7 +121,7 @@ export class Rooms {
   async #queue(before, type, code, { create = undefined, exact = false } = {}) {
     const room = code && toCode(code, exact);
     await before?.catch(ignore);
-    this.#client.closing.signal.throwIfAborted();
+    this.#client.closer.signal.throwIfAborted();
     const request = { isManual: true, type, room, name: exact ? code : null, create };
     return new Promise((resolve, reject) => this.#client.post("", { request: { ...request, resolve, reject } }));
   }

@@ -1,0 +1,61 @@
+using System.Net;
+using Akka.Actor;
+using HyperToken.Inspection;
+using HyperToken.Links;
+using HyperToken.Overlay.Identity;
+using HyperToken.Relay.Clients;
+using HyperToken.Relay.Overlay;
+using HyperToken.Relay.Rooms;
+
+namespace HyperToken.Clustering.Tests;
+
+/// <summary>A cluster without a network secret shares its rooms among its members, and with nobody else.</summary>
+public sealed class ClosedRoomTests
+{
+    [Fact]
+    public async Task Strict_members_should_share_rooms_over_direct_links()
+    {
+        const string Config = "hypertoken { relay.access = strict, link.cluster-port = 0 }";
+        await using var first = await ClusterNode.StartAsync(config: Config);
+        await using var here = await first.Peer.Peer.JoinRoomAsync("PLAN");
+        await using var second = await ClusterNode.StartAsync(first, config: Config);
+        await using var there = await second.Peer.Peer.JoinRoomAsync("PLAN");
+        await Poll.UntilAsync(
+            async () => (await new PeerInspector(first.Peer.Peer).LinksAsync()).Links is [{ Transport: "tcp" }], "the link is direct");
+
+        await here.SetAsync("score", 1);
+
+        await Poll.UntilAsync(() => there.Get<int>("score") == 1, "the other member has the state");
+    }
+
+    [Fact]
+    public async Task A_listener_should_warn_that_it_opens_the_cluster_and_lose_its_strangers_when_a_relay_starts()
+    {
+        await using var member = await ClusterNode.StartAsync();
+        await using var listener = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Serve(member.Peer.Peer);
+        using var outside = ActorSystem.Create("outside", LongTimeouts.Sockets);
+        using var keys = KeyPair.Generate();
+        var stranger = await outside.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
+        await stranger.IntroduceAsync($"ws://{listener.Endpoint}");
+        await member.Log.WaitForTextAsync("This listener opens the cluster");
+
+        await using var relay = await ClientRelay.StartAsync(member.Peer.Peer);
+
+        await Poll.UntilAsync(async () => (await stranger.InspectAsync()).Links.Count == 0, "the link is closed");
+        var refusal = await Assert.ThrowsAsync<DialException>(() => stranger.IntroduceAsync($"ws://{listener.Endpoint}"));
+        Assert.Contains("network-secret", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_relay_should_name_the_member_through_which_strangers_can_join()
+    {
+        await using var member = await ClusterNode.StartAsync();
+        await using var relay = await ClientRelay.StartAsync(member.Peer.Peer);
+        var report = await member.Peer.Peer.InspectAsync() with { Links = [new Contact(default, "ws://127.0.0.1:1/overlay#member")] };
+
+        var problems = new EnvironmentHealth(member.Peer.Peer, report).Problems();
+
+        Assert.Contains(problems, problem => problem.Contains("joins at ws://127.0.0.1:1/overlay can read", StringComparison.Ordinal));
+    }
+}
