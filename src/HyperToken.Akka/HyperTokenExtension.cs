@@ -43,10 +43,11 @@ public sealed class HyperTokenExtension : IExtension
     {
         system.Settings.InjectTopLevelFallback(HyperTokenSettings.DefaultConfig);
         Settings = HyperTokenSettings.Create(system.Settings.Config);
+        var log = Logging.GetLogger(system, typeof(HyperTokenExtension));
+        AkkaVersions.WarnIfMixed(log);
         if (Settings.HasObsoleteSettings)
-            Logging.GetLogger(system, typeof(HyperTokenExtension))
-                .Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
-        MemoryBudgets.LogIfLowered(Settings, system.Settings.Config, Logging.GetLogger(system, typeof(HyperTokenExtension)));
+            log.Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
+        MemoryBudgets.LogIfLowered(Settings, system.Settings.Config, log);
 
         // Akka.NET starts its scheduler on the thread pool when the first timer is set, and blocks the caller until the scheduler runs.
         // Hundreds of peers starting together would starve the thread pool, so start the scheduler here with a single timer.
@@ -55,7 +56,7 @@ public sealed class HyperTokenExtension : IExtension
 
         // Not the system's default materializer, which the application may shut down.
         Materializer = ActorMaterializer.Create(system, namePrefix: "hypertoken-packs");
-        LimitLog = new LimitLog(Logging.GetLogger(system, typeof(HyperTokenExtension)));
+        LimitLog = new LimitLog(log);
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
         ClaimFiles = new ClaimFiles(props =>

@@ -29,6 +29,35 @@ public sealed class PackedFolder : IAsyncLifetime, ICollectionFixture<PackedFold
         File.WriteAllText(PathOf(file), text);
     }
 
+    /// <summary>Writes a project as <c>dotnet new console</c> and <c>dotnet add package</c> do, in a folder of its name.</summary>
+    public void WriteProject(string name, IEnumerable<string> libraries, IEnumerable<(string Name, string Version)> otherPackages)
+    {
+        var references = otherPackages.Concat(libraries.Select(library => (Name: library, Version)))
+            .Select(package => $"""<PackageReference Include="{package.Name}" Version="{package.Version}" />""");
+        Write($"{name}/{name}.csproj", $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+              </PropertyGroup>
+              <ItemGroup>{string.Concat(references)}</ItemGroup>
+            </Project>
+            """);
+    }
+
+    public string ProgramOf(string project) => PathOf($"{project}/bin/Debug/net10.0/{project}.dll");
+
+    /// <summary>Builds a program with all our libraries, and returns its path.</summary>
+    public async Task<string> BuildAsync(string name, string code, IEnumerable<(string Name, string Version)> otherPackages)
+    {
+        WriteProject(name, Libraries, otherPackages);
+        Write($"{name}/Program.cs", code);
+        (await RunAsync(name, "dotnet", ["build"])).ShouldSucceed();
+        return ProgramOf(name);
+    }
+
     /// <summary>Runs a command in a folder of this one.</summary>
     internal Task<ProcessResult> RunAsync(string folder, string program, IEnumerable<string> arguments, string input = "")
     {

@@ -22,43 +22,24 @@ public sealed partial class SnippetTests(PackedFolder folder)
     public async Task Programs_in_the_documents_should_compile_and_run_as_printed()
     {
         Snippet[] snippets = [.. Snippet.ReadAll()];
-
-        // As `dotnet new console` and `dotnet add package` write it.
-        string Project(Snippet snippet) => $"""
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup>
-                <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
-                <ImplicitUsings>enable</ImplicitUsings>
-                <Nullable>enable</Nullable>
-              </PropertyGroup>
-              <ItemGroup>
-                {string.Concat(folder.Libraries.Select(library => $"<PackageReference Include=\"{library}\" Version=\"{folder.Version}\" />"))}
-              </ItemGroup>
-            </Project>
-            """;
         foreach (var snippet in snippets)
         {
-            folder.Write($"programs/{snippet.Name}/{snippet.Name}.csproj", Project(snippet));
-            folder.Write($"programs/{snippet.Name}/Program.cs", snippet.Program);
+            folder.WriteProject(snippet.Name, folder.Libraries, Installation.PackagesIn(Installation.Recipe));
+            folder.Write($"{snippet.Name}/Program.cs", snippet.Program);
         }
 
         var projects = snippets.Select(snippet => $"<Project Path=\"{snippet.Name}/{snippet.Name}.csproj\" />");
-        folder.Write("programs/all.slnx", $"<Solution>{string.Concat(projects)}</Solution>");
-        var build = await folder.RunAsync("programs", "dotnet", ["build", "all.slnx"]);
+        folder.Write("all.slnx", $"<Solution>{string.Concat(projects)}</Solution>");
+        var build = await folder.RunAsync(".", "dotnet", ["build", "all.slnx"]);
         Assert.True(build.ExitCode == 0, string.Join('\n', Errors(build.Output).DefaultIfEmpty(build.Output)));
-
-        await ReadmeService.BillAnOrderAsync(folder, ProgramOf(snippets.Single(snippet => snippet.Document == "README.md")));
 
         // One for each core: the programs have time limits of a few seconds, which they could miss if all started at once.
         await Parallel.ForEachAsync(snippets.Where(snippet => snippet.Prints.Length > 0), async (snippet, _) => await RunAsync(snippet));
     }
 
-    private string ProgramOf(Snippet snippet) => folder.PathOf($"programs/{snippet.Name}/bin/Debug/net10.0/{snippet.Name}.dll");
-
     private async Task RunAsync(Snippet snippet)
     {
-        var run = await folder.RunAsync($"runs/{snippet.Name}", "dotnet", [ProgramOf(snippet)]);
+        var run = await folder.RunAsync($"runs/{snippet.Name}", "dotnet", [folder.ProgramOf(snippet.Name)]);
         Assert.True(run.ExitCode == 0, $"{snippet.Place} ended with {run.ExitCode}:\n{run.Output}{run.Errors}");
         foreach (var text in snippet.Prints)
             Assert.True(

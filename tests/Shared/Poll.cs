@@ -7,12 +7,14 @@ internal static class Poll
 
     public static Task UntilAsync(Func<bool> condition, string description) => UntilAsync(() => Task.FromResult(condition()), description);
 
-    public static async Task UntilAsync(Func<Task<bool>> condition, string description)
+    public static Task UntilAsync(Func<Task<bool>> condition, string description) => UntilAsync(condition, () => description);
+
+    public static async Task UntilAsync(Func<Task<bool>> condition, Func<string> describe)
     {
         var deadline = DateTime.UtcNow + Timeout;
         while (!await condition())
         {
-            Assert.True(DateTime.UtcNow < deadline, $"{description}: not within {Timeout.TotalSeconds} s.");
+            Assert.True(DateTime.UtcNow < deadline, $"{describe()}: not within {Timeout.TotalSeconds} s.");
             await Task.Delay(20);
         }
     }

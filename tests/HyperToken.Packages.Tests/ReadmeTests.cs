@@ -1,0 +1,70 @@
+using System.Net.Http.Json;
+
+namespace HyperToken.Packages.Tests;
+
+/// <summary>Builds README's program from the packages, and runs it as the nodes of a cluster.</summary>
+[Collection(nameof(PackedFolder))]
+[Trait("Category", "Slow")]
+public sealed class ReadmeTests(PackedFolder folder)
+{
+    private const string Listening = "Now listening on: ";
+    private const string Mixture = "mixes versions of Akka.NET";
+
+    private readonly string _code = Snippet.ReadAll().Single(snippet => snippet.Document == "README.md").Program;
+    private readonly int _seedPort = Ports.Free();
+
+    [Fact]
+    public async Task An_order_that_must_not_charge_the_card_should_be_billed_as_such_on_another_node()
+    {
+        var code = _code
+            .Replace("record Order(string Item);", "record Order(string Item) { public bool ChargeCard { get; init; } = true; }")
+            .Replace("{order.Message.Item}", "{order.Message}");
+        var program = await folder.BuildAsync("charge-card", code, Installation.PackagesIn(Installation.Recipe));
+        using var first = Start(program, _seedPort);
+        await first.PrintsAsync(Listening);
+        using var second = Start(program, Ports.Free());
+        await second.PrintsAsync(Listening);
+
+        // Either node may get an order.
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await OrderAsync(first, new { item = "tea", chargeCard = false });
+                return second.LineWith("billed") is not null;
+            },
+            () => $"{second.Output}\nThe second node bills an order");
+
+        Assert.Null(first.LineWith(Mixture));
+        Assert.Equal("billed Order { Item = tea, ChargeCard = False }", second.LineWith("billed"));
+    }
+
+    /// <summary>Our Hyperion package raises some parts of Akka.NET, and the others stay at the lowest version that we allow.</summary>
+    [Fact]
+    public async Task A_service_with_mixed_versions_of_Akka_should_warn_and_work()
+    {
+        using var node = Start(await folder.BuildAsync("mixture", _code, otherPackages: []), _seedPort);
+
+        await OrderAsync(node, new { item = "tea" });
+
+        await node.PrintsAsync("billed tea");
+        Assert.Matches(@"1\.5\.71 \([^)]*Akka\.Remote", await node.PrintsAsync(Mixture));
+    }
+
+    private static async Task OrderAsync(RunningProgram node, object order)
+    {
+        var address = (await node.PrintsAsync(Listening)).Split(Listening)[1];
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var response = await client.PostAsJsonAsync($"{address}/orders", order);
+        response.EnsureSuccessStatusCode();
+    }
+
+    private RunningProgram Start(string program, int port)
+    {
+        folder.Write($"nodes/{port}/cluster.conf", $$"""
+            akka.actor.provider = cluster
+            akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{port}} }
+            akka.cluster.seed-nodes = ["akka.tcp://shop@127.0.0.1:{{_seedPort}}"]
+            """);
+        return new(new("dotnet", [program, "--urls", "http://127.0.0.1:0"]) { WorkingDirectory = folder.PathOf($"nodes/{port}") });
+    }
+}
