@@ -106,6 +106,7 @@ public sealed class ClusterPeer : IAsyncDisposable
     {
         var node = (ExtendedActorSystem)system;
         CheckIsNode(node);
+        ClusterTls.WarnIfUnrestricted(system);
         RemoteLinkSerializer.Register(system);
         var port = (options.Settings ?? system.HyperToken().Settings).Link.ClusterPort;
         var direct = port is null ? null : new DirectLinks(system);

@@ -22,6 +22,7 @@ public sealed class ClusterOptionsTests : IDisposable
             "peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", second, "--cluster-seed", first);
         await other.ShowsAsync($"joined through akka.ssl.tcp://{first}");
         await one.LogsAsync("after a restart it begins a second cluster");
+        await one.LogsAsync("every authority that this machine trusts");
         Assert.DoesNotContain("second cluster", other.Error, StringComparison.Ordinal);
     }
 

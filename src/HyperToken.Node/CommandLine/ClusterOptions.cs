@@ -25,17 +25,22 @@ internal sealed class ClusterOptions
         CustomParser = JoinOptions.SplitAddresses,
     };
 
+    public ClusterTlsOption Tls { get; } = new();
+
     /// <summary>Adds the options to a verb.</summary>
     public void AddTo(Command command)
     {
         command.Options.Add(_node);
         command.Options.Add(_seeds);
+        command.Options.Add(Tls);
         command.Validators.Add(result =>
         {
             var node = result.GetValue(_node);
             var seeds = result.GetValue(_seeds) ?? [];
             if (node is null && seeds.Length > 0)
                 result.AddError("--cluster-seed makes no sense without --cluster HOST:PORT");
+            if (node is null && result.GetValue(Tls) is not null)
+                result.AddError("--cluster-tls makes no sense without --cluster HOST:PORT");
             if ((node is null ? seeds : seeds.Prepend(node)).FirstOrDefault(text => Parse(Split(text).Node) is null) is { } wrong)
                 result.AddError($"'{wrong}' is not the address of a node; give one as in 10.0.0.5:4053");
         });
@@ -62,12 +67,14 @@ internal sealed class ClusterOptions
             return "";
 
         var (host, port) = Parse(Split(node).Node)!.Value;
-        var protocol = config.GetString("akka.remote.dot-netty.tcp.enable-ssl") is "on" or "true" or "yes" ? "akka.ssl.tcp" : "akka.tcp";
+        var hasTls = parsed.GetValue(Tls) is not null
+            || config.GetString("akka.remote.dot-netty.tcp.enable-ssl") is "on" or "true" or "yes";
+        var protocol = hasTls ? "akka.ssl.tcp" : "akka.tcp";
         var seeds = parsed.GetValue(_seeds) is { Length: > 0 } given ? given : [node];
         return $$"""
             akka {
               actor.provider = cluster
-              remote.dot-netty.tcp { hostname = "{{host}}", port = {{port}} }
+              remote.dot-netty.tcp { hostname = "{{host}}", port = {{port}}{{(hasTls ? ", enable-ssl = on" : "")}} }
               cluster.seed-nodes = [{{string.Join(
                   ", ", seeds.Select(seed => $"\"{protocol}://{SystemName(parsed)}@{Split(seed).Node}\""))}}]
             }

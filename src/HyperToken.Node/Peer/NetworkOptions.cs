@@ -151,6 +151,7 @@ internal sealed class NetworkOptions
             Admin = admin,
             Pbm = pbm,
             IsInCluster = _cluster.IsGiven(parsed),
+            ClusterTls = _cluster.Tls.Read(parsed, config),
             SystemName = _cluster.SystemName(parsed),
             Config = LogLevelOption.Apply(level, PbmHost.Configure(pbm, config), mayChange: admin is not null),
             LogLevel = level,

@@ -48,7 +48,7 @@ internal sealed class PeerRun
     {
         using var keys = PeerSetup.OpenKeys(_settings, _output);
         await using var listener = _isLeaf ? null : await PeerSetup.ListenAsync(_settings, at => OverlayListener.StartAsync(at));
-        using var system = ActorSystem.Create(_settings.SystemName, _settings.Config);
+        using var system = _settings.CreateSystem();
         var address = listener is null ? null : PeerSetup.AdvertisedAddress(_settings, listener.Endpoint, "ws");
         var peer = await PeerSetup.StartAsync(_settings, system, new PeerOptions { Keys = keys, Address = address });
         listener?.Serve(peer);

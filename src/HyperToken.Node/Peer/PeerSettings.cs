@@ -1,5 +1,7 @@
 using System.Net;
+using Akka.Actor;
 using Akka.Configuration;
+using Akka.Remote.Transport.DotNetty;
 using HyperToken.Relay.Admin;
 using HyperToken.Seeds;
 
@@ -32,6 +34,9 @@ internal sealed record PeerSettings
     /// <summary>Whether the peer is a node of an Akka cluster.</summary>
     public bool IsInCluster { get; init; }
 
+    /// <summary>The certificates of <c>--cluster-tls</c>, or null.</summary>
+    public DotNettySslSetup? ClusterTls { get; init; }
+
     /// <summary>The actor system's name.</summary>
     public required string SystemName { get; init; }
 
@@ -46,4 +51,20 @@ internal sealed record PeerSettings
 
     /// <summary>Reads the same options and files again.</summary>
     public required Func<PeerSettings> ReadAgain { get; init; }
+
+    /// <exception cref="UsageException">Akka.Remote finds no usable certificate.</exception>
+    public ActorSystem CreateSystem()
+    {
+        if (ClusterTls is null)
+            return ActorSystem.Create(SystemName, Config);
+
+        try
+        {
+            return ActorSystem.Create(SystemName, BootstrapSetup.Create().WithConfig(Config).And(ClusterTls));
+        }
+        catch (AggregateException failed) when (failed.Flatten().InnerException is ConfigurationException wrong)
+        {
+            throw new UsageException($"--cluster-tls: {wrong.Message}");
+        }
+    }
 }
