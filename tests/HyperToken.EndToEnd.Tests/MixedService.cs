@@ -5,10 +5,11 @@ using Xunit.Sdk;
 
 namespace HyperToken.EndToEnd.Tests;
 
-internal enum Libraries
+public enum Libraries
 {
     BeforePacks,
-    Released,
+    WithLogs,
+    LatestRelease,
     Today,
 }
 
@@ -135,7 +136,12 @@ internal sealed class MixedService : IAsyncDisposable
         if (Directory.Exists(folder))
             return folder;
 
-        var release = libraries == Libraries.BeforePacks ? ReleasedPrograms.BeforePacks : ReleasedPrograms.WithLogs;
+        var release = libraries switch
+        {
+            Libraries.BeforePacks => ReleasedPrograms.BeforePacks,
+            Libraries.WithLogs => ReleasedPrograms.WithLogs,
+            _ => ReleasedPrograms.Latest,
+        };
         foreach (var file in Directory.GetFiles(release, "*", SearchOption.AllDirectories))
         {
             var copy = Path.Combine(folder, Path.GetRelativePath(release, file));

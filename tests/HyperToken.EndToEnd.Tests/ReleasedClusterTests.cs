@@ -14,15 +14,16 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
     private readonly MixedService _service = new();
 
     [ReleasedTheory]
-    [InlineData(false, "on")]
-    [InlineData(false, "required")]
-    [InlineData(true, "on")]
-    [InlineData(true, "required")]
-    public async Task A_released_node_should_join_while_members_publish_and_share_bursts_with_them(bool knowsPacks, string signatures)
+    [InlineData(Libraries.BeforePacks, "on")]
+    [InlineData(Libraries.BeforePacks, "required")]
+    [InlineData(Libraries.WithLogs, "on")]
+    [InlineData(Libraries.WithLogs, "required")]
+    [InlineData(Libraries.LatestRelease, "on")]
+    public async Task A_released_node_should_join_while_members_publish_and_share_bursts_with_them(Libraries release, string signatures)
     {
         var (first, second) = await StartMembersAsync(hasFiles: false);
         _service.OnTick = () => Array.ForEach([first, second], member => member.Publish(1));
-        var released = await JoinAsync(first, knowsPacks, $"hypertoken.signatures = {signatures}");
+        var released = await JoinAsync(first, release, $"hypertoken.signatures = {signatures}");
         await _service.UntilAsync("it hears both", () => released.Plain.HighestOf(first) > 0 && released.Plain.HighestOf(second) > 0);
         _service.OnTick = null;
 
@@ -43,17 +44,17 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
     }
 
     [ReleasedTheory]
-    [InlineData(false, "on")]
-    [InlineData(false, "required")]
-    [InlineData(true, "on")]
-    [InlineData(true, "required")]
-    public async Task A_released_node_should_catch_up_on_what_members_have_sent_without_signatures(bool knowsPacks, string signatures)
+    [InlineData(Libraries.BeforePacks, "on")]
+    [InlineData(Libraries.BeforePacks, "required")]
+    [InlineData(Libraries.WithLogs, "on")]
+    [InlineData(Libraries.WithLogs, "required")]
+    public async Task A_released_node_should_catch_up_on_what_members_have_sent_without_signatures(Libraries release, string signatures)
     {
         var (first, second) = await StartMembersAsync(hasFiles: false);
         await PublishAsync(first, count: 500, Short);
         await PublishAsync(second, count: 20, Long);
 
-        var released = await JoinAsync(first, knowsPacks, $"hypertoken.signatures = {signatures}\nhypertoken.broadcast.catch-up = on");
+        var released = await JoinAsync(first, release, $"hypertoken.signatures = {signatures}\nhypertoken.broadcast.catch-up = on");
 
         await _service.UntilAsync("it has caught up", () => !_service.Accepted.Any(released.Plain.Lacks));
         Assert.Equal(0, released.Plain.Repeated);
@@ -69,7 +70,7 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
         var (first, second) = await StartMembersAsync(hasFiles);
         await PublishAsync(first, count: 500, Short);
         await PublishAsync(second, count: 20, Long);
-        var released = await JoinAsync(first, knowsPacks: true, $"hypertoken.signatures = {signatures}");
+        var released = await JoinAsync(first, Libraries.WithLogs, $"hypertoken.signatures = {signatures}");
 
         released.Replay();
         await PublishAsync(second, count: 20, Short);
@@ -96,10 +97,10 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
         return (first, second);
     }
 
-    private async Task<ServiceNode> JoinAsync(ServiceNode seed, bool knowsPacks, string settings)
+    private async Task<ServiceNode> JoinAsync(ServiceNode seed, Libraries release, string settings)
     {
         var released = _service.Add("released");
-        await _service.StartAsync(released, knowsPacks ? Libraries.Released : Libraries.BeforePacks, seed, $"{Plain}\n{settings}");
+        await _service.StartAsync(released, release, seed, $"{Plain}\n{settings}");
         return released;
     }
 

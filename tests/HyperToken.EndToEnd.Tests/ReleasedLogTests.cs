@@ -9,11 +9,16 @@ public sealed class ReleasedLogTests : IAsyncLifetime
 {
     private readonly MixedService _service = new();
 
-    [ReleasedFact]
-    public Task Files_of_the_release_should_go_on_where_they_were() => GoOnFromFilesAsync(Libraries.Released, Libraries.Today);
+    public static TheoryData<Libraries> Releases => [Libraries.WithLogs, Libraries.LatestRelease];
 
-    [ReleasedFact]
-    public Task Files_of_today_should_go_on_where_they_were_after_a_rollback() => GoOnFromFilesAsync(Libraries.Today, Libraries.Released);
+    [ReleasedTheory]
+    [MemberData(nameof(Releases))]
+    public Task Files_of_the_release_should_go_on_where_they_were(Libraries release) => GoOnFromFilesAsync(release, Libraries.Today);
+
+    [ReleasedTheory]
+    [MemberData(nameof(Releases))]
+    public Task Files_of_today_should_go_on_where_they_were_after_a_rollback(Libraries release) =>
+        GoOnFromFilesAsync(Libraries.Today, release);
 
     [ReleasedFact]
     public async Task A_rollback_should_repeat_the_messages_since_an_unconfirmed_one_with_marks_and_skip_none()
@@ -26,7 +31,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         await _service.HandleAsync();
         await _service.StopAsync(member);
         var before = member.AsMember.Count;
-        await _service.StartAsync(member, Libraries.Released, seed: member);
+        await _service.StartAsync(member, Libraries.WithLogs, seed: member);
         await _service.UntilAsync("the release repeats them", () => member.AsMember.Count >= before + 99);
 
         var repeated = member.AsMember.Skip(before).Select(each => (each.Number.Value, each.IsMarked));
@@ -37,12 +42,12 @@ public sealed class ReleasedLogTests : IAsyncLifetime
     public async Task Cursors_that_members_keep_should_outlast_a_rolling_upgrade_and_a_rolling_rollback()
     {
         var (first, second) = (_service.Add("first"), _service.Add("second"));
-        await _service.StartAsync(first, Libraries.Released, seed: first);
-        await _service.StartAsync(second, Libraries.Released, seed: first);
+        await _service.StartAsync(first, Libraries.WithLogs, seed: first);
+        await _service.StartAsync(second, Libraries.WithLogs, seed: first);
         await _service.PublishAsync(first);
         await _service.UntilReceivedAsync(first, second);
 
-        foreach (var libraries in (Libraries[])[Libraries.Today, Libraries.Released])
+        foreach (var libraries in (Libraries[])[Libraries.Today, Libraries.WithLogs])
         {
             foreach (var (node, keeper) in ((ServiceNode, ServiceNode)[])[(second, first), (first, second)])
             {
@@ -57,22 +62,23 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         Assert.All([first, second], node => Assert.Equal((0, 0), (node.Named.Repeated, node.Named.Marked)));
     }
 
-    [ReleasedFact]
-    public async Task Released_and_new_members_should_share_a_group_and_hand_it_over_in_both_directions()
+    [ReleasedTheory]
+    [MemberData(nameof(Releases))]
+    public async Task Released_and_new_members_should_share_a_group_and_hand_it_over_in_both_directions(Libraries release)
     {
         // On a busy machine a new node may not hear the dispatcher for seconds. Like a node behind a cut, it would then dispatch too.
         const string second = $"{ServiceProgram.AwaitsMember} = on";
         var publisher = _service.Add("publisher");
         var (released, today) = (_service.Add("released", isMember: true), _service.Add("today", isMember: true));
         await _service.StartAsync(publisher, Libraries.Today, seed: publisher);
-        await _service.StartAsync(released, Libraries.Released, seed: publisher);
+        await _service.StartAsync(released, release, seed: publisher);
         await _service.StartAsync(today, Libraries.Today, seed: publisher, second);
         _service.OnTick = () => publisher.Publish(1);
         await ShareAsync(dispatcher: released, today);
 
         // The oldest node with a member dispatches.
         await _service.StopAsync(released);
-        await _service.StartAsync(released, Libraries.Released, seed: publisher, second);
+        await _service.StartAsync(released, release, seed: publisher, second);
         await ShareAsync(dispatcher: today, released);
         await _service.StopAsync(today);
         await _service.StartAsync(today, Libraries.Today, seed: publisher, second);

@@ -13,7 +13,7 @@ using Xunit.Abstractions;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Current peers send packs and encrypt. Released peers do neither, and must still receive and forward every message.</summary>
+/// <summary>Current peers send packs and encrypt. Early releases do neither, and must still receive and forward every message.</summary>
 public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 {
     /// <summary>More lines than a link queues frames, so that unpacked packs and their acknowledgements could overflow it.</summary>
@@ -34,6 +34,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         string[] join = [.. Listen, "--join", await ReportedAsync(first, "address")];
         var second = Start(Today, join);
         Start(ReleasedPrograms.BeforeSignatures, join);
+        var latest = Start(ReleasedPrograms.Latest, join);
         var released = Start(ReleasedPrograms.BeforePacks, join);
         await Task.WhenAll(_peers.Skip(1).Select(peer => peer.JoinedAsync()));
         await GreetAsync();
@@ -41,7 +42,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await PublishPacksAsync(through: first, released);
         await AllSayAsync(count: 200);
 
-        await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
+        await AssertNoneRefusedOrHeardAgainAsync(first, second, latest, released);
     }
 
     [ReleasedFact]

@@ -16,6 +16,8 @@ internal static class ReleasedPrograms
 
     /// <summary>The first release with log files, named subscriptions and groups.</summary>
     public static string WithLogs => Path.Combine(Folder, "5c140d6a");
+
+    public static string Latest => Path.Combine(Folder, "2f6d450c");
 }
 
 /// <summary>A test that is skipped unless the environment names the folder of the <see cref="ReleasedPrograms"/>.</summary>
