@@ -25,7 +25,7 @@ public sealed class MutualTlsTests(PackedFolder folder)
 
         using var service = await StartServiceAsync(servicePort);
         await service.PrintsAsync("to [Up]");
-        using var member = StartCommand("peer", "member", memberPort, servicePort);
+        using var member = StartCommand("relay", "member", memberPort, servicePort);
         await member.PrintsAsync($"joined through akka.ssl.tcp://shop@127.0.0.1:{servicePort}");
 
         foreach (var (node, port) in new[] { (service, servicePort), (member, memberPort) })

@@ -33,7 +33,7 @@ internal sealed class RelayRun
         var peerSettings = _settings.Peer;
         using var keys = PeerSetup.OpenKeys(peerSettings, _output);
         await using var server = await PeerSetup.ListenAsync(peerSettings, ListenAsync);
-        using var system = ActorSystem.Create(peerSettings.SystemName, peerSettings.Config);
+        using var system = peerSettings.CreateSystem();
         var scheme = _settings.Certificate is null ? "ws" : "wss";
         var clientAddress = $"{scheme}://{server.Endpoint}";
 
