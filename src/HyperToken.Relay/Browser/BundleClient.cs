@@ -29,7 +29,8 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
 
     public override bool Execute()
     {
-        var changes = TreeModifications.LocalRenaming | TreeModifications.CombineVarStatements | TreeModifications.MinifyNumericLiterals;
+        var changes = TreeModifications.LocalRenaming | TreeModifications.CombineVarStatements | TreeModifications.MinifyNumericLiterals
+            | TreeModifications.BooleanLiteralsToNotOperators;
         var settings = new CodeSettings { SourceMode = JavaScriptSourceMode.Module, KillSwitch = ~(long)changes };
         var result = Uglify.Js(ShortenPrivateMembers(ShortenConstants(Join(Entry))), settings);
         foreach (var error in result.Errors)
