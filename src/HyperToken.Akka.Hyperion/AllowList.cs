@@ -5,6 +5,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Util;
 using Hyperion;
+using HyperToken.Topics;
 
 namespace HyperToken.Serializers;
 
@@ -35,7 +36,7 @@ internal sealed class AllowList : ITypeFilter
     /// Whether a type can be copied field by field. Built-in .NET types cannot, because their fields may stand for files, threads or code.
     /// </summary>
     public static bool IsData(Type type) =>
-        type.Namespace?.Split('.')[0] is not ("System" or "Microsoft")
+        !TypeMembers.IsBuiltIn(type)
         && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false)
         && !type.IsDefined(typeof(InlineArrayAttribute), inherit: false)
         && !Array.Exists(

@@ -36,15 +36,16 @@ internal sealed class AllowListSerializer : Akka.Serialization.Serializer
 
     public override byte[] ToBinary(object obj)
     {
+        using var stream = new MessageStream(_hyperion);
         try
         {
-            using var stream = new MessageStream(_hyperion);
             stream.WriteValue(obj);
             return stream.ToArray();
         }
         catch (Exception failure)
         {
-            throw new SerializationException($"{obj.GetType()} cannot be written: {failure.Message}", failure);
+            var member = stream.Field is { } field ? $" The member is {field.DeclaringType}.{TypeMembers.NameOf(field)}." : "";
+            throw new SerializationException($"{obj.GetType()} cannot be written: {failure.Message}{member}", failure);
         }
     }
 

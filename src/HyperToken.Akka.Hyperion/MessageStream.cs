@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Hyperion;
@@ -24,6 +25,9 @@ internal sealed class MessageStream : MemoryStream
     /// </summary>
     public MessageStream(Serializer hyperion, byte[] bytes)
         : base(bytes, 0, bytes.Length, writable: false, publiclyVisible: true) => (_hyperion, _maxDepth) = (hyperion, 4 * MaxDepth);
+
+    /// <summary>The innermost field that is being written, so that an error can name it.</summary>
+    public FieldInfo? Field { get; set; }
 
     /// <summary>Counts one more level of nesting, until <see cref="Leave"/>.</summary>
     public void Enter(Type type)

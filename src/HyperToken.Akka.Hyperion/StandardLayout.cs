@@ -1,13 +1,15 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Collections.ObjectModel;
+using System.Dynamic;
 using System.Numerics;
-using System.Reflection;
+using HyperToken.Topics;
 
 namespace HyperToken.Serializers;
 
 /// <summary>
-/// The serialized fields of a built-in .NET type. They match the type's private fields in .NET 10, for compatibility with stored messages
-/// and earlier releases. Values are accessed through public members, so the format survives changes inside .NET.
+/// The serialized fields of a built-in .NET type. Stored messages contain their names, most of which are those of private fields in
+/// .NET 10. Values are accessed through public members, so the format survives changes inside .NET.
 /// </summary>
 /// <param name="Names">The names of the fields.</param>
 /// <param name="Split">Returns the values of an object's fields.</param>
@@ -33,14 +35,22 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
             ["_Major", "_Minor", "_Build", "_Revision"],
             version => [version.Major, version.Minor, version.Build, version.Revision],
             fields => Version.Parse(string.Join('.', fields.Cast<int>().TakeWhile(number => number >= 0)))),
+        [typeof(ArrayList)] = OfItems<ArrayList, object?>(list => list.ToArray(), items => new(items)),
+        [typeof(Hashtable)] = OfItems<Hashtable, DictionaryEntry>(
+            table => [.. table.Cast<DictionaryEntry>()], entries => new(entries.ToDictionary(entry => entry.Key, entry => entry.Value))),
+        [typeof(ExpandoObject)] = OfEntries<KeyValuePair<string, object?>>(typeof(ExpandoObject)),
     };
 
-    private static readonly Dictionary<Type, string> Generic = new()
+    private static readonly Dictionary<Type, Func<StandardLayout>> Generic = new()
     {
-        [typeof(KeyValuePair<,>)] = nameof(OfPair),
-        [typeof(Stack<>)] = nameof(OfStack),
-        [typeof(Collection<>)] = nameof(OfCollection),
-        [typeof(ReadOnlyCollection<>)] = nameof(OfReadOnlyCollection),
+        [typeof(KeyValuePair<,>)] = OfPair<object, object>,
+        [typeof(Stack<>)] = OfStack<object>,
+        [typeof(Collection<>)] = OfCollection<object>,
+        [typeof(ReadOnlyCollection<>)] = OfReadOnlyCollection<object>,
+        [typeof(ConcurrentQueue<>)] = OfConcurrentQueue<object>,
+        [typeof(ConcurrentStack<>)] = OfConcurrentStack<object>,
+        [typeof(Memory<>)] = OfMemory<object>,
+        [typeof(ReadOnlyMemory<>)] = OfReadOnlyMemory<object>,
     };
 
     /// <summary>
@@ -48,16 +58,27 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
     /// </summary>
     public static StandardLayout? Of(Type type)
     {
+        if (TextForm.Of(type) is { } form)
+            return new(["text"], value => [form.Format(value)], fields => form.Parse((string?)fields[0]));
+        if (IsOneOf(type, typeof(ObservableCollection<>), typeof(OrderedDictionary<,>)) || IsPlainHashedSubclass(type))
+            return TypeMembers.Call<StandardLayout>(OfEntries<object>, [TypeMembers.ItemTypeOf(type)!], type);
         if (!type.IsGenericType)
             return Plain.GetValueOrDefault(type);
         if (type.FullName!.StartsWith("System.Tuple`", StringComparison.Ordinal))
             return OfTuple(type);
 
-        return Generic.TryGetValue(type.GetGenericTypeDefinition(), out var name)
-            ? (StandardLayout?)typeof(StandardLayout).GetMethod(name, BindingFlags.Static | BindingFlags.NonPublic)!
-                .MakeGenericMethod(type.GenericTypeArguments).Invoke(null, null)
+        return Generic.TryGetValue(type.GetGenericTypeDefinition(), out var create)
+            ? TypeMembers.Call<StandardLayout>(create, type.GenericTypeArguments)
             : null;
     }
+
+    private static bool IsOneOf(Type? type, params Type[] definitions) =>
+        type is { IsGenericType: true } && definitions.Contains(type.GetGenericTypeDefinition());
+
+    /// <summary>Such a class cannot be copied field by field, because hash codes differ between processes.</summary>
+    private static bool IsPlainHashedSubclass(Type type) =>
+        IsOneOf(type.BaseType, typeof(Dictionary<,>), typeof(HashSet<>))
+        && type.GetFields(TypeMembers.Declared) is [] && type.GetConstructor([]) is not null;
 
     private static StandardLayout Of<T>(string[] names, Func<T, object?[]> split, Func<object?[], T> join)
         where T : notnull => new(names, value => split((T)value), fields => join(fields));
@@ -81,6 +102,33 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
 
     private static StandardLayout OfReadOnlyCollection<T>() =>
         Of<ReadOnlyCollection<T>>(["list"], items => [items.ToArray()], fields => new((IList<T>)fields[0]!));
+
+    private static StandardLayout OfItems<T, TItem>(Func<T, TItem[]> split, Func<TItem[], T> join)
+        where T : notnull => Of<T>(["items"], value => [split(value)], fields => join((TItem[])fields[0]!));
+
+    private static StandardLayout OfConcurrentQueue<T>() => OfItems<ConcurrentQueue<T>, T>(queue => [.. queue], items => new(items));
+
+    private static StandardLayout OfConcurrentStack<T>() =>
+        OfItems<ConcurrentStack<T>, T>(stack => [.. stack.Reverse()], items => new(items));
+
+    private static StandardLayout OfMemory<T>() => OfItems<Memory<T>, T>(memory => memory.ToArray(), items => items);
+
+    private static StandardLayout OfReadOnlyMemory<T>() => OfItems<ReadOnlyMemory<T>, T>(memory => memory.ToArray(), items => items);
+
+    /// <summary>
+    /// Returns the layout of a collection that is filled item by item. <c>Dictionary</c> and <c>HashSet</c> have a field of this name but
+    /// of another type, so earlier releases report a filled subclass as unreadable instead of delivering it empty.
+    /// </summary>
+    private static StandardLayout OfEntries<T>(Type type) => Of<ICollection<T>>(
+        ["_entries"],
+        items => [items.Count == 0 ? null : items.ToArray()],
+        fields =>
+        {
+            var items = (ICollection<T>)Activator.CreateInstance(type)!;
+            items.Clear();
+            Array.ForEach((T[]?)fields[0] ?? [], items.Add);
+            return items;
+        });
 
     private static StandardLayout OfTuple(Type type)
     {

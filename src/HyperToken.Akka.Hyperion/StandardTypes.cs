@@ -2,8 +2,10 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Collections.ObjectModel;
+using System.Dynamic;
 using System.Numerics;
 using Akka.Actor;
+using HyperToken.Topics;
 
 namespace HyperToken.Serializers;
 
@@ -22,6 +24,12 @@ internal static class StandardTypes
     public static IReadOnlyList<Type> All { get; } =
     [
         .. Collections,
+        .. Collections.SelectMany(type => type.GetInterfaces())
+            .Select(type => type.IsGenericType ? type.GetGenericTypeDefinition() : type)
+            .Where(type => type.IsPublic && type.IsAssignableTo(typeof(IEnumerable))),
+        .. TextForm.All.Select(form => form.Type),
+        typeof(ObservableCollection<>), typeof(ConcurrentQueue<>), typeof(ConcurrentStack<>), typeof(OrderedDictionary<,>),
+        typeof(ArrayList), typeof(Hashtable), typeof(ExpandoObject), typeof(Memory<>), typeof(ReadOnlyMemory<>),
         typeof(Stack<>), typeof(Collection<>), typeof(ReadOnlyCollection<>), typeof(KeyValuePair<,>), typeof(DictionaryEntry),
         typeof(object), typeof(string), typeof(char), typeof(bool), typeof(Guid), typeof(Version), typeof(Nullable<>),
         typeof(byte), typeof(sbyte), typeof(short), typeof(ushort), typeof(int), typeof(uint), typeof(long), typeof(ulong),

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Util;
 using Hyperion;
 using Hyperion.SerializerFactories;
@@ -56,12 +57,14 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
         if (type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal) && type.GenericTypeArguments is [var element])
             return new Substitute(value => ToArray((ICollection)value, element));
 
+        if (TextForm.Of(type) is { } form && form.Type != type)
+            return serializer.GetSerializerByType(form.Type);
         if (allowed.RefusedPartOf(type) is { } refused)
             return Refusing(refused);
 
         var writer = StandardTypes.IsCollection(type) ? StableNameWriter.CollectionWriter(type, serializer)
             : StandardLayout.Of(type) is { } layout ? new StandardLayoutSerializer(type, layout)
-            : new NamedFieldsSerializer(type);
+            : new NamedFieldsSerializer(type, Logging.GetLogger(system, typeof(AllowListSerializer)));
         if (ImmutableArrayWriter.CanWrite(type))
             writer = new ImmutableArrayWriter(type, writer);
 

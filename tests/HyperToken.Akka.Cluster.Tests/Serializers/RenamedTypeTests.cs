@@ -136,7 +136,9 @@ public sealed class RenamedTypeTests
     private static TopicMessage WriteAsBefore(ActorSystem system, object message)
     {
         var serializer = system.Serialization.FindSerializerFor(message);
-        var content = serializer is NewtonSoftJsonSerializer json ? ExactJson.Write(json.Settings, message) : serializer.ToBinary(message);
+        var content = serializer is NewtonSoftJsonSerializer json
+            ? ExactJson.For(json, system).Write(message)
+            : serializer.ToBinary(message);
         return new TopicMessage("topic", serializer.Identifier, "", content, "");
     }
 

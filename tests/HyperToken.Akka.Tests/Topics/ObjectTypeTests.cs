@@ -100,7 +100,8 @@ public sealed class ObjectTypeTests : TopicsTestKit
             new Trip(new[] { leg, leg }, new List<Leg> { leg }),
             [leg, TestActor, null!, new byte[1], Guid.Empty.ToString()],
             new() { ["same"] = leg });
-        Assert.Equal(Encoding.UTF8.GetString(Json.ToBinary(message)), Encoding.UTF8.GetString(ExactJson.Write(Json.Settings, message)));
+        Assert.Equal(
+            Encoding.UTF8.GetString(Json.ToBinary(message)), Encoding.UTF8.GetString(ExactJson.For(Json, Sys).Write(message)).TrimEnd());
     }
 
     [Fact]
@@ -126,7 +127,7 @@ public sealed class ObjectTypeTests : TopicsTestKit
             (await topics[1].Peer.InspectAsync()).Topics.Unreadable.ToDictionary());
     }
 
-    private object RoundTrip(object message) => Sys.Serialization.Deserialize(ExactJson.Write(Json.Settings, message), Json.Identifier, "");
+    private object RoundTrip(object message) => Sys.Serialization.Deserialize(ExactJson.For(Json, Sys).Write(message), Json.Identifier, "");
 
     private void AssertArrives(IEnumerable sent, Type declared, Type expected)
     {

@@ -6,6 +6,7 @@ using Akka.Dispatch.SysMsg;
 using Akka.Event;
 using Akka.Serialization;
 using HyperToken.Overlay.Topics;
+using Serialization = Akka.Serialization.Serialization;
 
 namespace HyperToken.Topics;
 
@@ -46,7 +47,9 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     /// <summary>Reads an object, and throws whatever its serializer throws.</summary>
     public object? ContentOf(TopicMessage message)
     {
-        var content = system.Serialization.Deserialize(BytesOf(message), message.SerializerId, message.Manifest);
+        var content = JsonFor(message) is { } json
+            ? Serialization.WithTransport(system, (json, bytes: BytesOf(message)), static state => state.json.Read(state.bytes))
+            : system.Serialization.Deserialize(BytesOf(message), message.SerializerId, message.Manifest);
         return content is IPossiblyHarmful or ISystemMessage
             ? throw new SerializationException($"{content.GetType()} is for Akka.NET itself.")
             : content;
@@ -77,6 +80,14 @@ internal sealed class TopicReader(ExtendedActorSystem system)
             ? new RemoteRequester(system, _responseWriter.Value, remote, message.Topic)
             : sender;
     }
+
+    /// <summary>Asks for the serializer by name, because an application may have bound <c>object</c> to another one.</summary>
+    private ExactJson? JsonFor(TopicMessage message) =>
+        message.SerializerId == _jsonId
+        && system.Serialization.FindSerializerForType(typeof(ExactJson), defaultSerializerName: "json") is NewtonSoftJsonSerializer akka
+        && akka.GetType() == typeof(NewtonSoftJsonSerializer)
+            ? ExactJson.For(akka, system)
+            : null;
 
     private byte[] BytesOf(TopicMessage message)
     {

@@ -25,12 +25,12 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         ArgumentNullException.ThrowIfNull(message);
 
         // Actor references get the address at which other nodes reach this one.
-        return Serialization.WithTransport(system, (_selector, topic, message, sender, isSelective, NextStamp()), static state =>
+        return Serialization.WithTransport(system, (system, _selector, topic, message, sender, isSelective, NextStamp()), static state =>
         {
-            var (selector, topic, message, sender, isSelective, stamp) = state;
+            var (system, selector, topic, message, sender, isSelective, stamp) = state;
             var serializer = selector.For(message);
             var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
-                ? JsonTypeNames.ToStableNames(ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message))
+                ? JsonTypeNames.ToStableNames(ExactJson.For((NewtonSoftJsonSerializer)serializer, system).Write(message))
                 : serializer.ToBinary(message);
             var path = sender is null || sender.IsNobody() ? "" : Serialization.SerializedActorPath(sender);
             return new TopicMessage(topic, serializer.Identifier, Serialization.ManifestFor(serializer, message), content, path)

@@ -8,9 +8,7 @@ using Newtonsoft.Json.Serialization;
 
 namespace HyperToken.Topics;
 
-/// <summary>
-/// Writes collections so that Json.NET reads them back as they were. Only the writer changes, so every node can read them.
-/// </summary>
+/// <summary>Writes collections so that Json.NET reads them back as they were.</summary>
 internal static class JsonCollections
 {
     private static readonly Type[] Stacks = [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>)];
@@ -22,6 +20,7 @@ internal static class JsonCollections
         [typeof(FrozenSet<>)] = arguments => typeof(HashSet<>).MakeGenericType(arguments),
         [typeof(ReadOnlySet<>)] = arguments => typeof(HashSet<>).MakeGenericType(arguments),
         [typeof(BottomFirst<,>)] = arguments => arguments[0],
+        [typeof(JsonDictionaries.WithTextKeys<,>)] = arguments => CreatableFor(arguments[0]),
     };
 
     /// <summary>Returns the type under whose name a value is written.</summary>
@@ -40,14 +39,19 @@ internal static class JsonCollections
 
     public static void Adjust(JsonContract contract)
     {
-        // Json.NET gives every dictionary an $id, and then refuses to read one that has no parameterless constructor.
-        if (contract is JsonDictionaryContract { DefaultCreator: null })
-            contract.IsReference ??= false;
+        if (contract is JsonArrayContract array && JsonValues.IsUntyped(array.CollectionItemType))
+            array.ItemConverter ??= JsonValues.Untyped;
         if (Array.Exists(Stacks, stack => Is(contract.UnderlyingType, stack)))
-            contract.Converter ??= StackWriter.Instance;
+            contract.Converter ??= new WritingConverter(WriteStack);
     }
 
-    private static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
+    /// <summary>Returns null unless the type is a <c>Memory</c> or <c>ReadOnlyMemory</c>, whose items no property shows.</summary>
+    public static JsonObjectContract? MemoryContractOf(Type declared, Type type) =>
+        Is(type, typeof(Memory<>)) || Is(type, typeof(ReadOnlyMemory<>))
+            ? TypeMembers.Call<JsonObjectContract>(OfMemory<object>, type.GenericTypeArguments, declared, type)
+            : null;
+
+    public static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
 
     /// <summary>Whether a type implements a collection expression, a LINQ query, or the keys or values of a dictionary.</summary>
     private static bool IsView(Type type) =>
@@ -55,27 +59,19 @@ internal static class JsonCollections
         || (type.IsNested && type.Namespace?.StartsWith("System.Collections.", StringComparison.Ordinal) is true);
 
     /// <summary>Writes a stack bottom first. A stack enumerates from the top, so the reader would otherwise rebuild it reversed.</summary>
-    private sealed class StackWriter : JsonConverter
+    private static void WriteStack(JsonWriter writer, object value, JsonSerializer serializer)
     {
-        public static readonly StackWriter Instance = new();
+        var stack = value.GetType();
+        var items = (IList)Activator.CreateInstance(typeof(BottomFirst<,>).MakeGenericType(stack, stack.GenericTypeArguments[0]))!;
+        foreach (var item in ((IEnumerable)value).Cast<object>().Reverse())
+            items.Add(item);
 
-        public override bool CanRead => false;
-
-        public override bool CanConvert(Type objectType) => true;
-
-        public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer) =>
-            throw new NotSupportedException();
-
-        public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer)
-        {
-            var stack = value!.GetType();
-            var items = (IList)Activator.CreateInstance(typeof(BottomFirst<,>).MakeGenericType(stack, stack.GenericTypeArguments[0]))!;
-            foreach (var item in ((IEnumerable)value).Cast<object>().Reverse())
-                items.Add(item);
-
-            serializer.Serialize(writer, items);
-        }
+        serializer.Serialize(writer, items);
     }
+
+    private static JsonObjectContract OfMemory<T>(Type declared, Type type) => type == typeof(Memory<T>)
+        ? AddedProperty.ContractOf(declared, memory => ((Memory<T>)memory).ToArray(), items => new Memory<T>(items))
+        : AddedProperty.ContractOf(declared, memory => ((ReadOnlyMemory<T>)memory).ToArray(), items => new ReadOnlyMemory<T>(items));
 
     /// <summary>The items of a stack, which travel under the name of <typeparamref name="TStack"/>.</summary>
     private sealed class BottomFirst<TStack, TItem> : List<TItem>;

@@ -1,0 +1,184 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Serialization;
+using Akka.Util;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Converters;
+using Newtonsoft.Json.Linq;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// Writes and reads the JSON of Akka.NET's serializer, including the values that this serializer loses. Earlier releases read with that
+/// serializer, so the format only gains properties, which they skip. Any thread may call it.
+/// </summary>
+/// <remarks>
+/// A message that cannot arrive equal gets a warning rather than an exception. Subscribers on the publisher's node get the original object,
+/// so working programs publish such messages.
+/// </remarks>
+internal sealed class ExactJson
+{
+    /// <summary>System.Text.Json binds 64 levels, and a list takes two here.</summary>
+    public const int MaxDepth = 130;
+
+    /// <summary>Ends each message, to tell it from those of earlier releases. All JSON readers ignore it.</summary>
+    public const char Mark = ' ';
+
+    private const int MaxLogged = 1000;
+
+    private static readonly ConditionalWeakTable<NewtonSoftJsonSerializer, ExactJson> Instances = [];
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly int? DefaultMaxDepth = new JsonSerializerSettings().MaxDepth;
+
+    /// <summary>The program's types limit its size.</summary>
+    private readonly ConcurrentDictionary<(Type Type, string Problem), bool> _warned = new();
+    private readonly NewtonSoftJsonSerializer _akka;
+    private readonly ActorSystem _system;
+    private readonly ILoggingAdapter _log;
+    private readonly JsonContracts _writing;
+    private readonly JsonContracts _reading;
+
+    private ExactJson(NewtonSoftJsonSerializer akka, ActorSystem system)
+    {
+        (_akka, _system, _log) = (akka, system, Logging.GetLogger(system, typeof(ExactJson)));
+        _writing = new JsonContracts(this, isReading: false);
+        _reading = new JsonContracts(this, isReading: true);
+    }
+
+    public JsonSerializerSettings Settings => _akka.Settings;
+
+    public static ExactJson For(NewtonSoftJsonSerializer akka, ActorSystem system) =>
+        Instances.GetOrAdd(akka, static (akka, system) => new ExactJson(akka, system), system);
+
+    public byte[] Write(object message)
+    {
+        using var writer = new MessageWriter(WarnOnce);
+        var json = Encode(writer.Write(message, CreateSerializer(), _writing), message.GetType(), writer);
+        if (writer.NeedsTrialRead)
+            ReadOnTrial(json, message, expectsEqual: !writer.HasWarned);
+
+        return json;
+    }
+
+    public object? Read(byte[] json)
+    {
+        // Earlier releases wrote some values incompletely. Those must not replace what a constructor puts into a get-only member.
+        if (json is not [.., (byte)Mark])
+            return TryReadWithAkka(json) ?? ReadAllMembers(json);
+
+        try
+        {
+            return ReadAllMembers(json);
+        }
+        catch (Exception cause)
+        {
+            // Akka.NET skips get-only members, so a message with an unreadable one has always arrived.
+            if (TryReadWithAkka(json) is not { } message)
+                throw;
+
+            WarnOnce(message.GetType(), "arrives without its get-only members, and with initializers in place of defaults", cause.Message);
+            return message;
+        }
+    }
+
+    public bool HaveSameJson(object one, object other)
+    {
+        try
+        {
+            return TextOf(one) == TextOf(other);
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
+        {
+            // The getters of a blank object may throw. Then it differs from any object that was sent.
+            return false;
+        }
+    }
+
+    private string TextOf(object value)
+    {
+        using var writer = new MessageWriter(warn: null) { OmitsComputedValues = true };
+        return writer.Write(value, CreateSerializer(), _writing);
+    }
+
+    /// <summary>Returns a serializer with the application's settings. It remembers references, so it serves only one message.</summary>
+    private JsonSerializer CreateSerializer()
+    {
+        var serializer = JsonSerializer.CreateDefault(Settings);
+
+        // In this list, the converter for F# inspects the attributes of every value. Json.NET applies it anyway, once for each type.
+        if (serializer.Converters is [.., var last] && last.GetType() == typeof(DiscriminatedUnionConverter))
+            serializer.Converters.Remove(last);
+
+        return serializer;
+    }
+
+    private object? ReadAllMembers(byte[] json)
+    {
+        var serializer = CreateSerializer();
+        if (serializer.ContractResolver.GetType().Assembly == typeof(ActorSystem).Assembly)
+            serializer.ContractResolver = _reading;
+        else
+            WarnOnce(serializer.ContractResolver.GetType(), "reads topic messages", "defaults and get-only members may be lost.");
+
+        serializer.CheckAdditionalContent = true;
+        serializer.MaxDepth = Settings.MaxDepth == DefaultMaxDepth ? MaxDepth : Settings.MaxDepth;
+        using var reader = new JsonTextReader(new StringReader(Encoding.UTF8.GetString(json)));
+        return serializer.Deserialize(reader) switch
+        {
+            ISurrogate surrogate => surrogate.FromSurrogate(_system),
+
+            // Akka.NET has encodings of its own for objects without a type name, such as numbers.
+            JObject => _akka.FromBinary(json, type: null),
+            var message => message,
+        };
+    }
+
+    private object? TryReadWithAkka(byte[] json)
+    {
+        try
+        {
+            return _akka.FromBinary(json, type: null);
+        }
+        catch (Exception)
+        {
+            // The caller reports its own failure, because this one may only say that Akka.NET lacks a feature.
+            return null;
+        }
+    }
+
+    private static byte[] Encode(string json, Type type, MessageWriter writer)
+    {
+        try
+        {
+            return StrictUtf8.GetBytes(json);
+        }
+        catch (EncoderFallbackException)
+        {
+            writer.Warn(type, "holds text with half of a surrogate pair", "that character arrives as U+FFFD.");
+            return Encoding.UTF8.GetBytes(json);
+        }
+    }
+
+    private void ReadOnTrial(byte[] json, object message, bool expectsEqual)
+    {
+        var type = message.GetType();
+        try
+        {
+            if (Read(json) is { } copy && expectsEqual && JsonLosses.FirstDifference(TextOf(message), TextOf(copy)) is { } path)
+                WarnOnce(type, "arrives changed", $"see '{path}'.");
+        }
+        catch (Exception cause)
+        {
+            WarnOnce(type, "cannot be read back, so only plain subscribers on this node get it", cause.Message);
+        }
+    }
+
+    private void WarnOnce(Type type, string problem, string detail)
+    {
+        if (_warned.TryAdd((type, problem), true))
+            _log.Warning("{Type} {Problem}: {Detail}", type, problem, detail[..Math.Min(detail.Length, MaxLogged)]);
+    }
+}
