@@ -55,6 +55,9 @@ public sealed class HyperionFormatTests(HyperionSystem shop) : IClassFixture<Hyp
     }
 
     [Fact]
+    public void Half_of_a_surrogate_pair_should_be_replaced() => Assert.Equal("\uFFFD", shop.Copy(new Note("🍵"[..1])).Content);
+
+    [Fact]
     public void An_older_node_should_skip_added_fields_even_of_a_type_that_it_lacks()
     {
         var newer = shop.Write(new Note(new object[] { new Price2("EUR", Trend.Rising, Tea, "ACME", Tea), Tea }));

@@ -1,0 +1,47 @@
+using System.Collections;
+using System.Globalization;
+using System.Net;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace HyperToken.Clustering.Tests.Serializers.Corpus;
+
+/// <summary>Compares more strictly than <c>Equals</c>: private fields, types, order, a date's kind and a decimal's scale count.</summary>
+internal static class State
+{
+    public static void AssertEqual(object sent, object? arrived) => AssertHolds(Of(sent), arrived);
+
+    public static void AssertHolds(IEnumerable<string> lines, object? arrived)
+    {
+        if (lines.Except(Of(arrived)).FirstOrDefault() is { } lost)
+            Assert.Fail($"Sent {lost}, but got {Of(arrived).Except(lines).FirstOrDefault()}");
+    }
+
+    /// <summary>Returns one line for each value in an object.</summary>
+    public static IEnumerable<string> Of(object? value, string path = "") => value switch
+    {
+        null => [$"{path} = null"],
+        JsonNode node => [$"{path} = node {node.ToJsonString()}"],
+        JsonDocument document => Of(document.RootElement, $"{path}.Root"),
+        JsonElement element => [$"{path} = {element.ValueKind} {element}"],
+        Memory<byte> memory => Of(memory.ToArray(), path),
+        ReadOnlyMemory<int> memory => Of(memory.ToArray(), path),
+        DateTime or DateTimeOffset or TimeOnly => [$"{path} = {value.GetType()} {value:O}"],
+        Uri uri => [$"{path} = Uri {uri.OriginalString}"],
+        IFormattable or IConvertible or EndPoint => [string.Create(CultureInfo.InvariantCulture, $"{path} = {value.GetType()} {value}")],
+        IEnumerable items and not ValueType =>
+        [
+            $"{path} = {value.GetType()} of {items.Cast<object>().Count()}",
+            .. items.Cast<object>().SelectMany((item, index) => Of(item, $"{path}[{index}]")),
+        ],
+        _ =>
+        [
+            $"{path} = {value.GetType()}",
+            .. FieldsOf(value.GetType()).SelectMany(field => Of(field.GetValue(value), $"{path}.{field.Name}")),
+        ],
+    };
+
+    private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
+        type is null ? [] : [.. type.GetTypeInfo().DeclaredFields.Where(field => !field.IsStatic), .. FieldsOf(type.BaseType)];
+}

@@ -1,0 +1,66 @@
+using Akka.Actor;
+using Akka.Cluster.Tools.PublishSubscribe;
+using HyperToken.Clustering.Tests.Serializers.Corpus;
+
+namespace HyperToken.Clustering.Tests.Serializers;
+
+[Trait("Category", "Slow")]
+public sealed class CorpusDeliveryTests : IDisposable
+{
+    private static readonly ISample[] Messages = [.. MessageCorpus.All.Select((sample, index) => sample.Create(seed: index))];
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+
+    [Theory]
+    [InlineData(Format.Json)]
+    [InlineData(Format.Hyperion)]
+    public async Task Every_sample_should_arrive_through_topics_replies_the_mediator_and_the_log(Format format)
+    {
+        var config = TopicCodec.ConfigOf(format);
+        var withLog = $"{config}\nhypertoken.log.path = \"{_folder.FullName.Replace('\\', '/')}/log.db\"";
+        await using (var receiver = await ClusterNode.StartAsync(config: withLog))
+        await using (var publisher = await ClusterNode.StartAsync(receiver, config: config))
+        {
+            await ClusterNode.UntilLinkedAsync([receiver, publisher]);
+            foreach (var message in Messages)
+                await publisher.PublishAsync(message);
+
+            await AssertReceivedAsync(receiver);
+
+            await publisher.Peer.Topics.SubscribeAsync("samples", publisher.System.ActorOf(Props.Create<Answering>()));
+            foreach (var (index, message) in Messages.Index())
+                State.AssertEqual(message, await receiver.Peer.Topics.AskAsync<ISample>("samples", index, Poll.Timeout));
+
+            var mediator = HyperTokenPubSub.Get(publisher.System).Mediator;
+            await HyperTokenPubSub.Get(receiver.System).Mediator.Ask(new Subscribe("news", receiver.Subscriber), Poll.Timeout);
+            await Poll.UntilAsync(
+                async () => (await mediator.Ask<CurrentTopics>(GetTopics.Instance, Poll.Timeout)).Topics.Contains("news"),
+                "the subscription has spread");
+            Array.ForEach(Messages, message => mediator.Tell(new Publish("news", message)));
+            await AssertReceivedAsync(receiver);
+        }
+
+        await using var restarted = await ClusterNode.StartAsync(config: withLog);
+        await using var replay = await restarted.Peer.Topics.HandleAsync<ISample>(
+            "topic", new() { Name = "replay", Start = SubscriptionStart.Beginning }, (stored, _) =>
+            {
+                restarted.Received.Enqueue(stored.Message);
+                return Task.CompletedTask;
+            });
+        await AssertReceivedAsync(restarted);
+    }
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    private static async Task AssertReceivedAsync(ClusterNode node)
+    {
+        await Poll.UntilAsync(() => node.Received.Count >= Messages.Length, "all samples have arrived");
+        Assert.All(Messages.Zip(node.Received), pair => State.AssertEqual(pair.First, pair.Second));
+        node.Received.Clear();
+    }
+
+    private sealed class Answering : UntypedActor
+    {
+        protected override void OnReceive(object message) => Sender.Tell(Messages[(int)message]);
+    }
+}
