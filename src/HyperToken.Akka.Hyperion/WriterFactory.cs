@@ -18,6 +18,8 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
 {
     private static readonly Type RuntimeType = typeof(Type).GetType();
 
+    private readonly CheckedStringWriter _strings = new(Logging.GetLogger(system, typeof(AllowListSerializer)));
+
     public override bool CanSerialize(Serializer serializer, Type type) =>
         !StandardTypes.IsCollection(type) || ImmutableArrayWriter.CanWrite(type)
         || allowed.RefusedPartOf(type) is not null || StableNameWriter.NameOf(type, names) is not null;
@@ -27,9 +29,10 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
     public override ValueSerializer BuildSerializer(
         Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping)
     {
-        // Reject instances of Type through Hyperion's table of writers, because it asks no factory about them. This is unrelated to the
+        // Hyperion asks no factory about strings and instances of Type, so replace their writers in its table. This is unrelated to the
         // type being built, but only this method has access to the table.
         typeMapping[RuntimeType] = Refusing("System.Type");
+        typeMapping[typeof(string)] = _strings;
         return typeMapping.GetOrAdd(type, WriterOf, serializer);
     }
 

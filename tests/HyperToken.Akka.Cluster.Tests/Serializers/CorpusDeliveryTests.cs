@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
+using HyperToken.Topics;
 
 namespace HyperToken.Clustering.Tests.Serializers;
 
@@ -48,6 +50,26 @@ public sealed class CorpusDeliveryTests : IDisposable
                 return Task.CompletedTask;
             });
         await AssertReceivedAsync(restarted);
+    }
+
+    [Fact]
+    public async Task A_parked_message_should_keep_its_defaults()
+    {
+        await using var node = await ClusterNode.StartAsync();
+        var (topics, billing) = (node.Peer.Topics, SubscriptionId.Group("orders", "billing"));
+        var handled = new ConcurrentQueue<bool>();
+        await using var group = await topics.HandleAsync<Initialized>("orders", new() { Group = "billing", MaxAttempts = 1 }, (order, _) =>
+        {
+            handled.Enqueue(order.Message.ChargeCard);
+            throw new InvalidOperationException("The bank is closed.");
+        });
+        await topics.PublishAsync("orders", new Initialized { ChargeCard = false });
+        await Poll.UntilAsync(async () => await topics.Subscriptions.FailedAsync(billing) is [{ IsParked: true }], "the order is parked");
+        Assert.False(Assert.IsType<Initialized>((await topics.Subscriptions.FailedAsync(billing))[0].Message).ChargeCard);
+
+        await topics.Subscriptions.RetryParkedAsync(billing);
+        await Poll.UntilAsync(() => handled.Count >= 2, "the order is retried");
+        Assert.DoesNotContain(true, handled);
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.Serialization;
 using System.Text;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Akka.Actor;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
@@ -10,6 +11,8 @@ namespace HyperToken.Clustering.Tests.Serializers;
 /// <summary>A message arrives equal, or its publisher learns which member does not.</summary>
 public sealed class ExactMessageTests : IDisposable
 {
+    private static readonly List<string> NoLabels = [];
+
     private readonly TopicCodec _json = new(Format.Json);
 
     [Fact]
@@ -65,6 +68,16 @@ public sealed class ExactMessageTests : IDisposable
     }
 
     [Fact]
+    public void A_record_with_a_computed_query_should_arrive() => AssertArrives(new Scores([1, -1]));
+
+    [Fact]
+    public void A_receiver_should_not_fill_a_collection_that_messages_share()
+    {
+        AssertArrives(new Tagged("a"));
+        Assert.Empty(new Tagged().Tags.Concat(new Tagged().Labels));
+    }
+
+    [Fact]
     public void Akka_s_own_messages_should_arrive_without_a_warning()
     {
         object[] messages =
@@ -90,6 +103,56 @@ public sealed class ExactMessageTests : IDisposable
     }
 
     [Fact]
+    public void Released_nodes_should_read_the_rest_of_a_message_with_a_JsonValue() =>
+        Assert.All([JsonValue.Create(1), JsonValue.Create("a"), JsonNode.Parse("1.5")], value =>
+            Assert.Equal(7, Assert.IsType<Tuple<JsonNode?, int>>(_json.ReadWithAkka(_json.Write(Tuple.Create(value, 7)))).Item2));
+
+    [Fact]
+    public void A_stored_JsonValue_should_not_depend_on_the_internal_classes_of_its_runtime()
+    {
+        var json = """{"$type":"System.Text.Json.Nodes.JsonValueOfOld, System.Text.Json","$data":"1"} """u8.ToArray();
+        State.AssertEqual(JsonValue.Create(1), _json.Read(new("topic", 1, "", json, "")));
+    }
+
+    [Fact]
+    public void A_date_and_a_string_that_looks_like_one_should_keep_their_types() =>
+        Assert.All<object>(["2026-01-02T03:04:05+05:30", "/Date(0)/", DateTime.UnixEpoch, DateTimeOffset.UnixEpoch], AssertArrives);
+
+    [Theory]
+    [InlineData(Format.Json)]
+    [InlineData(Format.Hyperion)]
+    public void Half_of_a_surrogate_pair_should_be_named_once(Format format)
+    {
+        using var codec = new TopicCodec(format);
+        object[] messages =
+        [
+            new Optional(Note: "🍵\uFFFD🍵"), new Positional<string>("🍵🍵"[..3]), new Positional<string[]>(["🍵"[1..]]),
+            new Positional<List<string>>(["🍵"[..1]]), new Positional<Dictionary<string, int>>(new() { ["🍵"[..1]] = 1 }),
+        ];
+        Array.ForEach([.. messages, .. messages], message => codec.Write(message));
+        Assert.Equal(4, codec.Warnings.Count());
+        Assert.All(codec.Warnings, warning => Assert.Contains("half of a surrogate pair", warning, StringComparison.Ordinal));
+        Assert.All(codec.Warnings.Take(3), warning => Assert.Contains("'Value", warning, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_receiver_should_not_assign_private_or_ignored_members()
+    {
+        var json = $$"""
+            {"$type":"{{typeof(Account).AssemblyQualifiedName}}","IsAdmin":true,"IsOwner":true,"IsTrusted":true,"Events":["opened"],
+            "<IsAdmin>k__BackingField":true,"$defaults":"IsLocked"}
+            """;
+        State.AssertEqual(new Account(), _json.Read(new("topic", 1, "", Encoding.UTF8.GetBytes($"{json} "), "")));
+    }
+
+    [Fact]
+    public void A_receiver_should_not_create_a_type_that_its_binder_refuses()
+    {
+        using var codec = new TopicCodec(Format.Json, settings => settings.SerializationBinder = new WithoutArraysAndPairs());
+        Assert.Throws<Newtonsoft.Json.JsonSerializationException>(() => codec.Copy(new Positional<object>(new int[1])));
+    }
+
+    [Fact]
     public void Each_loss_should_be_named_once()
     {
         var cycle = new Tree([]);
@@ -103,9 +166,9 @@ public sealed class ExactMessageTests : IDisposable
             (new Positional<object>(new Dictionary<object, int> { [1] = 1 }), "strings as keys.*'Value'"),
             (new Positional<object>(new HashSet<string>(StringComparer.OrdinalIgnoreCase)), "without its comparer.*'Value'"),
             (new Dictionary<string, int> { ["\0$$id"] = 1 }, "reserved key"),
-            (new Positional<string>("🍵"[..1]), "half of a surrogate pair"),
             (new Positional<object>(new System.Collections.BitArray(1)), "cannot be read back.*'Value"),
             (new Flags(), "Flags arrives without its get-only members.*'Bits"),
+            (new Filtered().Add(-1), "Filtered arrives changed.*'Points"),
             (new Audited([]), "Audited arrives changed.*'Steps"),
             (new Positional<Microsoft.Extensions.Primitives.StringValues>("a"), "arrives changed.*'Value"),
             (cycle, "Tree contains itself.*'Children"),
@@ -155,6 +218,52 @@ public sealed class ExactMessageTests : IDisposable
 
     private sealed record Login(
         [property: JsonIgnore] string Password, [property: JsonIgnore, IgnoreDataMember][field: NonSerialized] string? Pin) : ISample;
+
+    private sealed record Scores(int[] Points)
+    {
+        public IEnumerable<int> Wins => Points.Where(point => point > 0);
+    }
+
+    private sealed class Filtered
+    {
+        private readonly List<int> _points = [];
+
+        public IEnumerable<int> Points => _points.Where(point => point > 0);
+
+        public Filtered Add(int point)
+        {
+            _points.Add(point);
+            return this;
+        }
+    }
+
+    private sealed class Tagged()
+    {
+        private static readonly List<string> NoTags = [];
+
+        public Tagged(string tag)
+            : this() => (Tags, Labels) = ([tag], new List<string> { tag });
+
+        public List<string> Tags { get; } = NoTags;
+
+        public IReadOnlyList<string> Labels { get; } = NoLabels;
+    }
+
+    private sealed class Account
+    {
+        [JsonIgnore]
+        public bool IsAdmin { get; }
+
+        [JsonIgnore]
+        public List<string> Events { get; } = [];
+
+        [IgnoreDataMember]
+        public bool IsOwner { get; set; }
+
+        internal bool IsTrusted { get; set; }
+
+        internal bool IsLocked { get; set; } = true;
+    }
 
     private sealed class Balance(int amount)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
 using Newtonsoft.Json.Serialization;
 
 namespace HyperToken.Topics;
@@ -7,11 +8,19 @@ namespace HyperToken.Topics;
 internal sealed class CreatableTypeBinder(ISerializationBinder configured) : ISerializationBinder
 {
     private static readonly ConcurrentDictionary<Type, Type> Creatable = new();
+    private static readonly string JsonValueName = typeof(JsonValue).FullName!;
 
-    public Type BindToType(string? assemblyName, string typeName) => configured.BindToType(assemblyName, typeName);
+    /// <summary>Reads .NET's internal subclasses of <see cref="JsonValue"/> as that class, because a later .NET may rename them.</summary>
+    public Type BindToType(string? assemblyName, string typeName) =>
+        configured.BindToType(assemblyName, IsJsonValueSubclass(typeName) ? JsonValueName : typeName);
 
     public void BindToName(Type serializedType, out string? assemblyName, out string? typeName) =>
         configured.BindToName(Creatable.GetOrAdd(serializedType, CreatableFor), out assemblyName, out typeName);
 
-    private static Type CreatableFor(Type type) => TextForm.Of(type)?.Type ?? JsonCollections.CreatableFor(type);
+    /// <summary>Earlier releases cannot read a message that names an abstract class, such as <see cref="JsonValue"/>.</summary>
+    private static Type CreatableFor(Type type) =>
+        TextForm.Of(type) is { Type.IsAbstract: false } form ? form.Type : JsonCollections.CreatableFor(type);
+
+    private static bool IsJsonValueSubclass(string name) =>
+        name.StartsWith(JsonValueName, StringComparison.Ordinal) && char.IsLetter(name.ElementAtOrDefault(JsonValueName.Length));
 }

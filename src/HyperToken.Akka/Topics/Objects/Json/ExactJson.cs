@@ -24,7 +24,10 @@ internal sealed class ExactJson
     /// <summary>System.Text.Json binds 64 levels, and a list takes two here.</summary>
     public const int MaxDepth = 130;
 
-    /// <summary>Ends each message, to tell it from those of earlier releases. All JSON readers ignore it.</summary>
+    /// <summary>
+    /// Ends a message whose members are all complete. Without it, a message is read as earlier releases read it, so never trim the content.
+    /// It is white space because those releases ignore it, even after a bare string or with settings that refuse unknown properties.
+    /// </summary>
     public const char Mark = ' ';
 
     private const int MaxLogged = 1000;
@@ -107,6 +110,7 @@ internal sealed class ExactJson
     private JsonSerializer CreateSerializer()
     {
         var serializer = JsonSerializer.CreateDefault(Settings);
+        serializer.SerializationBinder = new CreatableTypeBinder(serializer.SerializationBinder);
 
         // In this list, the converter for F# inspects the attributes of every value. Json.NET applies it anyway, once for each type.
         if (serializer.Converters is [.., var last] && last.GetType() == typeof(DiscriminatedUnionConverter))
@@ -126,6 +130,9 @@ internal sealed class ExactJson
         serializer.CheckAdditionalContent = true;
         serializer.MaxDepth = Settings.MaxDepth == DefaultMaxDepth ? MaxDepth : Settings.MaxDepth;
         using var reader = new JsonTextReader(new StringReader(Encoding.UTF8.GetString(json)));
+        if (json is [(byte)'"', ..])
+            return reader.ReadAsString();
+
         return serializer.Deserialize(reader) switch
         {
             ISurrogate surrogate => surrogate.FromSurrogate(_system),
@@ -157,8 +164,10 @@ internal sealed class ExactJson
         }
         catch (EncoderFallbackException)
         {
-            writer.Warn(type, "holds text with half of a surrogate pair", "that character arrives as U+FFFD.");
-            return Encoding.UTF8.GetBytes(json);
+            var bytes = Encoding.UTF8.GetBytes(json);
+            var place = JsonLosses.FirstDifference(json, Encoding.UTF8.GetString(bytes)) is { } path ? $"'{path}'" : "a key";
+            writer.Warn(type, "holds text with half of a surrogate pair", $"it arrives as U+FFFD in {place}.");
+            return bytes;
         }
     }
 

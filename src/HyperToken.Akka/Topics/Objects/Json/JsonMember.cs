@@ -22,6 +22,8 @@ internal sealed class JsonMember : IValueProvider
     private readonly Func<object, object, bool> _haveSameJson;
     private readonly bool _isSimple;
     private readonly bool _hasCustomSetter;
+    private readonly bool _isDeclaredMutable;
+    private readonly FieldInfo[] _statics;
 
     public JsonMember(MemberInfo info, JsonProperty property, Func<object, object, bool> haveSameJson)
     {
@@ -30,7 +32,10 @@ internal sealed class JsonMember : IValueProvider
         _hasCustomSetter = info is PropertyInfo { SetMethod: { } setter } && !setter.IsDefined(typeof(CompilerGeneratedAttribute));
         Field = info as FieldInfo ?? FieldOf((PropertyInfo)info);
         HasSetter = property.Writable || info is PropertyInfo { CanWrite: true } or FieldInfo { IsInitOnly: false, IsLiteral: false };
-        CanAssign = HasSetter || (Field is { IsStatic: false } && !TypeMembers.IsBuiltIn(info.DeclaringType!) && IsData(Type));
+        CanAssign = HasSetter || (Field is { IsStatic: false } && !TypeMembers.IsBuiltIn(info.DeclaringType!) && IsData(Type)
+            && !TypeMembers.HasJsonIgnore(info));
+        _isDeclaredMutable = Field is not null && TypeMembers.ItemTypeOf(Field.FieldType) is not null;
+        _statics = info.DeclaringType!.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic);
         IsNonPublicInput = !property.Readable && info is not PropertyInfo { CanRead: false } && !TypeMembers.HasJsonIgnore(info)
             && (info.IsDefined(typeof(JsonIncludeAttribute)) || Field is not null);
         property.Readable |= IsNonPublicInput;
@@ -66,6 +71,10 @@ internal sealed class JsonMember : IValueProvider
 
     public object? GetValue(object target)
     {
+        // A getter may show only some items of its field, and a comparison must notice that the others are lost.
+        if (_isDeclaredMutable && MessageWriter.IsComparing && Field!.GetValue(target) is { } items && Type.IsInstanceOfType(items))
+            return items;
+
         try
         {
             return _accessors.GetValue(target);
@@ -147,6 +156,11 @@ internal sealed class JsonMember : IValueProvider
     /// </summary>
     private bool TryKeep(object? current, object? value, Type fieldType) =>
         current is not null && value is not null
-        && (ReferenceEquals(current, value) || TryRefill(current, value, mayClear: !fieldType.IsInstanceOfType(value))
+        && (ReferenceEquals(current, value)
+            || (!MayBeShared(current) && TryRefill(current, value, mayClear: !fieldType.IsInstanceOfType(value)))
             || _haveSameJson(current, value));
+
+    /// <summary>Filling a static empty collection would put the items of one message into all others.</summary>
+    private bool MayBeShared(object collection) =>
+        !_isDeclaredMutable || Array.Exists(_statics, field => ReferenceEquals(field.GetValue(null), collection));
 }

@@ -24,6 +24,8 @@ internal sealed class MessageWriter : JsonTextWriter, IReferenceResolver
     /// <summary>The writer on this thread. Json.NET passes none to the callbacks of a contract.</summary>
     public static MessageWriter Current => _current ?? new MessageWriter(warn: null);
 
+    public static bool IsComparing => _current is { OmitsComputedValues: true };
+
     /// <summary>Whether the message is unlike earlier ones, so that the publisher should check that it arrives.</summary>
     public bool NeedsTrialRead { get; set; }
 
@@ -44,8 +46,7 @@ internal sealed class MessageWriter : JsonTextWriter, IReferenceResolver
 
     public string Write(object message, JsonSerializer serializer, JsonContracts contracts)
     {
-        (serializer.Formatting, serializer.ContractResolver, serializer.SerializationBinder) =
-            (Formatting.None, contracts, new CreatableTypeBinder(serializer.SerializationBinder));
+        (serializer.Formatting, serializer.ContractResolver) = (Formatting.None, contracts);
         if (!contracts.HasOwnReferenceResolver)
             serializer.ReferenceResolver = this;
 
@@ -53,7 +54,11 @@ internal sealed class MessageWriter : JsonTextWriter, IReferenceResolver
         try
         {
             JsonValues.Untyped.WriteJson(this, message, serializer);
-            _text.Write(ExactJson.Mark);
+
+            // A bare date is a JSON string, and the mark would make it arrive as one.
+            if (message is not (DateTime or DateTimeOffset))
+                _text.Write(ExactJson.Mark);
+
             return _text.ToString();
         }
         catch (InvalidOperationException failure) when (failure.GetType() == typeof(InvalidOperationException))

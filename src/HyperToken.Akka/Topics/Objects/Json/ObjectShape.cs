@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
@@ -81,9 +82,13 @@ internal sealed class ObjectShape
 
     public void PrepareReading()
     {
-        // After a constructor with parameters, Json.NET appends to each collection that is not writable, which can double its items.
+        // After a constructor with parameters, Json.NET appends to each sequence that is not writable.
+        // That can double the items of a list, and throws for a LINQ query.
         foreach (var member in Members)
-            member.Property.Writable = member.CanAssign || (HasParameters && TypeMembers.ItemTypeOf(member.Type) is not null);
+        {
+            member.Property.Writable =
+                member.CanAssign || (HasParameters && member.Type != typeof(string) && member.Type.IsAssignableTo(typeof(IEnumerable)));
+        }
 
         if (!ChoosesConstructor)
             return;
