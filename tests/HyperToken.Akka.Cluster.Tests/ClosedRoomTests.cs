@@ -1,7 +1,6 @@
 using System.Net;
 using Akka.Actor;
 using HyperToken.Inspection;
-using HyperToken.Links;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;

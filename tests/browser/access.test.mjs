@@ -127,3 +127,23 @@ test('the lobby of strict relays has only the pages that are in it', async t => 
     await lobbyist.client.send(ben.client.id, 'in the lobby');
     assert.deepEqual(lobbyist.details('joined').map(({ id }) => id), [ben.client.id]);
 });
+
+test('a page that leaves its room cannot broadcast if the lobby refuses it', async t => {
+    const open = pagesAt(t, await startRelay('--jwt-key-file', keyFile));
+    const { client } = open({ room: 'PLAN', token: jwt({ rooms: 'PLAN' }) });
+
+    await client.leaveRoom();
+    await assert.rejects(client.broadcast('lost'), /may not broadcast/);
+
+    await client.joinRoom('PLAN', { create: true });
+    assert.equal(client.access.mayPublish, true);
+});
+
+test('a page is told of a claim that the relay cannot use', async t => {
+    const open = pagesAt(t, await startRelay('--jwt-key-file', keyFile));
+    for (const [claims, cause] of [[{ rooms: ['\ud800', 'PLAN'] }, /malformed/], [{ sub: 'a'.repeat(300) }, /id is too long/]]) {
+        const page = open({ room: 'PLAN', token: jwt(claims) });
+        await page.until(() => errorsOf(page).length > 0);
+        assert.match(errorsOf(page)[0], cause);
+    }
+});

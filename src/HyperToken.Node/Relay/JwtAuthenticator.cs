@@ -61,7 +61,15 @@ internal sealed class JwtAuthenticator(TokenValidationParameters rules, JwtClaim
             return AuthenticateResult.Fail(OtherAudience);
 
         var properties = new AuthenticationProperties { ExpiresUtc = DateTime.SpecifyKind(token.ValidTo, DateTimeKind.Utc) };
-        return AuthenticateResult.Success(new AuthenticationTicket(claims.UserOf(token, isStrict), properties, "JWT"));
+        try
+        {
+            return AuthenticateResult.Success(new AuthenticationTicket(claims.UserOf(token, isStrict), properties, "JWT"));
+        }
+        catch (InvalidOperationException failure)
+        {
+            // JSON can hold half a surrogate pair, which System.Text.Json refuses to read.
+            return AuthenticateResult.Fail(CauseOf(failure));
+        }
     }
 
     private static string CauseOf(Exception? failure) => failure switch
@@ -73,6 +81,6 @@ internal sealed class JwtAuthenticator(TokenValidationParameters rules, JwtClaim
         SecurityTokenInvalidAudienceException => OtherAudience,
         SecurityTokenInvalidIssuerException => "The token is from another issuer ('iss').",
         SecurityTokenInvalidSignatureException => "The token's signature fits none of the relay's keys.",
-        _ => "The token is not a signed JWT.",
+        _ => "The token is not a signed JWT, or one of its claims is malformed.",
     };
 }

@@ -35,7 +35,7 @@ internal static class AccessRules
         yield return "a connection outlives its token";
         yield return settings.Authorize is null ? "the lobby sees and reaches the clients in rooms" : "the lobby sees the clients in rooms";
         if (settings.Authorize is not null)
-            yield return "a grant for 'teamblue' opens 'team-blue'";
+            yield return "a grant for 'teamblue' opens 'team-blue', and one for a crafted name can open another exactRoom";
 
         foreach (var opening in settings.Authenticator?.Openings ?? [])
             yield return opening;

@@ -108,7 +108,7 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
         catch (Exception failure)
         {
             Log(failure, "A client is refused, because its authorization failed with an error or timed out");
-            return refusal;
+            return User.Length > RoomMember.MaxUserLength ? refusal with { Cause = "its user's id is too long" } : refusal;
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using HyperToken.Links;
 using HyperToken.Relay.Rooms;
 using static HyperToken.Node.Tests.Access.HostedRelay;
 

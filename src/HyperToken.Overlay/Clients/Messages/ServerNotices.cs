@@ -70,6 +70,10 @@ public static class ServerNotices
     /// <summary>Answers room:leave.</summary>
     public static ServerMessage RoomLeft() => Notice("type"u8, "room:left"u8);
 
+    /// <summary>Answers the room:leave of a page that may not enter the lobby.</summary>
+    internal static ServerMessage RoomLeftWithoutLobby() =>
+        Notice("type"u8, "room:left"u8, "message"u8, "This client may not enter the lobby");
+
     /// <summary>Answers a request about rooms that was refused.</summary>
     /// <param name="message">The reason in one line.</param>
     public static ServerMessage RoomError(string message) => Notice("type"u8, "room:error"u8, "message"u8, message);

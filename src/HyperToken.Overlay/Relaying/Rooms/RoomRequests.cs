@@ -42,7 +42,8 @@ internal sealed class RoomRequests(
                 if (settings.IsStrict && client.IsInLobby)
                     greeter.SendClientList([client]);
 
-                client.Send(ServerNotices.RoomLeft(), Urgency.Certain);
+                var isBarred = client.UsesJsModule && !client.IsInLobby;
+                client.Send(isBarred ? ServerNotices.RoomLeftWithoutLobby() : ServerNotices.RoomLeft(), Urgency.Certain);
                 return true;
             default:
                 return false;

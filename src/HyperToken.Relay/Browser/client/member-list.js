@@ -81,12 +81,12 @@ export class MemberList {
   }
 
   clear() {
-    const { closing, peers } = this.#client;
+    const { closer, peers } = this.#client;
     const members = this.all;
     this.#members.clear();
     this.#missing.clear();
     peers.all.forEach(peer => peer.isMember = false);
-    if (!closing.signal.aborted)
+    if (!closer.signal.aborted)
       members.forEach(({ id }) => peers.lookUp(id)?.isPresent || this.#client.emit("left", { id }));
   }
 

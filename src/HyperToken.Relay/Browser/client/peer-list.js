@@ -197,13 +197,13 @@ export class PeerList {
     dormant.slice(MAX_DORMANT).forEach(each => this.forget(each, true));
   }
 
-  forget(peer, hasLeft) {
+  forget(peer, hasLeft, who = peer.id) {
     if (hasLeft)
       this.#departedIds = [peer.id, ...this.#departedIds.slice(0, 999)];
 
     this.part(peer);
     this.#byAddress.delete(peer.address);
-    peer.end(new Error(`${peer.id} has left.`));
+    peer.end(new Error(`${who} has left.`));
   }
 
   leaveRoom(next) {
@@ -213,7 +213,7 @@ export class PeerList {
 
       // A strict relay carries nothing between rooms, and a data channel must not either.
       if (peer.dormantSince || this.#client.welcome.isStrict)
-        this.forget(peer, peer.dormantSince);
+        this.forget(peer, peer.dormantSince, "This client");
       else if (peer.isPresent)
         this.part(peer);
 

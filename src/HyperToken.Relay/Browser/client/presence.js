@@ -107,7 +107,7 @@ export class Presence {
 
   update() {
     this.#isUpdateScheduled = false;
-    const { closing, id, kept, peers } = this.#client;
+    const { closer, id, kept, peers } = this.#client;
     const hasSynced = this.#sync && this.#isSyncComplete();
     if (hasSynced) {
       const highest = Math.max(0, ...this.#members.map(({ member }) => member.rank));
@@ -119,7 +119,7 @@ export class Presence {
     this.isHost = this.#rank !== null && this.#isOldest(this.#rank, id) && (!kept.isActive || kept.list.oldest?.id === id);
     if (hasSynced || this.isHost !== wasHost)
       this.#publish();
-    if (closing.signal.aborted)
+    if (closer.signal.aborted)
       return;
 
     if (this.isHost !== wasHost)

@@ -21,7 +21,7 @@ export class Rooms {
   /** Whether a new connection has yet to enter the room. Until then it receives the broadcasts of the lobby (outside rooms). */
   isOutside = false;
 
-  /** Whether the client's room has refused it. It then stays out of the lobby too, until the page asks for it or for another room. */
+  /** Whether the client's room, or the lobby, has refused it. It then is in neither, until the page asks again. */
   isRefused = false;
 
   constructor(client, { room = null, exactRoom = null }) {
@@ -156,7 +156,9 @@ export class Rooms {
       return request.reject(new Error(message ? `${message}: ${request.room}` : "The relay does not answer."));
 
     this.#exactName = request.name;
-    this.isRefused &&= !request.type;
+    if (request.type)
+      this.isRefused = message !== "";
+
     this.#enter(roomCode, members, response);
     if (roomCode && this.isChanging)
       this.#client.holdMessagesUntil(this.#client.presence.synced);

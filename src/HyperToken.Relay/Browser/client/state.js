@@ -145,8 +145,8 @@ export class SharedState {
   }
 
   #write(key, text) {
-    const { closing, id, kept } = this.#client;
-    closing.signal.throwIfAborted();
+    const { closer, id, kept } = this.#client;
+    closer.signal.throwIfAborted();
     if (!kept.access.mayWrite)
       throw new Error("This client may not write here.");
     if (typeof key !== "string")
